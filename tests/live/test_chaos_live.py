@@ -17,6 +17,7 @@ import pytest
 
 from cluster import Datacenter
 from cluster.cli.chaos.launch import carry_out_live, client_entries
+from cluster.cli.chaos.live_options import LiveOptions
 from cluster.cli.terminal.exits import ExitCode
 from cluster.files import datacenter as datacenter_file
 from cluster.live.chaos.injector import LiveInjector
@@ -147,7 +148,7 @@ def test_an_experiment_is_carried_out_in_the_datacenter_that_runs(up: Launched) 
     launcher = up.state.launcher
     evidence = carry_out_live(
         load(str(file)),
-        speed=None,
+        LiveOptions(),
         watcher=ignore_progress,
         interrupted=never_interrupted,
     )

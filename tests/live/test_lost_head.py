@@ -11,14 +11,12 @@ import pytest
 from cluster.live.launch.detached.head_loss import too_old
 from tests.live.test_lost_machines import (
     FILE,
-    PATIENCE_S,
-    column,
-    state_on,
     wait_until_clients_are_answered,
     wait_until_whole,
 )
 from tests.support.live_launch import becomes, eventually
 from tests.support.machines import DISK, FUSION, ROOT, Machine, ray_machines
+from tests.support.spread import PATIENCE_S, column, state_on
 
 pytestmark = [
     pytest.mark.live,

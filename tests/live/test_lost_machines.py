@@ -2,19 +2,15 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
-from typing import Any
 
 import pytest
 
 from tests.support.live_launch import becomes, eventually
 from tests.support.machines import DISK, Machine, ray_machines
+from tests.support.spread import PATIENCE_S, column, state_on
 
 pytestmark = [pytest.mark.live, pytest.mark.timeout(600)]
-
-#: Ray and the restarts of processes are slow on a busy machine.
-PATIENCE_S = 150.0
 
 NODES = ("vrm-1", "vrm-2", "san-1-a", "san-1-b")
 
@@ -42,21 +38,6 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Machine]]
         assert launched.returncode == 0, launched.stderr
         assert "the datacenter cannot survive the loss of Ray's head" in launched.stderr
         yield machines
-
-
-def told(machine: Machine, *words: str) -> dict[str, Any]:
-    """Return the document of a command, or an empty one if it fails."""
-    done = machine.fusion(*words, "--json")
-    return json.loads(done.stdout) if done.returncode == 0 else {}
-
-
-def column(machine: Machine, key: str, *words: str) -> list[Any]:
-    rows = (rows for rows in told(machine, *words).values() if isinstance(rows, list))
-    return [row[key] for row in next(rows, [])]
-
-
-def state_on(machine: Machine) -> dict[str, Any]:
-    return json.loads((machine.folder / "fusion" / "spread" / "run.json").read_text())
 
 
 def machines_of(head: Machine, *parties: str) -> list[str]:

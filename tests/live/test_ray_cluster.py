@@ -31,6 +31,7 @@ _SMALL = {"num_cpus": 1, "object_store_memory": 80 << 20}
 def ray_cluster() -> Iterator[Any]:
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER", "0")  # keeps Ray on loopback
+        patch.setenv("RAY_worker_niceness", "0")  # or other tests would starve its processes
         for name, value in _TOKEN.items():
             patch.setenv(name, value)
         with three_nodes() as cluster:

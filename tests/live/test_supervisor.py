@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from cluster.live.launch.detached.plan import RELAY, SUPERVISOR
+from cluster.live.run.machines import RELAY, SUPERVISOR
 from cluster.live.run.processes import alive
 from tests.support import shared_ray
 from tests.support.live_launch import (

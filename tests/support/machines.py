@@ -59,6 +59,7 @@ class Machine:
             "PYTHONPATH": str(ROOT),
             "RAY_AUTH_MODE": "token",
             "RAY_AUTH_TOKEN": "a-token-of-this-test",
+            "RAY_worker_niceness": "0",  # or other tests would delay heartbeats
         }
         head_home(folder / "home")
         (folder / "tmp").mkdir()
@@ -89,11 +90,18 @@ class Machine:
         )
         assert self._first.stdout is not None
         assert self._first.stdout.readline() == "ready\n"
+        self.plug_back()
+
+    def unplug(self) -> None:
+        """Pull the cable of the machine, whose processes go on."""
+        ip("-n", self._hub, "link", "set", self._port, "down")
+
+    def plug_back(self) -> None:
         ip("-n", self._hub, "link", "set", self._port, "up")
 
     def lose(self) -> None:
         """End the machine at once; others only notice that it does not answer any more."""
-        ip("-n", self._hub, "link", "set", self._port, "down")
+        self.unplug()
         if self._first is not None:
             self._first.kill()
             self._first.communicate()

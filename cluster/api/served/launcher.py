@@ -158,7 +158,7 @@ class SimulatedLaunch:
 
             world = self._world = LaunchedWorld(self._sites, self._records, page)
             for each in programs:
-                each.write_observer_files(None)
+                each.write_observer_files()
             observing = asyncio.create_task(programs[0].start_observers())  # for both sites
             shortfall = await world.launch(self._report)
             await observing

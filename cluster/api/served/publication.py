@@ -62,7 +62,7 @@ class Publication:
             for site, record in zip(serving.sites, self._records, strict=True):
                 record.follow(site)
                 ports = ProgramPorts(None, None, 0, LOCAL)
-                SidePrograms(site.world.datacenter, record, ports).write_observer_files(None)
+                SidePrograms(site.world.datacenter, record, ports).write_observer_files()
             serving.held.push(held.pop_all())
 
     @property

@@ -10,6 +10,7 @@ from typing import Any
 from cluster.api.operations.rows import Row
 from cluster.files.saved_states.folder import read_manifest
 from cluster.live.run import processes
+from cluster.live.run.machines import machines_of
 from cluster.live.run.run_state import RunState, launched_by_other_version
 from cluster.live.time_control import TimeControl
 from cluster.live.timing.page import TimePage
@@ -17,18 +18,20 @@ from fusion.base.time_status import TimeStatus
 from fusion.errors import NothingRuns, Refused
 
 
-def check_savable(run: RunState) -> None:
-    """Raise ``FusionError`` unless all stores of ``run`` are here, and its time can be paused."""
+def check_savable(run: RunState, *, ends: bool = False) -> None:
+    """Raise ``FusionError`` unless ``run`` can be saved while it goes on, or when it ``ends``."""
     from cluster.live.resume.saving import check_single_site
     from cluster.live.run.saved_datacenter import file_of
 
     folder, lives = Path(run.folder), processes.alive(run.launcher)
     check_single_site(folder)
-    if run.tls or run.supervisor:
+    if run.tls and machines_of(folder) is None:
+        raise launched_by_other_version(run.datacenter)
+    if run.supervisor and not ends:
         where = "several machines" if run.tls else "an existing Ray cluster, with a standby"
         raise Refused(
-            f"datacenter {run.datacenter} runs on {where}; such a datacenter cannot be saved or "
-            "resumed"
+            f"datacenter {run.datacenter} runs on {where}, and cannot be saved while it runs; "
+            "'fusion down --keep' saves it at its end"
         )
     if lives and run.phase == "launching":
         raise NothingRuns(
@@ -36,7 +39,7 @@ def check_savable(run: RunState) -> None:
         )
     if not file_of(folder).exists():
         raise Refused(f"the launch of {run.datacenter} ended before there was anything to save")
-    if lives and not TimePage.exists(folder):
+    if lives and not run.tls and not TimePage.exists(folder):
         raise launched_by_other_version(run.datacenter)
 
 

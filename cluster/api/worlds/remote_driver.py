@@ -14,6 +14,7 @@ from cluster.api.worlds.loop_thread import LoopThread
 from cluster.api.worlds.remote import opened
 from cluster.api.worlds.silence import find_living, killed, why_time_waits
 from cluster.live.run import processes
+from cluster.live.run.machines import machines_of
 from cluster.live.run.run_copy import copy_run
 from cluster.live.run.run_state import RunState
 from cluster.live.time_control import TimeControl
@@ -98,13 +99,18 @@ class RemoteDriver(Driver):
 
     def write_run(self, folder: Path) -> None:
         from cluster.api.worlds.console_page import write_history
+        from cluster.live.network.run_files import GATHERED, gather, stores_of_vrm
         from cluster.simulated.runs.record import new_folder
 
         now_s = self.now()
         new_folder(folder)
         try:
             copy_run(Path(self.state.folder), folder, now_s)
-            if (run := find_living(self.name)).console_url:
+            run = find_living(self.name)
+            if machines_of(Path(run.folder)) is not None:
+                for machine, why in gather(run, stores_of_vrm(run), folder / GATHERED).items():
+                    raise FusionError(f"{folder} lacks a store of machine {machine}: {why}")
+            if run.console_url:
                 write_history(run, folder)
         except OSError as error:
             raise FusionError(f"{folder} is not complete: {error.strerror or error}") from error

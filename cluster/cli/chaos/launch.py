@@ -15,6 +15,7 @@ from cluster.api.worlds.launcher_process import LauncherProcess, launcher_argume
 from cluster.api.worlds.silence import find_living
 from cluster.api.worlds.site_launcher import SiteLaunchers
 from cluster.cli.chaos.by_hand import report_left
+from cluster.cli.chaos.live_options import LiveOptions
 from cluster.cli.observe import observing
 from cluster.cli.terminal import output
 from cluster.cli.terminal.time_rows import noting_pauses
@@ -56,7 +57,7 @@ class _Place:
     why: str = ""
 
 
-def _place_of(loaded: Loaded, speed: float | None, *, netns: bool = False) -> _Place:
+def _place_of(loaded: Loaded, options: LiveOptions) -> _Place:
     """Return the running datacenter with the name that ``loaded`` uses, if it is as the experiment
     wants it, or else a name that no datacenter has.
     """
@@ -69,20 +70,29 @@ def _place_of(loaded: Loaded, speed: float | None, *, netns: bool = False) -> _P
             raise _site_in_use(second.datacenter.name, "runs without its first site")
         return _Place(name)
     other = difference(loaded, load_datacenter(Path(run.folder)))
+    speed = options.speed
     if run.world == SIMULATED:
         why = "is simulated"
     elif other:
         why = f"differs from the experiment in its {other}"
     elif speed is not None and speed != (present := status_of(clock_of(run)).speed):
         why = f"runs at speed {present:g}"
-    elif netns and run.cabling is None:
+    elif options.netns and run.cabling is None:
         why = "runs without namespaces"
+    elif options.ray_address and _ray_of(options) != run.ray_address:
+        why = "runs on another Ray"
     else:
         return _Place(name, run)
     if second is not None:  # faults name the sites
         raise _site_in_use(name, why)
     free = next(f"{name}-{k}" for k in count(2) if f"{name}-{k}" not in there)
     return _Place(free, None, why)
+
+
+def _ray_of(options: LiveOptions) -> str:
+    """Return the address of the Ray cluster of a launch; empty if it starts its own."""
+    where = ray_address.resolve(options.ray_address)
+    return where.address if where else ""
 
 
 def _site_in_use(name: str, why: str) -> Refused:
@@ -110,9 +120,9 @@ def source_of(name: str) -> str:
     return source
 
 
-def check_runs_in(name: str, loaded: Loaded, speed: float | None, *, netns: bool) -> None:
+def check_runs_in(name: str, loaded: Loaded, options: LiveOptions) -> None:
     """Raise ``Refused`` unless ``loaded`` can run in the running datacenter ``name``."""
-    place = _place_of(loaded, speed, netns=netns)
+    place = _place_of(loaded, options)
     if place.run is None or place.name != name:
         why = place.why or "has a different name than in its file"
         raise Refused(
@@ -121,11 +131,11 @@ def check_runs_in(name: str, loaded: Loaded, speed: float | None, *, netns: bool
         )
 
 
-def check_launch(loaded: Loaded, speed: float | None) -> None:
+def check_launch(loaded: Loaded, options: LiveOptions) -> None:
     """Raise ``FusionError`` where ``loaded`` cannot run in its datacenter, be it a running one or
     one still to be launched.
     """
-    run = _place_of(loaded, speed).run
+    run, speed = _place_of(loaded, options).run, options.speed
     if run is not None:
         asyncio.run(check_sites(run))
     if speed is not None and run is None:
@@ -135,22 +145,20 @@ def check_launch(loaded: Loaded, speed: float | None) -> None:
             datasets=loaded.datasets,
             replaced=loaded.replaced,
         )
-    of_several = run.ray_address if run is not None else ray_address.resolve(None)
+    of_several = run.ray_address if run is not None else _ray_of(options)
     if not of_several and any(
         fault.kind is FaultKind.NODE_LOSS for fault in loaded.experiment.faults
     ):
         raise Refused(
-            f"{FaultKind.NODE_LOSS}: the datacenter has a single Ray node, which runs its VRM; set "
-            "RAY_ADDRESS to a cluster of several nodes"
+            f"{FaultKind.NODE_LOSS}: the datacenter has a single Ray node, which runs its VRM; "
+            "name a cluster of several nodes with --ray-address or RAY_ADDRESS"
         )
 
 
 def carry_out_live(
     loaded: Loaded,
+    options: LiveOptions,
     *,
-    speed: float | None,
-    netns: bool = False,
-    observe: bool = False,
     watcher: Callable[[ExperimentProgress], None],
     note: Callable[[str], None] = output.note,
     interrupted: Callable[[], bool],
@@ -159,14 +167,14 @@ def carry_out_live(
     """Run ``loaded`` in the live world and return the evidence.
 
     A running datacenter of its name is used if it is the same, apart from clients, which are added.
-    Otherwise one is launched, with ``speed`` and ``netns``, and ends with the experiment.
-    ``before_end`` is called while it still runs. With ``observe``, Prometheus and Grafana run too.
+    Otherwise one is launched, with the ``options``, and ends with the experiment. ``before_end`` is
+    called while it still runs.
     """
 
     async def session() -> Evidence:
         async with (
-            _datacenter(loaded, speed, netns, interrupted=interrupted, note=note) as run,
-            observing(run) if observe else nullcontext(),
+            _datacenter(loaded, options, interrupted=interrupted, note=note) as run,
+            observing(run) if options.observe else nullcontext(),
             _injecting(run) as injector,
         ):
             there = load_datacenter(Path(run.folder)).clients
@@ -197,14 +205,13 @@ def carry_out_live(
 @asynccontextmanager
 async def _datacenter(
     loaded: Loaded,
-    speed: float | None,
-    netns: bool,
+    options: LiveOptions,
     *,
     interrupted: Callable[[], bool],
     note: Callable[[str], None],
 ) -> AsyncIterator[RunState]:
     """Yield the datacenter in which ``loaded`` runs."""
-    place = _place_of(loaded, speed, netns=netns)
+    place = _place_of(loaded, options)
     name = place.name
     if place.run is not None:
         note(f"using the running datacenter {name}")
@@ -218,12 +225,12 @@ async def _datacenter(
     source = loaded.experiment.scenario
     arguments = launcher_arguments(
         source,
-        speed=speed,
-        ray_address=None,
+        speed=options.speed,
+        ray_address=options.ray_address,
         datasets=loaded.datasets,
         policy=None,
         observe=False,
-        netns=netns,
+        netns=options.netns,
         detach=False,
     )
     replaced = {**loaded.replaced, "clients": client_entries(loaded.datacenter.clients)}

@@ -43,8 +43,7 @@ def _name_crashed_run(run: RunState) -> None:
     former = last_launched(folder.parent, before=folder)
     if (
         former is None
-        or run.supervisor
-        or run.tls
+        or (run.tls and run.nodes)
         or other_site(former)
         or end_of(former) is not None
     ):

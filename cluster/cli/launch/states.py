@@ -121,11 +121,19 @@ def export(
         print(f"{run.datacenter}: exported to {title_of(file)} ({counts})")
 
 
-def keep(run: RunState, folder: Path, *, stay_paused: bool = False) -> None:
-    """Save ``run`` as the state in ``folder``. Raises ``FusionError``."""
-    check_savable(run)
+def keep(run: RunState, folder: Path, *, ends: bool = False) -> None:
+    """Save ``run`` as the state in ``folder``; one that ``ends`` does not go on afterwards.
+
+    Raises ``FusionError``.
+    """
+    check_savable(run, ends=ends)
     with _interrupted_by_signals():
-        save_state(run, folder, stay_paused=stay_paused)
+        if run.supervisor:
+            from cluster.live.resume.halted_runs import halt_and_save
+
+            halt_and_save(run, folder)
+        else:
+            save_state(run, folder, stay_paused=ends)
 
 
 @contextmanager

@@ -28,6 +28,7 @@ from cluster.cli.terminal.submission import (
     submits_tasks,
 )
 from cluster.cli.terminal.task_lines import took
+from cluster.live.run.machines import far_machine_of
 from cluster.live.run.run_state import find
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.units import format_mhz, format_rate, format_size
@@ -76,7 +77,10 @@ def show_host(
 ) -> None:
     """Show a host, its hardware and its VMs."""
     if libvirt:
-        places = ask_parties(find(datacenter), lambda it: operations.libvirt_addresses(it, name))
+        run = find(datacenter)
+        places = ask_parties(run, lambda it: operations.libvirt_addresses(it, name))
+        if machine := far_machine_of(run, name):
+            output.warning(f"{name} runs on machine {machine}, and this URI works only there")
         if json:
             output.document(places)
         else:

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Sequence
 from dataclasses import replace
-from pathlib import Path
 
 import grpc
 
-from cluster.live.chaos.machines import ANSWER_S, LiveRoleCrashes
+from cluster.live.chaos.book import Book
+from cluster.live.chaos.machines import ANSWER_S, GONE_S, LiveRoleCrashes
 from cluster.live.chaos.process_lookup import ProcessLookup
-from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
+from cluster.live.run.fault_registry import WrittenFault
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
 from cluster.runtime.injector import KEEPS_DISK, Health
 from cluster.runtime.network import Network
@@ -22,9 +21,8 @@ class PairNodeLosses(LiveRoleCrashes):
     records.
     """
 
-    def __init__(self, lookup: ProcessLookup, book: FaultRegistry, network: Network) -> None:
+    def __init__(self, lookup: ProcessLookup, book: Book, network: Network) -> None:
         super().__init__(lookup, book)
-        self._folder = Path(lookup.run.folder)
         self._network = network
 
     async def begin(self, written: WrittenFault) -> None:
@@ -32,13 +30,18 @@ class PairNodeLosses(LiveRoleCrashes):
         for pair in self._lookup.run.nodes.values():
             struck = [node for node in written.fault.targets if node in pair]
             lost += struck[:1] if struck and await self._is_complete(pair) else ()
-        await super().begin(written)
-        for node in lost:
-            shutil.rmtree(self._folder / node)
+        await self._book.strike(written, lost)
+        await self._until_dead(written)
+        await self._lookup.until(
+            lambda: self._book.records.struck(written.name) >= set(lost),
+            GONE_S,
+            f"{', '.join(lost)} still has its disk",
+        )
 
     async def health(self, written: WrittenFault) -> Health:
         health = await super().health(written)
-        kept = [node for node in written.fault.targets if (self._folder / node).exists()]
+        lost = self._book.records.struck(written.name)
+        kept = [node for node in written.fault.targets if node not in lost]
         if not (health.acting and kept):
             return health
         text = f"{health.detail}; {kept[0]} {KEEPS_DISK}"

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from cluster.live.chaos.process_faults import RecordedFaultHandler, refuse_far_parties
+from cluster.live.chaos.process_faults import RecordedFaultHandler
 from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.run_state import RecordedProcess
 from cluster.live.run.saved_datacenter import load_datacenter
@@ -20,11 +20,8 @@ class UplinkFaultHandler(RecordedFaultHandler):
     """Faults of network cards and physical switches, applied by the agents of their hosts."""
 
     def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
-        refuse_far_parties(fault, self._lookup.elsewhere(self._parties(fault)))
-        if not any(map(self._lookup.process, self._parties(fault))):
-            raise Refused(
-                f"{', '.join(fault.targets)}: no host there has a process on this machine"
-            )
+        if not self._lookup.processes(self.parties(fault)):
+            raise Refused(f"{', '.join(fault.targets)}: no host there has a living process")
         return ()
 
     async def health(self, written: WrittenFault) -> Health:
@@ -34,10 +31,10 @@ class UplinkFaultHandler(RecordedFaultHandler):
 
     def _sharing(self, fault: Fault, target: str) -> frozenset[str]:
         """Return the parties whose processes apply ``fault`` to ``target``."""
-        hosts = self._parties(replace(fault, targets=(target,)))
+        hosts = self.parties(replace(fault, targets=(target,)))
         return frozenset().union(*map(self._lookup.sharing, hosts))
 
-    def _parties(self, fault: Fault) -> Sequence[str]:
+    def parties(self, fault: Fault) -> Sequence[str]:
         return sorted(struck_hosts(fault, self._uplinks))
 
     @property

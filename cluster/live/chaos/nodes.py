@@ -3,22 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-import signal
 from collections.abc import Iterator, Sequence
 
 from cluster.live.actors.power import LivePower
+from cluster.live.chaos.book import Book
 from cluster.live.chaos.machines import GONE_S
 from cluster.live.chaos.process_lookup import ProcessLookup
 from cluster.live.run.fault_registry import WrittenFault
-from cluster.live.run.process_table import alive, parent, send
+from cluster.live.run.machines import RAYLET, SUPERVISOR
 from cluster.live.run.run_state import RecordedProcess
 from cluster.runtime.injector import Health
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, Refused
-
-RAYLET = "raylet"
 
 #: Wall time until hosts of a lost node are on again: Ray takes half a minute to detect the loss.
 ELSEWHERE_S = 120.0
@@ -30,11 +28,12 @@ class NodeLosses:
     nodes.
 
     The node of the VRM cannot be lost, because nothing could be measured without it. With a
-    supervisor, that holds for the node of this machine's relay instead.
+    supervisor, that holds for its node and for that of this machine's relay instead.
     """
 
-    def __init__(self, lookup: ProcessLookup, network: Network) -> None:
+    def __init__(self, lookup: ProcessLookup, book: Book, network: Network) -> None:
         self._lookup = lookup
+        self._book = book
         self._power = LivePower(network)
 
     def victims(self, fault: Fault) -> tuple[RecordedProcess, ...]:
@@ -47,16 +46,16 @@ class NodeLosses:
         found: dict[RecordedProcess, None] = {}
         for host in fault.targets:
             found[self._raylet_of(host)] = None
-        carried = [each for each in run.processes if alive(each) and parent(each, RAYLET) in found]
+        living = filter(self._lookup.alive, self._lookup.recorded())
+        carried = [each for each in living if self._lookup.raylet(each) in found]
         return (*found, *carried)
 
     async def begin(self, written: WrittenFault) -> None:
-        for process in written.victims:
-            send(process, signal.SIGKILL)
+        await self._book.strike(written)
 
         def noticed() -> bool:
-            left = set(written.victims) & set(self._lookup.run.processes)
-            return not left and not any(map(alive, written.victims))
+            left = set(written.victims) & set(self._lookup.recorded())
+            return not left and not any(map(self._lookup.alive, written.victims))
 
         names = ", ".join(self._hosts(written))
         await self._lookup.until(
@@ -71,7 +70,7 @@ class NodeLosses:
 
     async def health(self, written: WrittenFault) -> Health:
         names = ", ".join(self._hosts(written))
-        if any(map(alive, written.victims)):
+        if any(map(self._lookup.alive, written.victims)):
             return Health(False, f"the node of {names} lives")
         return Health(True, f"the node of {names} is lost")
 
@@ -87,26 +86,28 @@ class NodeLosses:
 
     def _raylet_of(self, host: str) -> RecordedProcess:
         process = self._lookup.process(host)
-        raylet = parent(process, RAYLET) if process is not None else None
+        raylet = process and self._lookup.raylet(process)
         if raylet is None:
-            raise Refused(f"{host} is on no Ray node of this machine; end its node where it is")
+            raise Refused(f"{host} has no living process, and so no Ray node that could be lost")
+        for title, needed in self._needed().items():
+            if self._lookup.raylet(needed) == raylet:
+                raise Refused(
+                    f"{host} is on the Ray node of {title}, which must keep running; choose "
+                    "another target"
+                )
+        return raylet
+
+    def _needed(self) -> dict[str, RecordedProcess]:
+        """Return the processes whose nodes cannot be lost, by their titles."""
         run = self._lookup.run
         if run.supervisor:
-            if parent(run.launcher, RAYLET) == raylet:
-                raise Refused(
-                    f"{host} is on the Ray node of this machine's relay, which must keep running; "
-                    "choose another target"
-                )
-            return raylet
-        vrm = self._lookup.process(VRM)
-        if vrm is None:
-            raise Refused("the VRM is down, and its Ray node cannot be lost; wait until it is up")
-        if parent(vrm, RAYLET) == raylet:
-            raise Refused(
-                f"{host} is on the Ray node of the VRM, which must keep running; choose another "
-                "target"
-            )
-        return raylet
+            found = (each for each in self._lookup.recorded() if each.what == SUPERVISOR)
+            title, process = "the supervisor", next(filter(self._lookup.alive, found), None)
+        else:
+            title, process = "the VRM", self._lookup.process(VRM)
+        if process is None:
+            raise Refused(f"{title} is down, and its Ray node cannot be lost; wait until it is up")
+        return {title: process} | ({"this machine's relay": run.launcher} if run.supervisor else {})
 
     def _hosts(self, written: WrittenFault) -> list[str]:
         """Return the hosts of the node, sorted by name."""

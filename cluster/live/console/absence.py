@@ -15,10 +15,8 @@ def reason_of_absence(run: RunState) -> str:
     if token.exists(Path(run.folder)):
         return f"the console does not answer; see {run.folder}/logs/console.log"
     if run.supervisor:
-        return (
-            f"the console of {run.datacenter} is on the machine from which it was launched, and on "
-            "that of Ray's head"
-        )
+        head = ", and on that of Ray's head" if run.nodes else ""
+        return f"the console of {run.datacenter} is on the machine from which it was launched{head}"
     return (
         f"{run.datacenter} has no console, since an older version of fusion launched it; end it "
         "with 'fusion down' and launch it again"

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
+from typing import Protocol
 
 from cluster.live.launch.power_supply import PowerSupply
 from cluster.live.launch.run_record import RunRecord
@@ -23,6 +24,16 @@ from fusion.hosts.chassis import Chassis, chassis_of
 from fusion.spec import Datacenter, PresentDatacenter
 
 
+class OtherMachines(Protocol):
+    """All machines of a datacenter with a supervisor."""
+
+    async def reserve(self, ports: Sequence[int]) -> None:
+        """Have each keep ``ports`` for a new host. Raises ``Refused``."""
+
+    async def install(self, datacenter: Datacenter, chassis: Sequence[ChassisLayout]) -> None:
+        """Return when each has ``datacenter``, and the present record of the run."""
+
+
 class Racks(power_pb2_grpc.RacksServicer):
     """Follows the changes of the VRM. ``changed`` is called with the datacenter after them.
 
@@ -36,7 +47,11 @@ class Racks(power_pb2_grpc.RacksServicer):
         record: RunRecord,
         supply: PowerSupply,
         changed: Callable[[PresentDatacenter], None],
+        *,
+        machines: OtherMachines | None = None,
     ) -> None:
+        self._machines = machines
+        self._spare: list[int] = []  # ports for the next host, which all machines have reserved
         self._datacenter = PresentDatacenter(datacenter)
         self._chassis = {each.name: each for each in layout.chassis}
         self._record = record
@@ -48,6 +63,8 @@ class Racks(power_pb2_grpc.RacksServicer):
     async def ChangeHosts(self, request: pb.ChangeHostsRequest) -> pb.ChangeHostsReply:
         self._check_possible()
         async with self._changing:
+            if not request.changes and self._machines is not None:
+                await self._reserve_spare()  # the VRM asks before it stores a change
             if len(request.changes) > len(changes_of(self._datacenter)):
                 changes = [change_from_message(each) for each in request.changes]
                 await self._install(with_changes(self._datacenter, changes))
@@ -62,22 +79,33 @@ class Racks(power_pb2_grpc.RacksServicer):
     def _check_possible(self) -> None:
         state = self._record.state
         if state.cabling is not None:
-            why = "has a network namespace for each host, made at its launch"
-        elif state.tls or state.supervisor:
-            why = "runs on an existing Ray cluster, which may have several machines"
-        else:
-            return
-        raise Refused(
-            f"datacenter {state.datacenter} {why}, so its hosts cannot change; launch it with "
-            "spare hosts that have 'start: false', and power them on later"
-        )
+            raise Refused(
+                f"datacenter {state.datacenter} has a network namespace for each host, made at its "
+                "launch, so its hosts cannot change; launch it with spare hosts that have "
+                "'start: false', and power them on later"
+            )
+
+    async def _reserve_spare(self) -> None:
+        """Reserve the ports of a process, and one for libvirt if hosts have that.
+
+        After a refusal, this machine keeps them, so that the next attempt gets others.
+        """
+        libvirt = self._record.state.libvirt
+        count = 3 if libvirt is not None and libvirt.ports else 2
+        spare, self._spare = self._spare or await asyncio.to_thread(_reserve, count), []
+        if self._machines is not None:
+            await self._machines.reserve(spare[:2])
+        self._spare = spare
 
     async def _install(self, datacenter: PresentDatacenter) -> None:
         for chassis in chassis_of(datacenter):
             known = self._chassis.get(chassis.name) or await self._lay_out(chassis)
             self._chassis[chassis.name] = replace(known, hosts=chassis.hosts)
         try:
-            update_datacenter(datacenter, self._record.folder)
+            if self._machines is None:
+                update_datacenter(datacenter, self._record.folder)
+            else:
+                await self._machines.install(datacenter, [*self._chassis.values()])
         except OSError as error:
             raise FusionError(f"the datacenter cannot be saved ({error.strerror})") from error
         self._datacenter = datacenter
@@ -86,8 +114,8 @@ class Racks(power_pb2_grpc.RacksServicer):
     async def _lay_out(self, chassis: Chassis) -> ChassisLayout:
         """Give the process of a new host its ports, and record them."""
         name, libvirt = chassis.name, self._record.state.libvirt
-        has_tcp = libvirt is not None and bool(libvirt.ports)
-        port, metrics_port, *tcp = await asyncio.to_thread(_reserve, 3 if has_tcp else 2)
+        await self._reserve_spare()
+        (port, metrics_port, *tcp), self._spare = self._spare, []
         state = self._record.state
         if state.libvirt is not None and tcp:
             libvirt = replace(state.libvirt, ports={**state.libvirt.ports, name: tcp[0]})

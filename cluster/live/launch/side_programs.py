@@ -15,7 +15,6 @@ from cluster.live.console.program import console_program, console_url
 from cluster.live.launch.observers import ScrapedSites, start_program, wait_until_listening
 from cluster.live.launch.run_record import RunRecord
 from cluster.live.launch.site_launch import waiting_site
-from cluster.live.network.tls import COMMON_NAME, Tls
 from cluster.live.run.observer_record import observers_of
 from cluster.live.run.process_table import send
 from cluster.live.run.processes import alive
@@ -28,7 +27,7 @@ from cluster.telemetry.observe import folder as observe_folder
 from cluster.telemetry.observe import programs
 from cluster.telemetry.observe.places import PROMETHEUS_DATA, PROMETHEUS_YML
 from cluster.telemetry.observe.programs import Program
-from cluster.telemetry.observe.prometheus import ScrapeTls, prometheus_yml
+from cluster.telemetry.observe.prometheus import prometheus_yml
 from fusion.errors import FusionError
 from fusion.spec import Datacenter, LaunchedDatacenter
 
@@ -61,19 +60,15 @@ class SidePrograms:
         self._api_started = asyncio.Event()
         self._console_started = asyncio.Event()
 
-    def write_observer_files(self, files: Tls | None) -> None:
-        """Write the configuration of Prometheus and Grafana, also for those started elsewhere.
-
-        ``files`` are for targets on other machines.
-        """
+    def write_observer_files(self) -> None:
+        """Write the configuration of Prometheus and Grafana, also for those started elsewhere."""
         ports = self._ports.observers
-        scrape = ScrapeTls(files.ca, files.certificate, files.key, COMMON_NAME) if files else None
         discovery_url = urljoin(self._record.state.metrics_urls[VRM], "/discovery")
         observe_folder.write(
             self._record.folder,
             self._datacenter,
             programs.prometheus_url(ports) if ports else observe_folder.DEFAULT_PROMETHEUS_URL,
-            prometheus_yml(self._datacenter.name, discovery_url, scrape),
+            prometheus_yml(self._datacenter.name, discovery_url),
             grafana_url=programs.grafana_url(ports or {}),
         )
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from pathlib import Path
@@ -14,7 +14,6 @@ from cluster.live.launch.preparation import PreparedLaunch
 from cluster.live.launch.ray_connection import Node, RayConnection
 from cluster.live.launch.run_record import RunRecord
 from cluster.live.launch.site_launch import page_of_other_site
-from cluster.live.network import tls
 from cluster.live.run.origin import Origin
 from cluster.live.run.progress import UP_AFTER, LaunchProgress, LaunchStep
 from cluster.live.run.run_state import RunState
@@ -63,35 +62,16 @@ def _holding_other_site(prepared: PreparedLaunch) -> AbstractContextManager[obje
     return SharedClock(page).wait_for_start(name, lambda: False)
 
 
-def needed_tls(prepared: PreparedLaunch, nodes: Sequence[Node]) -> tls.Tls | None:
-    """Return the TLS files if there are several machines. Raises ``Refused`` without them, and
-    for real programs.
-    """
-    if all(node.here for node in nodes):
-        return None
-    if prepared.datacenter.programs is not None:
-        raise Refused(
-            f"real programs need one machine, and this Ray cluster has {len(nodes)} nodes; leave "
-            "out --ray-address and RAY_ADDRESS"
-        )
-    asks_for_token = prepared.ray is None or prepared.ray.asks_for_token
-    return tls.needed_beyond_this_machine(ray_asks_for_token=asks_for_token)
-
-
 def start_time(prepared: PreparedLaunch, record: RunRecord, *, on_one_machine: bool) -> Datacenter:
     """Record that emulated time begins now, and return the datacenter with its date.
 
-    Raises ``InvalidInput`` for a speed that several machines cannot keep, and ``Refused`` for a
-    resume on them.
+    Raises ``InvalidInput`` for a speed that several machines cannot keep.
     """
     datacenter, origin = prepared.datacenter, Origin.now()
     if not on_one_machine:
-        if prepared.record.resumed_from:
-            raise Refused(
-                "a datacenter cannot be resumed on several machines; launch it on this one alone"
-            )
         if prepared.too_fast:
             raise InvalidInput(prepared.too_fast)
+        origin = origin.earlier(prepared.record.began_s / datacenter.speed)
     elif (first := page_of_other_site(datacenter, second=prepared.second_site)) is not None:
         first.share_with(record.folder)
     else:

@@ -8,7 +8,7 @@ from cluster.live.actors.stores import LiveStores
 from cluster.live.launch.own_services import OwnServices
 from cluster.live.launch.placement import Placement
 from cluster.live.launch.power_supply import PowerSupply
-from cluster.live.launch.racks import Racks
+from cluster.live.launch.racks import OtherMachines, Racks
 from cluster.live.launch.ray_connection import LiveActor, RayConnection
 from cluster.live.launch.role_processes import RoleProcesses
 from cluster.live.launch.run_record import RunRecord
@@ -32,6 +32,7 @@ class Supervision:
         ray: RayConnection,
         placement: Placement,
         terms: Terms | None,
+        machines: OtherMachines | None = None,
     ) -> None:
         self._datacenter = LaunchedDatacenter(datacenter)
         self._layout = layout
@@ -48,7 +49,9 @@ class Supervision:
             Incarnations.open(LiveStores(record.folder)),
             record.clock.now,
         )
-        self._racks = Racks(datacenter, layout, record, self.supply, self._processes.change_hosts)
+        self._racks = Racks(
+            datacenter, layout, record, self.supply, self._processes.change_hosts, machines=machines
+        )
 
     async def adopt_hosts(self, running: Mapping[str, LiveActor]) -> None:
         """Take over the processes of hosts among those that are ``running``."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import Path
 
-from cluster.live.run.run_state import read
-from cluster.runtime.parties import SITE_MARK, VRM
+from cluster.live.run.run_state import RunState, read
+from cluster.runtime.parties import ARBITER, BMC, GATEWAY, SITE_MARK, VRM
 from fusion.errors import FusionError, NotFound
 
 #: Socket in the folder of all datacenters that is never created: calls to it fail at once.
@@ -16,7 +16,8 @@ _NOBODY = ".nobody"
 class AddressBook:
     """Resolves names through the run-state file, which is read again after every change.
 
-    Machines without that file use the addresses given at the start.
+    Without that file, it has the addresses given at the start. A ``secure`` process has the files
+    for TLS, and calls other machines directly, which spares the relays most of the traffic.
 
     ``party@site`` is a party of another datacenter on this machine, and ``vrm@host:port`` its VRM
     at that address, which has to be on loopback unless calls are ``secure``. Such parties come and
@@ -29,12 +30,17 @@ class AddressBook:
         self._sites: dict[str, AddressBook] = {}
         self._given = dict(given)
         self._addresses: Mapping[str, str] = self._given
+        self._direct: Mapping[str, str] = {}
         self._seen: tuple[int, int] = (0, 0)
 
     def __call__(self, name: str) -> str:
         """Return the ``host:port`` of ``name``. Raises ``NotFound``."""
         if SITE_MARK in name:
             return self._elsewhere(*name.split(SITE_MARK, 1))
+        address = self._on_loopback(name)
+        return self._direct.get(address) or address
+
+    def _on_loopback(self, name: str) -> str:
         self._refresh()
         address = self._addresses.get(name) or self._given.get(name)
         if address is None:
@@ -43,7 +49,7 @@ class AddressBook:
 
     def sharing(self, name: str) -> frozenset[str]:
         """Return all names that lead to the process of ``name``. Raises ``NotFound``."""
-        address = self(name)
+        address = self(name) if SITE_MARK in name else self._on_loopback(name)
         known = {**self._given, **self._addresses}
         return frozenset(each for each, where in known.items() if where == address)
 
@@ -67,11 +73,27 @@ class AddressBook:
             status = self._file.stat()
             seen = (status.st_mtime_ns, status.st_ino)
             if seen != self._seen:
-                self._addresses = read(self._file).addresses
+                state = read(self._file)
+                self._addresses = state.addresses
+                self._direct = _direct_routes(state) if self._secure else {}
                 self._seen = seen
         except (OSError, FusionError):
-            self._addresses = self._given  # on another machine, or the run has just ended
+            self._addresses = self._given  # the run has just ended
             self._seen = (0, 0)
+
+
+def _direct_routes(state: RunState) -> dict[str, str]:
+    """Return the routes that calls can take without a relay.
+
+    Pairs, and the parties beside the supervisor, can move to another machine. A relay then breaks
+    their connections, so that no caller waits for the former one.
+    """
+    if not state.nodes:
+        return state.routes
+    nodes = (node for pair in state.nodes.values() for node in pair)
+    moving = {VRM, BMC, ARBITER, GATEWAY, *state.nodes, *nodes}
+    staying = {address for name, address in state.addresses.items() if name not in moving}
+    return {address: target for address, target in state.routes.items() if address in staying}
 
 
 def is_loopback(address: str) -> bool:

@@ -100,8 +100,8 @@ class LiveNetwork:
     ``address_of`` returns the ``host:port`` of a name; it is called for every channel, so that a
     peer with a new address is found. Time limits of calls are kept by ``clock``; without one, they
     are deadlines of gRPC in wall seconds. Addresses beyond 127.0.0.1 require ``tls``.
-    ``public_address`` is a second address of this party, for other machines or for the namespaces
-    of ``cabling``. Outgoing calls are subject to ``faults``, whose watch starts with the first
+    ``public_address`` is a second address of this party, in the namespaces of ``cabling``.
+    Outgoing calls are subject to ``faults``, whose watch starts with the first
     server. With ``names``, they send these as those of their caller. Servers listen at the host
     ``behind_relay`` alone if there is one: its relay forwards their ports of loopback.
     """

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from pathlib import Path
 
 from fusion.policy.balancing.settings import BalancingSettings
 from fusion.policy.balancing.state import ClusterState, Plan
@@ -15,11 +16,12 @@ from fusion.spec import ClusterSpec, Datacenter
 class Setup:
     """Clusters with the policies that they name, and the time limit to load these.
 
-    ``datacenter`` has no hosts.
+    ``datacenter`` has no hosts. The folder ``run`` may have the files of another machine.
     """
 
     datacenter: Datacenter
     limit_s: float
+    run: Path | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -34,7 +34,7 @@ class LivePolicies:
     def __init__(self, datacenter: Datacenter, logs: Path) -> None:
         self._report: Report = lambda cluster, why: None
         self._processes: dict[str, PolicyProcess] = {}  # by cluster
-        for number, (_, names, setup) in enumerate(_setups(datacenter), 1):
+        for number, (_, names, setup) in enumerate(_setups(datacenter, logs.parent), 1):
             process = PolicyProcess(setup, logs / f"policies-{number}.log")
             process.load()  # early, since libraries of agents may take seconds
             self._processes |= dict.fromkeys(names, process)
@@ -96,9 +96,12 @@ class LivePolicies:
             raise InvalidInput(str(mistake))
 
 
-def check(datacenter: Datacenter) -> None:
-    """Load the policies of users once, in processes that end then. Raises ``InvalidInput``."""
-    for named, _, setup in _setups(datacenter):
+def check(datacenter: Datacenter, run: Path | None = None) -> None:
+    """Load the policies of users once, in processes that end then. Raises ``InvalidInput``.
+
+    The folder ``run`` may have their files from another machine.
+    """
+    for named, _, setup in _setups(datacenter, run):
         process = PolicyProcess(setup, Path(os.devnull))
         try:
             process.load().result()
@@ -108,7 +111,9 @@ def check(datacenter: Datacenter) -> None:
             process.end()
 
 
-def _setups(datacenter: Datacenter) -> Iterator[tuple[Sequence[str], Sequence[str], Setup]]:
+def _setups(
+    datacenter: Datacenter, run: Path | None
+) -> Iterator[tuple[Sequence[str], Sequence[str], Setup]]:
     """Yield the references and the clusters that share a process, and what it gets."""
     groups: dict[tuple[str, ...], list[str]] = {}
     for cluster in datacenter.clusters:
@@ -119,4 +124,4 @@ def _setups(datacenter: Datacenter) -> Iterator[tuple[Sequence[str], Sequence[st
             cluster if cluster.name in names else replace(cluster, policy="")
             for cluster in datacenter.clusters
         )
-        yield named, names, Setup(Datacenter(datacenter.name, clusters, hosts=()), LOAD_S)
+        yield named, names, Setup(Datacenter(datacenter.name, clusters, hosts=()), LOAD_S, run)

@@ -26,6 +26,7 @@ from cluster.live.policies.messages import (
     Setup,
     Start,
 )
+from cluster.runtime.policies import files
 from cluster.runtime.policies import loading as policy
 from cluster.runtime.policies.in_process import DirectPolicies
 from fusion.errors import InvalidInput
@@ -66,6 +67,8 @@ class Decider:
     def __init__(self, setup: Setup) -> None:
         self._failure = ""
         self._policies = DirectPolicies()
+        if setup.run is not None:
+            files.receive_stored(setup.run)
         try:
             sources = policy.all_sources(setup.datacenter)
             self._policies = DirectPolicies.of(setup.datacenter, sources)

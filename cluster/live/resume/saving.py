@@ -29,7 +29,7 @@ def check_single_site(run: Path) -> None:
         )
 
 
-def _make_room(run: Path, stores: Iterable[str], parent: Path) -> None:
+def make_room(run: Path, stores: Iterable[str], parent: Path) -> None:
     """Create the folder of states. Raises ``Unwritten`` if a state would fill the disk, so that
     time had to stand still.
     """
@@ -46,19 +46,20 @@ def _make_room(run: Path, stores: Iterable[str], parent: Path) -> None:
         parent.mkdir(mode=0o700, exist_ok=True)
 
 
-def save_run(run: Path, folder: Path) -> Manifest:
+def save_run(run: Path, folder: Path, stores: Path | None = None) -> Manifest:
     """Save a run that is paused or has ended as the state in ``folder``.
 
-    Raises ``FusionError``; a former state in that folder then remains.
+    Its ``stores`` may be in a folder of their own. Raises ``FusionError``; a former state in
+    ``folder`` then remains.
     """
     check_single_site(run)
     datacenter = runs.datacenter_of(run)
 
     def copy_stores(draft: Path) -> Moment:
-        runs.copy_stores(run, stores_of(datacenter), draft)
+        runs.copy_stores(stores or run, stores_of(datacenter), draft)
         save_data(run, draft)
         return runs.moment_of(run)  # afterwards, so that no store has a later instant
 
-    _make_room(run, stores_of(datacenter), folder.parent)
+    make_room(run, stores_of(datacenter), folder.parent)
     with locked(folder.parent):
         return write_state(folder, datacenter, launch_record(run).inputs, copy_stores)

@@ -13,11 +13,14 @@ from pathlib import Path
 from typing import NamedTuple
 from urllib.parse import quote
 
-LOGIN, TOKEN = "api/login.json", "console-token"
+LOGIN, TOKEN, RUN_TOKEN = "api/login.json", "console-token", "run-token"
 KEYS = ("api/key.pem", "console/key.pem")
 
 #: Files below the folder of a run.
-CREDENTIALS = (LOGIN, TOKEN, "console/sessions.json", *KEYS)
+CREDENTIALS = (LOGIN, TOKEN, RUN_TOKEN, "console/sessions.json", *KEYS)
+
+#: File of a supervisor, which has the login too. It stays, since a restarted supervisor needs it.
+PLAN = "supervisor.plan"
 
 _FINGERPRINTS = "fingerprints.json"
 
@@ -52,13 +55,14 @@ def spellings(secret: str) -> set[str]:
 
 
 def secrets_of(folder: Path) -> list[str]:
-    """Return the password and the token of the run in ``folder``, as far as they can be read."""
+    """Return the password and the tokens of the run in ``folder``, as far as they can be read."""
     found = []
     with suppress(OSError, ValueError, KeyError, TypeError):
         password = str(json.loads((folder / LOGIN).read_bytes())["password"])
         found += [password, sha256(password.encode()).hexdigest()]  # clients send either
-    with suppress(OSError, ValueError):
-        found.append((folder / TOKEN).read_text(encoding="ascii").strip())
+    for name in (TOKEN, RUN_TOKEN):
+        with suppress(OSError, ValueError):
+            found.append((folder / name).read_text(encoding="ascii").strip())
     return [secret for secret in found if secret]
 
 

@@ -1,4 +1,4 @@
-"""End of a datacenter: the request to its relay, and the instant on the clock of its VRM."""
+"""End of a datacenter: the requests to its relay, and the instant on the clock of its VRM."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from pathlib import Path
 
 _FILE = "ended"
 _REQUEST = "end-requested"
+_HALT = "halt-requested"
 
 
 def request_end(folder: Path) -> None:
@@ -16,6 +17,19 @@ def request_end(folder: Path) -> None:
 
 def end_is_requested(folder: Path) -> bool:
     return (folder / _REQUEST).exists()
+
+
+def request_halt(folder: Path) -> None:
+    """Have the relay of the run in ``folder`` end all roles on all machines, but no relay."""
+    (folder / _HALT).touch(0o600)
+
+
+def halt_is_requested(folder: Path) -> bool:
+    return (folder / _HALT).exists()
+
+
+def confirm_halt(folder: Path) -> None:
+    (folder / _HALT).unlink(missing_ok=True)
 
 
 def save_end(folder: Path, at_s: float) -> None:

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.healed_faults import HealedFaults
+from cluster.live.run.machines import machines_of
 from cluster.live.run.permissions import write_private
 from cluster.live.run.process_table import alive, myself
 from cluster.live.run.run_state import RecordedProcess
@@ -28,6 +29,7 @@ class ExperimentRegistry:
 
     def __init__(self, folder: Path) -> None:
         """``folder`` is that of the run."""
+        self._run = folder
         self._folder = folder / _FOLDER
         self._faults = FaultRegistry(folder)
         self._healed = HealedFaults(folder)
@@ -49,7 +51,8 @@ class ExperimentRegistry:
         """Return the names of running experiments, and entries such as ``host_hang by hand`` for
         faults that none of them started. Unreadable records are skipped.
         """
-        running = self._running()
+        machines = machines_of(self._run)
+        running = {**self.running_here(), **(machines.experiments if machines else {})}
         return [*running.values(), *self._by_hand(set(running), now_s)]
 
     def spans(self, now_s: float, healed: int) -> list[FaultSpan]:
@@ -67,7 +70,8 @@ class ExperimentRegistry:
             ]
         return spans
 
-    def _running(self) -> dict[RecordedProcess, str]:
+    def running_here(self) -> dict[RecordedProcess, str]:
+        """Return the names of the experiments that run on this machine, by their commands."""
         found = {}
         for file in sorted(self._folder.glob("*.json")):
             with suppress(OSError, ValueError, TypeError, KeyError):

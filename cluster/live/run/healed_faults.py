@@ -41,6 +41,18 @@ class HealedFaults:
             return
         lasts_s = max(until_s - fault.at_s, 0.0) if fault.kind.spec.has_duration else 0.0
         text = json.dumps(to_records((replace(fault, lasts_s=lasts_s),)), indent=2) + "\n"
+        self.put(name, text)
+
+    def text_of(self, name: str) -> str:
+        """Return the content of the file of a kept fault, for another machine."""
+        return (self._folder / f"{name}.json").read_text(encoding="utf-8")
+
+    def names(self) -> list[str]:
+        """Return the names of the kept faults, in the order of their beginning."""
+        return sorted((file.stem for file in self._folder.glob(f"{_PREFIX}*.json")), key=_number)
+
+    def put(self, name: str, text: str) -> None:
+        """Keep the fault ``name`` with the content ``text``."""
         self._folder.mkdir(mode=0o700, exist_ok=True)
         draft = self._folder / f"draft-{os.getpid()}"
         write_private(draft, text)
@@ -66,7 +78,7 @@ class HealedFaults:
     @property
     def complete(self) -> bool:
         """Return whether none was deleted for lack of room."""
-        return all(_number(file.stem) <= KEPT for file in self._folder.glob(f"{_PREFIX}*.json"))
+        return all(_number(name) <= KEPT for name in self.names())
 
     def _file(self, number: int) -> Path:
         return self._folder / f"{_PREFIX}{number}.json"

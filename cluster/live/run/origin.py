@@ -14,7 +14,8 @@ class Origin:
     """An instant on two clocks: the monotonic one of a machine, and the calendar clock.
 
     Processes on that machine use the monotonic clock, which stops while the machine sleeps. So they
-    agree after a sleep or a correction of the calendar. Other machines use the calendar.
+    agree after a sleep or a correction of the calendar. Other machines get an origin on their
+    own clock from the supervisor, since their calendars may be wrong.
     """
 
     clock: str  # identity of the monotonic clock
@@ -24,6 +25,18 @@ class Origin:
     @staticmethod
     def now() -> Origin:
         return Origin(clock_space(), time.monotonic(), time.time())
+
+    @staticmethod
+    def ago(elapsed_s: float) -> Origin:
+        """Return the instant ``elapsed_s`` of wall time ago."""
+        return Origin.now().earlier(elapsed_s)
+
+    def earlier(self, by_s: float) -> Origin:
+        return replace(self, monotonic_s=self.monotonic_s - by_s, unix_s=self.unix_s - by_s)
+
+    def elapsed_s(self) -> float:
+        """Return the wall time since the instant."""
+        return time.monotonic() - self.here()
 
     def here(self) -> float:
         """Return the instant on the monotonic clock of this process."""

@@ -5,6 +5,7 @@ Models go with them: files beside a policy whose names are in it as text.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -38,7 +39,11 @@ _models: set[Path] = set()
 
 #: Files that came from another machine, and the folder with its models.
 _received: PolicyFiles | None = None
-_place: TemporaryDirectory[str] | None = None
+_place: Path | None = None
+_temporary: TemporaryDirectory[str] | None = None
+
+#: Folder in that of a run with the files from the machine of its launch, and their list there.
+_STORED, _INDEX = "policies", "index.json"
 
 
 def used() -> PolicyFiles:
@@ -47,7 +52,7 @@ def used() -> PolicyFiles:
     if size > MOST_BYTES:
         raise Refused(
             f"policies have {size / 2**30:.1f} GiB of models beside them, and other machines get "
-            "at most 1 GiB; run it here, without --ray-address"
+            "at most 1 GiB; use this machine alone, without --ray-address"
         )
     models = {path: path.read_bytes() for path in sorted(_models)}
     return PolicyFiles(dict(_texts), models, Path.cwd(), Path("~").expanduser())
@@ -55,16 +60,41 @@ def used() -> PolicyFiles:
 
 def receive(files: PolicyFiles) -> None:
     """Use ``files`` of another machine in place of those of this one."""
-    global _received, _place  # noqa: PLW0603 - a process runs the work of one other process
+    global _received, _place, _temporary  # noqa: PLW0603 - a process runs the work of one other process
     _received, _place = files, None
     if files.models:
         from tempfile import TemporaryDirectory
 
-        _place = TemporaryDirectory(prefix="fusion-models-")
-        for path, content in files.models.items():
-            copy = located(path)
-            copy.parent.mkdir(parents=True, exist_ok=True)
-            copy.write_bytes(content)
+        _temporary = TemporaryDirectory(prefix="fusion-models-")
+        _place = Path(_temporary.name)
+        _write(files.models, _place)
+
+
+def store(files: PolicyFiles, run: Path) -> None:
+    """Write ``files`` of another machine to the folder of a ``run``, for all its processes."""
+    _write({**files.texts, **files.models}, run / _STORED)
+    index = {"texts": [*files.texts], "models": [*files.models]}
+    text = json.dumps(index | {"folder": files.folder, "home": files.home}, default=str)
+    (run / _STORED / _INDEX).write_text(text, encoding="utf-8")
+
+
+def receive_stored(run: Path) -> bool:
+    """Use the files in the folder of a ``run`` in place of those of this machine, if it has any."""
+    global _received, _place  # noqa: PLW0603 - a process runs the work of one other process
+    if not (run / _STORED / _INDEX).exists():
+        return False
+    index, _place = json.loads((run / _STORED / _INDEX).read_bytes()), run / _STORED
+    texts = {Path(path): located(Path(path)).read_bytes() for path in index["texts"]}
+    models = dict.fromkeys(map(Path, index["models"]), b"")  # policies read them at their place
+    _received = PolicyFiles(texts, models, Path(index["folder"]), Path(index["home"]))
+    return True
+
+
+def _write(contents: Mapping[Path, bytes], place: Path) -> None:
+    for path, content in contents.items():
+        copy = place / path.relative_to(path.anchor)
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        copy.write_bytes(content)
 
 
 def current_folder() -> Path:
@@ -96,7 +126,7 @@ def text_of(path: Path) -> bytes:
 
 def located(path: Path) -> Path:
     """Return the path of a policy or model on this machine, where its models are beside it."""
-    return path if _place is None else Path(_place.name) / path.relative_to(path.anchor)
+    return path if _place is None else _place / path.relative_to(path.anchor)
 
 
 def models_of(path: Path, tree: ast.Module) -> tuple[Path, ...]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -19,29 +18,12 @@ from cluster.telemetry.observe.timing import Timing
 NO_SCRAPES = "{}\n"
 
 
-@dataclass(frozen=True, slots=True)
-class ScrapeTls:
-    """Certificates for scrapes between machines: Prometheus and processes verify each other."""
-
-    ca_file: str
-    cert_file: str
-    key_file: str
-    server_name: str
-
-
-def prometheus_yml(datacenter: str, discovery_url: str, tls: ScrapeTls | None = None) -> str:
+def prometheus_yml(datacenter: str, discovery_url: str) -> str:
     """Return a configuration that scrapes all processes of ``datacenter``."""
     job: dict[str, Any] = {
         "job_name": f"fusion-{datacenter}",
         "http_sd_configs": [{"url": discovery_url, "refresh_interval": f"{REFRESH_S}s"}],
     }
-    if tls is not None:
-        job["tls_config"] = {
-            "ca_file": tls.ca_file,
-            "cert_file": tls.cert_file,
-            "key_file": tls.key_file,
-            "server_name": tls.server_name,
-        }
     every = f"{SCRAPE_S}s"
     document = {
         "global": {

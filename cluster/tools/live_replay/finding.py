@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+import tempfile
+from dataclasses import replace
 from pathlib import Path
 
+from cluster.live.network.run_files import gather, stores_of_vrm
+from cluster.live.run.machines import machines_of
 from cluster.live.run.run_folder import runs_of
-from cluster.live.run.run_state import home, running
+from cluster.live.run.run_state import RunState, home, running
 from cluster.live.run.saved_datacenter import file_of
 from cluster.live.timing.shared_clock import clock_of
 from cluster.tools.live_replay.record import LiveRecord, read_live_record
+from fusion.errors import Refused
 
 
 def find_live_record(what: str) -> LiveRecord | None:
@@ -23,9 +28,23 @@ def find_live_record(what: str) -> LiveRecord | None:
         return None
     for run in running():
         if (named and run.datacenter == what) or folder.absolute() == Path(run.folder):
-            now_s = clock_of(run).now()
-            return read_live_record(Path(run.folder), now_s)
+            return _record_of_running(run)
     if folder.exists():
         return read_live_record(folder) if file_of(folder).is_file() else None
     ended = [run for run in runs_of(home() / what) if file_of(run).is_file()] if named else []
     return read_live_record(ended[-1]) if ended else None
+
+
+def _record_of_running(run: RunState) -> LiveRecord:
+    folder, now_s = Path(run.folder), clock_of(run).now()
+    if machines_of(folder) is None:
+        return read_live_record(folder, now_s)
+    with tempfile.TemporaryDirectory() as stores:
+        failures = gather(run, stores_of_vrm(run), Path(stores))
+        absent = [
+            f"a store of the VRM is on machine {it}, and {why}" for it, why in failures.items()
+        ]
+        if absent and not any(Path(stores).iterdir()):
+            raise Refused(f"{run.datacenter} cannot be repeated: {absent[0]}")
+        record = read_live_record(folder, now_s, Path(stores))
+    return replace(record, missing=[*absent, *record.missing])

@@ -14,11 +14,11 @@ from fusion.policy.active_standby import ACTIVE, PairRole
 
 def latest_node(folder: Path) -> Path | None:
     """Return the folder of the node with the latest records of a run: the one that is active in the
-    latest term. Without stores in the ``folder`` of the run, there is none.
+    latest term. A node that has never joined its pair, as on another machine, has no records.
     """
     places = [folder / node for node in VRM_NODES]
     found = [place for place in places if (place / f"{vrm_store.NAME}.sqlite").exists()]
-    return max(found, key=_position, default=None)
+    return max((place for place in found if _position(place)[0]), key=_position, default=None)
 
 
 def _position(node: Path) -> tuple[int, bool]:

@@ -9,15 +9,18 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import NamedTuple
 
+from cluster.live.network.run_files import GATHERED
 from cluster.live.run.ending import end_of
 from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.launch_record import launch_record
+from cluster.live.run.machines import machines_of
 from cluster.live.run.saved_datacenter import file_of, load_datacenter
 from cluster.roles.vrm.request_log import log as request_log
 from cluster.roles.vrm.request_log.log import AcceptedRequest
 from cluster.roles.vrm.tasks import store as vrm_store
 from cluster.rpc.v1 import common_pb2
+from cluster.runtime.policies.files import receive_stored
 from cluster.runtime.policies.loading import all_sources
 from cluster.simulated.runs.changes import AddedFault, FollowedChoices, in_order
 from cluster.simulated.runs.manifest import Manifest
@@ -90,9 +93,12 @@ class LiveRecord:
         return Manifest(self.request, "", self.request.for_s, current_origin(self.inputs))
 
 
-def read_live_record(folder: Path, until_s: float | None = None) -> LiveRecord:
+def read_live_record(
+    folder: Path, until_s: float | None = None, stores: Path | None = None
+) -> LiveRecord:
     """Return the record in the ``folder`` of a run: until now if it runs, until its end otherwise.
 
+    ``stores`` is the folder with those of the VRM, if they are not the run's own or gathered ones.
     Raises ``Refused`` where an earlier version launched it, which had no log, and for a resume.
     """
     if origin := launch_record(folder).resumed_from:
@@ -101,14 +107,16 @@ def read_live_record(folder: Path, until_s: float | None = None) -> LiveRecord:
             "at the launch; a resumed run cannot be repeated"
         )
     datacenter = as_recorded(load_datacenter(folder))
-    vrm = _read_vrm(folder, paired=datacenter.standby_vrm)
+    stores = stores or (folder / GATHERED if (folder / GATHERED).is_dir() else folder)
+    vrm = _read_vrm(folder.parent.name, stores, paired=datacenter.standby_vrm)
     healed = HealedFaults(folder)
     faults, active = healed.faults(), [each.fault for each in FaultRegistry(folder).faults()]
     if until_s is None:
         until_s = end_of(folder) or _last_s(vrm, [*faults, *active])
     lasting = [replace(fault, lasts_s=2 * until_s) for fault in active]
     record = repetition(datacenter, vrm, [*faults, *lasting], until_s)
-    missing = [*record.missing, *_changed_policies(datacenter, folder)]
+    changed = () if receive_stored(folder) else _changed_policies(datacenter, folder)
+    missing = [*_absent_machines(folder), *record.missing, *changed]
     if not healed.complete:
         missing.insert(0, "the oldest faults were deleted for lack of room")
     inputs = inputs_of(str(file_of(folder)), datacenter, None)
@@ -140,6 +148,13 @@ def repetition(
     )
 
 
+def _absent_machines(folder: Path) -> Iterator[str]:
+    """Yield a sentence for each time in which a machine did not answer, which no fault caused."""
+    machines = machines_of(folder)
+    for machine, from_s, _ in machines.silences if machines else ():
+        yield f"machine {machine} did not answer from {from_s:.1f} s on, which is not repeated"
+
+
 def _changed_policies(datacenter: Datacenter, folder: Path) -> Iterator[str]:
     """Yield a sentence for each policy whose file was written after the launch."""
     launched_at = file_of(folder).stat().st_mtime
@@ -151,15 +166,13 @@ def _changed_policies(datacenter: Datacenter, folder: Path) -> Iterator[str]:
             )
 
 
-def _read_vrm(folder: Path, *, paired: bool) -> VrmRecord:
-    name = folder.parent.name
+def _read_vrm(name: str, folder: Path, *, paired: bool) -> VrmRecord:
+    node = latest_node(folder) if paired else folder
+    if node is None or not (node / f"{vrm_store.NAME}.sqlite").exists():
+        raise Refused(
+            f"this machine has no store of the VRM of {name}, so there is nothing to repeat here"
+        )
     if paired:
-        node = latest_node(folder)
-        if node is None:
-            raise Refused(
-                f"the VRM of {name} has a standby, and both stores are on other machines, so it "
-                "cannot be repeated here"
-            )
         with closing(_opened(node, vrm_store.NAME)) as store:
             if not store.execute("SELECT 1 FROM sqlite_master WHERE name = 'requests'").fetchall():
                 raise Refused(_without_log(name))

@@ -61,8 +61,7 @@ def judge(experiment: Experiment, control: Run, run: Run) -> Verdict:
     if (stalls := (*run.stalls, *control.stalls)) and not (run.aborted or run.violations):
         judgement, why = (
             INCONCLUSIVE,
-            f"The machine that runs the experiment was overloaded: {stalls[0]}, although no fault "
-            "caused it.",
+            f"A machine was overloaded or cut off: {stalls[0]}, although no fault caused it.",
         )
     doubts = [each.programs.doubt for each in (run, control) if each.programs is not None]
     if any(doubts) and not (run.aborted or run.violations):

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from cluster.cli.chaos import launch
+from cluster.cli.chaos.live_options import LiveOptions
 from cluster.files import datacenter as datacenter_file
 from cluster.tools.chaos.file import Loaded, load
 from cluster.tools.chaos.live.clients import choose_clients
@@ -40,7 +41,7 @@ def place(
     monkeypatch.setattr(launch, "running", lambda: states)
     monkeypatch.setattr(launch.processes, "alive", lambda _: True)
     monkeypatch.setattr(launch, "load_datacenter", lambda folder: by_name[folder.name])
-    return launch._place_of(loaded, options.pop("speed", None), **options)
+    return launch._place_of(loaded, LiveOptions(**options))
 
 
 def test_the_running_datacenter_is_used_if_it_is_the_same(

@@ -15,15 +15,12 @@ from typing import TypeVar
 
 import pytest
 
-from cluster.files.datacenter.loader import NO_FILE, load
-from cluster.live.chaos import process_lookup
 from cluster.live.chaos.injector import LiveInjector
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.process_table import alive, identify, myself, stopped
 from cluster.live.run.run_state import RecordedProcess, RunState
-from cluster.live.run.saved_datacenter import save_datacenter
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkCut
 from fusion.chaos.faults.schedule import Fault
@@ -161,7 +158,7 @@ def test_what_cannot_be_undone_is_told_and_stays_written_down(run: RunState) -> 
 
 def test_nothing_is_left_of_a_fault_that_cannot_begin(run: RunState) -> None:
     async def play(injector: LiveInjector) -> None:
-        with pytest.raises(Refused, match="cna-02 has no living process on this machine"):
+        with pytest.raises(Refused, match="cna-02 has no living process"):
             await injector.inject(Fault(FaultKind.HOST_HANG, 0.0, 1.0, ("cna-01", "cna-02")))
         with pytest.raises(NotFound, match="called cna-99"):
             await injector.inject(Fault(FaultKind.HOST_HANG, 0.0, 1.0, ("cna-99",)))
@@ -206,30 +203,15 @@ def test_records_hold_every_kind_of_parameters(run: RunState) -> None:
         book.fault(first.name)
 
 
-@pytest.mark.parametrize("relayed", [False, True])
-@pytest.mark.parametrize(
-    "fault",
-    [
-        Fault(FaultKind.PARTITION, 0.0, 9.0, ("cna-02",), LinkCut(peers=("cna-01",))),
-        Fault(FaultKind.PARTITION, 0.0, 9.0, ("cna-01",), LinkCut(peers=("cna-02",))),
-        Fault(FaultKind.UPLINK_DOWN, 0.0, 9.0, ("cna-01.eth0", "cna-02.eth0")),
-    ],
-)
-def test_a_fault_with_an_end_on_another_machine_is_refused(
-    run: RunState, fault: Fault, relayed: bool, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    nics = [{"name": "eth0", "link": "10Gbit/s"}]
-    hosts = [{"name": "cna-0{}", "count": 2, "cores": 8, "memory": "64GiB", "nics": nics}]
-    keys = {"datacenter": "small", "hosts": hosts, "networks": {}}
-    save_datacenter(load(NO_FILE, replaced=keys), Path(run.folder))
-    far, run = "127.0.0.2:1", replace(run, ray_address="auto")
-    monkeypatch.setattr(process_lookup, "is_here", lambda host: host != "127.0.0.2")
-    if relayed:
-        run = replace(run, routes={run.addresses["cna-02"]: far})
-    else:
-        run = replace(run, addresses=run.addresses | {"cna-02": far})
-    run.save()
+def test_a_fault_that_has_failed_to_begin_is_not_kept_for_a_repetition(run: RunState) -> None:
+    reboot = Fault(FaultKind.REBOOT, 0.0, 0.0, ("cna-02",))  # it has no power
+    with pytest.raises(Refused):
+        with_injector(run, lambda injector: injector.inject(reboot))
+    assert (FaultRegistry.of(run).faults(), HealedFaults(Path(run.folder)).faults()) == ([], ())
 
-    with pytest.raises(Refused, match="cannot be applied to cna-02 on another machine"):
-        with_injector(run, lambda injector: injector.inject(fault))
-    assert FaultRegistry.of(run).faults() == []
+
+def test_machines_that_an_older_version_has_launched_get_no_fault(run: RunState) -> None:
+    run = replace(run, ray_address="auto", tls={"ca": "", "certificate": "", "key": ""})
+    with pytest.raises(Refused, match="an older version"):
+        with_injector(run, lambda injector: injector.inject(HANG))
+    assert not stopped(run.processes[0])

@@ -224,12 +224,12 @@ def test_what_nobody_can_feel_here_is_refused(run: RunState) -> None:
     node = Fault(FaultKind.NODE_LOSS, 0.0, 9.0, ("cna-01",))
 
     async def play(injector: LiveInjector, machine: Machine) -> None:
-        with pytest.raises(Refused, match="cna-01 has no running process on this machine"):
+        with pytest.raises(Refused, match="cna-01 has no running process"):
             await injector.inject(stolen)
         with pytest.raises(Refused, match="launch it on a cluster of several with 'fusion up --r"):
             await injector.inject(node)
         replace(run, ray_address="10.0.0.1:6379").save()
-        with pytest.raises(Refused, match="cna-01 is on no Ray node of this machine"):
+        with pytest.raises(Refused, match="cna-01 has no living process"):
             await injector.inject(node)
         assert injector.under_way() == []
 

@@ -1,9 +1,10 @@
-"""Datacenters with a standby on a Ray cluster, which outlive the machine of their launch.
+"""Datacenters on several machines, and those with a standby on any existing Ray cluster.
 
-A standby is of little use if the whole datacenter ends with the machine on which somebody launched
-it. For such datacenters, the work of the launcher moves into the Ray cluster. Start with
-``hand_over``, and then read ``supervisor`` and ``relay``.
+For these, the work of the launcher moves into the Ray cluster: a *supervisor* starts all processes
+and keeps the book of faults. A *relay* on each machine keeps the files of the run there, forwards
+the ports of loopback to wherever their parties run, and signals the processes of its machine. So
+commands and roles work on each machine as they do on a laptop.
 
-The launcher hands over to a *supervisor* on Ray's head node. A *relay* on each machine keeps the
-state of the run there, and forwards the ports of loopback to wherever their parties run.
+Start with ``hand_over``, and then read ``supervisor`` and ``relay``; for faults, ``fault_book`` and
+``fault_mirror``.
 """

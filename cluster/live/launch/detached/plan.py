@@ -3,19 +3,20 @@
 from __future__ import annotations
 
 import os
+import pickle
 from dataclasses import dataclass
 from pathlib import Path
 
 from cluster.live.launch.side_programs import ProgramPorts
 from cluster.live.network.tls import Tls
+from cluster.live.run.credentials import PLAN
+from cluster.live.run.launch_record import LaunchRecord
 from cluster.live.run.layout import ProcessLayout
 from cluster.live.run.machine import is_here
 from cluster.live.run.run_state import RunState, home
 from cluster.live.servers.login import Login
+from cluster.runtime.policies.files import PolicyFiles
 from fusion.spec import Datacenter
-
-#: Names of the actors. That of a relay ends with the address of its machine.
-SUPERVISOR, RELAY = "supervisor@head", "relay@"
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,3 +59,21 @@ class Plan:
     login: Login
     launchers_node: str
     variables: dict[str, str]
+    record: LaunchRecord
+    token: str  # of the run
+    policies: PolicyFiles | None  # None: there are none, or no other machines
+
+    def save(self, run: Path) -> None:
+        """Write it to the folder of a ``run``, for a supervisor that is restarted."""
+        draft = run / f"{PLAN}.new"  # half a plan would fail every restart
+        draft.write_bytes(pickle.dumps(self))
+        draft.replace(run / PLAN)
+
+
+def saved_plan(run: Path) -> Plan | None:
+    """Return the plan in the folder of a ``run``, if it has one."""
+    try:
+        plan: Plan = pickle.loads((run / PLAN).read_bytes())
+    except FileNotFoundError:
+        return None
+    return plan

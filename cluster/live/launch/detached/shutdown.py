@@ -13,23 +13,22 @@ import asyncio
 import os
 import re
 import sys
-from contextlib import suppress
 from pathlib import Path
 
 import structlog
 
 from cluster.live.launch import ray_address
-from cluster.live.launch.detached.plan import RELAY, SUPERVISOR
-from cluster.live.launch.ray_connection import LiveActor, RayConnection
+from cluster.live.launch.ray_connection import LiveActor, RayConnection, error_summary
 from cluster.live.launch.steps import leave
+from cluster.live.run.machines import RELAY, SUPERVISOR
 from cluster.live.run.process_table import listed
 from cluster.live.run.processes import RayShutdown
 from fusion.errors import FusionError, InvalidInput, NothingRuns, Refused
 
 log = structlog.get_logger()
 
-#: Time limits for a relay to clean up its machine, which may be lost, and for all steps.
-_RELAY_S, _ALL_S = 8.0, 25.0
+#: Time limits for each step of a relay, whose machine may be lost, and for all steps.
+_RELAY_S, _ALL_S = 7.0, 28.0
 _NAMESPACE = re.compile(r"fusion-(.+)-run-\d+-\d+-\d+")
 
 
@@ -40,24 +39,61 @@ async def end_datacenter(ray: RayConnection, namespace: str, last: str = "") -> 
     """
     try:
         async with asyncio.timeout(_ALL_S):  # noqa: TID251 - time has ended
-            for supervisor in await ray.find(namespace):
-                if supervisor.name == SUPERVISOR != last:
-                    await supervisor.kill()  # first, since it would start the others again
-            actors = await ray.find(namespace)
-            relays = [actor for actor in actors if actor.name.startswith(RELAY)]
-            later = [actor for actor in actors if actor in relays or actor.name == last]
-            await asyncio.gather(*(actor.kill() for actor in actors if actor not in later))
-            await asyncio.gather(*map(_clean_up, relays))
+            answering, later = await _halt(ray, namespace, last)
+            await _answering(answering, "gather")
+            await _answering([it for it in later if it.name.startswith(RELAY)], "end")
             for actor in sorted(later, key=lambda actor: actor.name == last):
                 await actor.kill()
     except TimeoutError:
         log.error("Ray does not end the processes of the datacenter", within_s=_ALL_S)
 
 
-async def _clean_up(relay: LiveActor) -> None:
-    with suppress(Exception):  # its machine is lost
-        async with asyncio.timeout(_RELAY_S):  # noqa: TID251 - time has ended
-            await relay.ask("end")
+async def halt_datacenter(ray: RayConnection, namespace: str) -> None:
+    """End all actors of ``namespace`` but the relays, which go on serving their files."""
+    try:
+        async with asyncio.timeout(_ALL_S):  # noqa: TID251 - time has ended
+            await _halt(ray, namespace, "")
+    except TimeoutError:
+        log.error("Ray does not end the roles of the datacenter", within_s=_ALL_S)
+
+
+async def has_supervisor(ray: RayConnection, namespace: str) -> bool:
+    """Return whether the supervisor lives, or Ray may restart it; without an answer, it may."""
+    try:
+        return any(actor.name == SUPERVISOR for actor in await ray.find(namespace))
+    except Exception as error:
+        log.error("Ray does not list its actors", reason=error_summary(error))
+        return True
+
+
+async def _halt(
+    ray: RayConnection, namespace: str, last: str
+) -> tuple[list[LiveActor], list[LiveActor]]:
+    """End supervisor and roles; return the relays that answer, and all actors that are left."""
+    for supervisor in await ray.find(namespace):
+        if supervisor.name == SUPERVISOR != last:
+            await supervisor.kill()  # first, since it would start the others again
+    actors = await ray.find(namespace)
+    relays = [actor for actor in actors if actor.name.startswith(RELAY)]
+    later = [actor for actor in actors if actor in relays or actor.name == last]
+    await asyncio.gather(*(actor.kill() for actor in actors if actor not in later))
+    return await _answering(relays, "halt"), later
+
+
+async def _answering(relays: list[LiveActor], method: str) -> list[LiveActor]:
+    """Call a method of all ``relays``, and return those that have answered in time."""
+
+    async def answers(relay: LiveActor) -> bool:
+        try:
+            async with asyncio.timeout(_RELAY_S):  # noqa: TID251 - time has ended
+                await relay.ask(method)
+        except Exception as error:  # its machine is lost
+            log.error("a relay does not answer", relay=relay.name, reason=error_summary(error))
+            return False
+        return True
+
+    answered = await asyncio.gather(*map(answers, relays))
+    return [relay for relay, has in zip(relays, answered, strict=True) if has]
 
 
 def main() -> int:

@@ -1,4 +1,4 @@
-"""Stalls of processes during an experiment on several machines, where time waits for nobody."""
+"""Stalls and silences during an experiment on several machines, where time waits for nobody."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ import grpc
 
 from cluster.live.network.network import LiveNetwork
 from cluster.live.network.tls import Tls
+from cluster.live.run.machines import Silence
 from cluster.live.run.run_state import RunState
 from cluster.rpc.v1.time_pb2 import ListDelaysRequest
 from cluster.rpc.v1.time_pb2_grpc import DelaysStub
@@ -45,6 +46,15 @@ async def delays_of_processes(state: RunState) -> dict[str, Delays]:
         return dict(zip(names, await asyncio.gather(*map(ask, names)), strict=True))
     finally:
         await network.close()
+
+
+def silences_in(run: Run, silences: Iterable[Silence]) -> Iterator[str]:
+    """Yield a sentence for each time in which a machine did not answer during ``run``."""
+    lasted_s = run.looks[-1].at_s if run.looks else 0.0
+    for machine, from_s, until_s in silences:
+        if from_s - run.began_s < lasted_s and (until_s is None or until_s > run.began_s):
+            at = format_duration(round(max(from_s - run.began_s, 0.0), 1))
+            yield f"machine {machine} did not answer from {at} on"
 
 
 def stalls_in(run: Run, delays: Mapping[str, Delays], heartbeat_s: float) -> Iterator[str]:

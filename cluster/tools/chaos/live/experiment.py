@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from cluster.api.worlds.remote import RemoteConnection
+from cluster.live.chaos.shared_book import present_machines
 from cluster.live.launch.raised_alerts import raised_alerts
 from cluster.live.network.addresses import AddressBook
 from cluster.live.network.network import LiveNetwork
@@ -32,7 +33,7 @@ from cluster.tools.chaos.live.clients import (
     choose_clients,
     needs_own_gateway,
 )
-from cluster.tools.chaos.live.delays import delays_of_processes, stalls_in
+from cluster.tools.chaos.live.delays import delays_of_processes, silences_in, stalls_in
 from cluster.tools.chaos.live.precision import Precision
 from cluster.tools.chaos.live.site_checks import violations_of_sites
 from cluster.tools.chaos.programs import ExperimentPrograms
@@ -143,6 +144,8 @@ async def carry_out(
         command += ["--speed", f"{clock.speed:g}"]
     if run.cabling is not None:
         command.append("--netns")
+    if run.tls:
+        command += ["--ray-address", run.ray_address]
     if loaded.datacenter.programs is not None:
         command.append("--run-programs")
     return Evidence(
@@ -221,4 +224,8 @@ async def _with_waits(
         after_s = status_of(clock).waited_s
         return replace(run, waited_s={why: after_s[why] - before_s[why] for why in after_s})
     delays = {"the experiment": list(clock.watch.delays), **await delays_of_processes(state)}
-    return replace(run, stalls=tuple(stalls_in(run, delays, datacenter.heartbeat_interval_s)))
+    machines = await present_machines(state)
+    silences = silences_in(run, machines.silences if machines else ())
+    return replace(
+        run, stalls=(*silences, *stalls_in(run, delays, datacenter.heartbeat_interval_s))
+    )

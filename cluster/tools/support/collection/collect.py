@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Sequence
+from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -26,7 +27,7 @@ from cluster.tools.support.collection.history import history_entries
 from cluster.tools.support.collection.logs import collect_logs
 from cluster.tools.support.collection.parties import Answers, ask_parties
 from cluster.tools.support.collection.period import Period, period_of
-from cluster.tools.support.collection.places import note_absent_files
+from cluster.tools.support.collection.places import note_absent_files, with_all_machines
 from cluster.tools.support.collection.redaction import (
     Redaction,
     secrets_in_url,
@@ -57,23 +58,25 @@ def collect(
     """
     datacenter, absence = read_datacenter(run.folder)
     period = period_of(run, datacenter, last_s)
-    with packed(target) as path:
+    with packed(target) as path, ExitStack() as drafts:
         folder = Folder(path, _redaction(run), parts)
         if absence:
             folder.miss(NAME, absence)
         else:
             write_datacenter(datacenter, folder)
-        records = collect_state(run, period, folder)
-        entries = _read_history(run, period, folder, datacenter, records)
-        boxes = read_black_boxes(run.folder, records.vrm_file, folder)
+        whole = drafts.enter_context(with_all_machines(run, folder))
+        records = collect_state(whole, period, folder)
+        entries = collect_faults(run, period, folder)
+        entries += _read_history(whole, period, folder, datacenter, records)
+        boxes = read_black_boxes(whole.folder, records.vrm_file, folder)
         arrays = [array["name"] for array in datacenter.get("arrays", ())] or records.arrays
-        note_absent_files(run, arrays, records.roles, folder)
+        note_absent_files(run, whole, arrays, records.roles, folder)
 
         answers = _ask(run, arrays, _removed_hosts(datacenter), folder)
 
         hosts = [host["name"] for host in datacenter.get("hosts", ())]
         with folder.attempt(f"{BLACK_BOXES}/"):
-            entries += write_black_boxes([*boxes, *answers.boxes], hosts, period, folder)
+            entries += write_black_boxes(boxes, hosts, period, folder)
         _note_empty_parts(folder)
         environment = environment_of(run, period, folder.parts) | {"state_from": records.nodes}
         folder.write_document("environment.json", environment)
@@ -86,8 +89,8 @@ def collect(
 def _read_history(
     run: Run, period: Period, folder: Folder, datacenter: dict[str, Any], records: Records
 ) -> list[Entry]:
-    """Write faults and logs; return their entries with those of the ``records``."""
-    entries = [*collect_faults(run, period, folder), *history_entries(records.vrm)]
+    """Write the logs; return their entries with those of the ``records``."""
+    entries = [*history_entries(records.vrm)]
     events = records.vrm.get("events", ())
     stored = {without_clock(str(row.get("message"))) for row in events} - {""}
     logged = collect_logs(run, period, folder, _names(run))

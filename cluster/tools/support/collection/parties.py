@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Collection, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -15,15 +14,13 @@ from google.protobuf.message import DecodeError
 from cluster.live.network.addresses import is_loopback
 from cluster.live.network.network import LiveNetwork
 from cluster.live.network.tls import Tls
+from cluster.live.run.machines import far_machine_of
 from cluster.live.run.process_table import alive, stopped
 from cluster.live.run.run_state import RunState
 from cluster.rpc.methods import method_of
-from cluster.rpc.v1.black_boxes_pb2 import BlackBoxCopy, ReadBlackBoxesRequest
-from cluster.rpc.v1.black_boxes_pb2_grpc import BlackBoxesStub
 from cluster.runtime.parties import ARBITER, BMC, GATEWAY, LAUNCHER, VRM
 from cluster.tools.support.collection.folder import STATE, Folder
 from cluster.tools.support.collection.messages import all_types, document_of
-from cluster.tools.support.collection.places import machine_of
 
 #: Wall time for all answers together.
 PATIENCE_S = 2.0
@@ -48,7 +45,6 @@ class Answers:
 
     documents: dict[str, dict[str, Any]] = field(default_factory=dict)
     silent: dict[str, str] = field(default_factory=dict)
-    boxes: list[BlackBoxCopy] = field(default_factory=list)  # of hosts on other machines
 
 
 def ask_parties(state: RunState, arrays: Collection[str], folder: Folder) -> Answers:
@@ -58,8 +54,8 @@ def ask_parties(state: RunState, arrays: Collection[str], folder: Folder) -> Ans
     for name, address in state.addresses.items():
         names_at[address].append(name)  # hosts that share a process come after it
     kinds = {names[0]: _kind_of(names[0], state, arrays) for names in names_at.values()}
-    replies, boxes = asyncio.run(_ask_all(state, kinds))
-    answers = Answers(boxes=boxes)
+    replies = asyncio.run(_ask_all(state, kinds))
+    answers = Answers()
     for (process, *hosts), reply in zip(names_at.values(), replies, strict=True):
         if isinstance(reply, str):
             answers.silent |= dict.fromkeys((process, *hosts), _why(state, process, reply))
@@ -89,13 +85,8 @@ def _kind_of(name: str, state: RunState, arrays: Collection[str]) -> str:
     return _ARRAY if name in arrays or name in state.nodes else _HOSTS
 
 
-async def _ask_all(
-    state: RunState, kinds: Mapping[str, str]
-) -> tuple[list[dict[str, Any] | str], list[BlackBoxCopy]]:
-    """Return the answer of each process, or the reason why there is none.
-
-    With several machines, arrays are asked for their black boxes too: the files are elsewhere.
-    """
+async def _ask_all(state: RunState, kinds: Mapping[str, str]) -> list[dict[str, Any] | str]:
+    """Return the answer of each process, or the reason why there is none."""
     tls = Tls.recorded(state.tls)
     network = LiveNetwork(state.addresses.__getitem__, tls=tls)
 
@@ -112,18 +103,8 @@ async def _ask_all(
         except (OSError, DecodeError) as error:
             return f"cannot be asked: {error}"
 
-    async def boxes_of(array: str) -> Sequence[BlackBoxCopy]:
-        with suppress(grpc.aio.AioRpcError, OSError):  # its other question has the reason
-            read = BlackBoxesStub(network.channel(array)).ReadBlackBoxes
-            return [*(await read(ReadBlackBoxesRequest(), timeout=PATIENCE_S)).copies]
-        return ()
-
-    arrays = [name for name, kind in kinds.items() if kind == _ARRAY and state.tls]
     try:
-        replies, boxes = await asyncio.gather(
-            asyncio.gather(*map(ask, kinds)), asyncio.gather(*map(boxes_of, arrays))
-        )
-        return replies, [box for each in boxes for box in each]
+        return await asyncio.gather(*map(ask, kinds))
     finally:
         await network.close()
 
@@ -137,7 +118,7 @@ def _reason(failure: grpc.aio.AioRpcError) -> str:
 
 
 def _why(state: RunState, name: str, reason: str) -> str:
-    if machine := machine_of(state, name):
+    if machine := far_machine_of(state, name):
         return f"{reason}; it is on machine {machine}"
     if name in (BMC, ARBITER):
         return f"{reason}; the launcher serves it" + (

@@ -1,35 +1,38 @@
-"""Processes of a run whose files are not on this machine."""
+"""Files of a run on other machines: fetched while it runs, and else named as missing."""
 
 from __future__ import annotations
 
+import tempfile
 from collections import defaultdict
-from collections.abc import Collection
-from functools import cache
+from collections.abc import Collection, Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from pathlib import Path
 
-from cluster.live.network.addresses import is_loopback
-from cluster.live.run.machine import is_here
-from cluster.live.run.run_state import RunState
+from cluster.live.network.run_files import gather, logs_and_stores
+from cluster.live.run.machines import far_machine_of, machines_of
 from cluster.live.run.site_record import other_site
 from cluster.runtime.parties import GATEWAY, LAUNCHER, VRM
 from cluster.tools.support.collection.folder import LOGS, STATE, Folder
 from cluster.tools.support.runs import Run
 
-_is_here = cache(is_here)
 
-
-def machine_of(state: RunState, party: str) -> str:
-    """Return the address of the machine of ``party``; empty if that is this one."""
-    address = state.addresses.get(party, "")
-    for _ in range(2):  # the port of a pair may lead to that of its node
-        address = state.routes.get(address, address)
-    machine = address.rpartition(":")[0].strip("[]")
-    return "" if not machine or is_loopback(address) or _is_here(machine) else machine
+@contextmanager
+def with_all_machines(run: Run, folder: Folder) -> Iterator[Run]:
+    """Yield ``run`` in a folder with the logs, black boxes and databases of all its machines."""
+    if run.state is None or not run.running or machines_of(run.folder) is None:
+        yield run
+        return
+    with tempfile.TemporaryDirectory() as draft:
+        for machine, why in gather(run.state, logs_and_stores(run.state), Path(draft)).items():
+            folder.miss(f"machine {machine}", why)
+        yield replace(run, folder=Path(draft))
 
 
 def note_absent_files(
-    run: Run, arrays: Collection[str], with_database: Collection[str], folder: Folder
+    run: Run, whole: Run, arrays: Collection[str], with_database: Collection[str], folder: Folder
 ) -> None:
-    """Name the logs and databases that this machine does not have, and where they are."""
+    """Name the logs and databases that ``whole`` does not have, and where they are."""
     if site := other_site(run.folder):
         folder.miss(f"site {site}", f"it has a run of its own: fusion collect -d {site}")
     state = run.state
@@ -38,9 +41,13 @@ def note_absent_files(
         assert state is not None
         if name in state.nodes or (name == LAUNCHER and state.supervisor):
             continue
-        if machine := machine_of(state, name):
+        has_log, machine = (
+            (whole.folder / LOGS / f"{name}.jsonl").exists(),
+            far_machine_of(state, name),
+        )
+        if machine and (whole is run or not has_log):
             elsewhere[machine].append(name)
-        elif not (run.folder / LOGS / f"{name}.jsonl").exists():
+        elif not has_log:
             folder.miss(f"{LOGS}/{name}.jsonl", "there is no such file; the process never ran here")
     for machine, names in elsewhere.items():
         why = f"it has the logs, black boxes and databases of {', '.join(names)}"

@@ -13,7 +13,6 @@ import yaml
 from cluster.files.datacenter import load
 from cluster.telemetry.observe.alerts import alerts
 from cluster.telemetry.observe.prometheus import (
-    ScrapeTls,
     alerts_yaml,
     prometheus_yml,
     recordings_yaml,
@@ -519,17 +518,6 @@ def test_the_configuration_of_prometheus_is_complete(rules: list[Path]) -> None:
     assert job["http_sd_configs"] == [
         {"url": "http://127.0.0.1:17001/discovery", "refresh_interval": "5s"}
     ]
-
-
-def test_beyond_this_machine_prometheus_shows_its_certificate() -> None:
-    tls = ScrapeTls("/ca.pem", "/cert.pem", "/key.pem", "fusion")
-    (job,) = yaml.safe_load(prometheus_yml(LAB, "http://h:1/discovery", tls))["scrape_configs"]
-    assert job["tls_config"] == {
-        "ca_file": "/ca.pem",
-        "cert_file": "/cert.pem",
-        "key_file": "/key.pem",
-        "server_name": "fusion",
-    }
 
 
 ON_HOST = {"datacenter": LAB, "cluster": "production", "host": "cna-01"}

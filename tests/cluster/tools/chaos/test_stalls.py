@@ -7,13 +7,14 @@ from dataclasses import replace
 import pytest
 
 from cluster.live.network.network import LiveNetwork
+from cluster.live.run.machines import Silence
 from cluster.live.run.process_table import myself
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.page import TimePage
 from cluster.live.timing.shared_clock import SharedClock
 from cluster.tools.chaos.file import load
-from cluster.tools.chaos.live.delays import delays_of_processes, stalls_in
+from cluster.tools.chaos.live.delays import delays_of_processes, silences_in, stalls_in
 from cluster.tools.chaos.live.precision import Precision
 from fusion.chaos.experiment.evidence import Judgement, Measurement, ObservedFault, Run
 from fusion.chaos.experiment.verdict import explain_waits, judge
@@ -78,3 +79,18 @@ def test_an_experiment_asks_for_a_small_window_once_the_machine_was_behind(tmp_p
         page.report = page.report._replace(share=share)
         asked_s.append(precision.silence_s())
     assert asked_s == [math.inf, 1 / 8, 1 / 8]
+
+
+@pytest.mark.parametrize(
+    ("from_s", "until_s", "counts"),
+    [
+        (-9.0, -0.1, False),
+        (-9.0, 0.1, True),
+        (-9.0, None, True),
+        (1.0, 8.0, True),
+        (1e6, None, False),
+    ],
+)
+def test_only_a_silence_within_the_run_counts(from_s, until_s, counts):
+    silence = Silence("10.0.0.2", RUN.began_s + from_s, until_s and RUN.began_s + until_s)
+    assert ["10.0.0.2" in each for each in silences_in(RUN, [silence])] == [True] * counts

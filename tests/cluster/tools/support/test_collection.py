@@ -30,14 +30,12 @@ from cluster.roles.vrm.tasks.schema import STEPS
 from cluster.rpc.v1.accounts_pb2 import User
 from cluster.rpc.v1.agent_pb2 import ListHostsReply
 from cluster.rpc.v1.agent_pb2_grpc import AgentServicer, add_AgentServicer_to_server
-from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
-from cluster.rpc.v1.black_boxes_pb2_grpc import BlackBoxesServicer, add_BlackBoxesServicer_to_server
 from cluster.rpc.v1.common_pb2 import Label, VmSpec
 from cluster.rpc.v1.power_pb2 import PowerList
 from cluster.rpc.v1.power_pb2_grpc import PowerLogServicer, add_PowerLogServicer_to_server
 from cluster.rpc.v1.storage_pb2 import ListDatastoresReply
 from cluster.rpc.v1.storage_pb2_grpc import StorageArrayServicer, add_StorageArrayServicer_to_server
-from cluster.tools.support.collection import collect, parties, places, summary
+from cluster.tools.support.collection import collect, parties, summary
 from fusion.vms.guest.acknowledged_ranges import AcknowledgedRanges
 from fusion.vms.guest.client_sums import ClientSums, RequestSums
 from tests.cluster.tools.support.conftest import PASSWORD, WEBHOOK, change, log
@@ -274,7 +272,7 @@ def test_a_run_of_the_first_release_is_collected(run, collected):
 
 def test_silent_parties_and_other_machines_are_named(run, collected, monkeypatch):
     monkeypatch.setattr(parties, "PATIENCE_S", 0.2)
-    monkeypatch.setattr(places, "_is_here", lambda _: False)
+    monkeypatch.setattr("cluster.live.run.machines.is_here", lambda _: False)
     with socket.create_server(("127.0.0.1", 0)) as hung, socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
         silent, dead = (f"127.0.0.1:{each.getsockname()[1]}" for each in (hung, closed))
@@ -289,18 +287,13 @@ def test_silent_parties_and_other_machines_are_named(run, collected, monkeypatch
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="needs a second address of loopback")
-def test_an_array_on_another_machine_is_asked_with_tls_also_for_boxes(run, collected, tmp_path):
-    class Array(BlackBoxesServicer, StorageArrayServicer):
-        def ReadBlackBoxes(self, request, context):
-            box = {"host": "cna-03", "incarnation": 1, "source": "array", "loss": {"cause": "dead"}}
-            return ReadBlackBoxesReply(copies=[box])
-
+def test_an_array_on_another_machine_is_asked_with_tls(run, collected, tmp_path):
+    class Array(StorageArrayServicer):
         def ListDatastores(self, request, context):
             full = {"name": "gold", "capacity_bytes": 1 << 30, "allocated_bytes": 1 << 30}
             return ListDatastoresReply(datastores=[full])
 
     tls, server = certificate(tmp_path), grpc.server(ThreadPoolExecutor(2))
-    add_BlackBoxesServicer_to_server(Array(), server)
     add_StorageArrayServicer_to_server(Array(), server)
     port = server.add_secure_port("127.0.0.2:0", tls.server_credentials())
     server.start()
@@ -311,7 +304,6 @@ def test_an_array_on_another_machine_is_asked_with_tls_also_for_boxes(run, colle
     finally:
         server.stop(None).wait()
     assert "datastore gold of san-1: 100 %" in section(folder, "Now")
-    assert list(folder.glob("black-boxes/cna-03.1.*.json"))
 
 
 def test_hosts_without_power_are_named_also_in_a_process_that_answers(run, collected):

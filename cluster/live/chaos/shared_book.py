@@ -1,0 +1,143 @@
+"""Changes of the recorded faults by a command, on several machines.
+
+The supervisor keeps the book, and each relay has a copy of it. A command asks the supervisor for a
+new record. Every later change is a mark, which the command also leaves in the local copy: there it
+acts at once, and from there it reaches a supervisor that was away.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Collection, Iterable
+from contextlib import suppress
+from pathlib import Path
+
+import grpc
+
+from cluster.live.chaos.book import Book
+from cluster.live.network.beside import network_beside
+from cluster.live.network.run_token import token_metadata
+from cluster.live.run.fault_registry import Mark, WrittenFault, record_of
+from cluster.live.run.machines import Machines, for_all, machine_of, machines_of, own_machine
+from cluster.live.run.run_state import RunState
+from cluster.live.timing.patience import Patience
+from cluster.live.timing.shared_clock import clock_of
+from cluster.rpc.errors import NO_ANSWER, error_of
+from cluster.rpc.v1 import machines_pb2 as pb
+from cluster.rpc.v1.machines_pb2_grpc import FaultBookStub
+from cluster.runtime.clock import Clock
+from cluster.runtime.network import Network, Plane
+from cluster.runtime.parties import BMC
+from fusion.errors import FusionError, Refused
+
+#: Wall time limit for an answer of the supervisor, which may wait twice for a silent machine, or
+#: be restarted meanwhile.
+ANSWER_S = 20.0
+_AGAIN_S = 0.2
+
+
+class SharedBook(Book):
+    """``Book`` of a ``run`` whose supervisor is on ``network``; ``clock`` has wall time."""
+
+    def __init__(self, run: RunState, network: Network, clock: Clock) -> None:
+        super().__init__(Path(run.folder))
+        self._state = run
+        self._network = network
+        self._clock = clock
+
+    async def refresh(self) -> None:
+        if not await self._send(()):
+            raise self._refusal()
+
+    async def write(self, unnamed: WrittenFault) -> WrittenFault:
+        request = pb.WriteFaultRequest(
+            record=json.dumps(record_of(unnamed.with_identities(for_all)))
+        )
+        try:
+            async with self._clock.timeout(ANSWER_S):
+                reply = await self._stub().WriteFault(request, metadata=token_metadata(self._run))
+        except (TimeoutError, grpc.aio.AioRpcError) as failure:
+            if isinstance(failure, TimeoutError) or failure.code() in NO_ANSWER:
+                raise FusionError(
+                    f"{self._silence()}, and may have recorded the fault; see 'fusion chaos "
+                    "status' when it is back"
+                ) from failure
+            raise error_of(failure) from failure
+        return self.records.fault(reply.name)
+
+    async def strike(self, written: WrittenFault, disks: Collection[str] = ()) -> None:
+        # One mark has both, so that no relay can have only a part of the order.
+        if not await self._mark(written, Mark.SIGNAL, " ".join(disks)):
+            raise FusionError(self._silence())
+
+    async def end(self, written: WrittenFault) -> None:
+        if not await self._mark(written, Mark.ENDED):
+            raise self._not_reached(self._others())
+
+    async def remove(self, written: WrittenFault, until_s: float | None) -> None:
+        processes = {*self.records.applied_by(written.name), *(it.what for it in written.victims)}
+        is_sent = await self._mark(written, Mark.HEALED, "" if until_s is None else repr(until_s))
+        if until_s is None:
+            return  # the caller has the reason why it did not begin
+        if not is_sent:
+            raise self._not_reached(self._others())
+        run = self._state.reread()
+        concerned = {machine_of(run, name) for name in processes}
+        if silent := [machine for machine in self._machines().silent if machine in concerned]:
+            raise self._not_reached(silent)
+
+    async def _mark(self, written: WrittenFault, mark: Mark, entity: str = "") -> bool:
+        return await self._send([self.records.mark(written.name, mark, entity)])
+
+    async def _send(self, marks: Iterable[str]) -> bool:
+        """Return whether the supervisor has taken ``marks``, with the others of this machine."""
+        request = pb.MarkFaultsRequest(marks=sorted({*marks, *self.records.marks()}))
+        until_s = self._clock.now() + ANSWER_S
+        while not self._machines().is_cut_off and (left_s := until_s - self._clock.now()) > 0:
+            try:
+                async with self._clock.timeout(left_s):
+                    await self._stub().MarkFaults(request, metadata=token_metadata(self._run))
+            except TimeoutError:
+                break
+            except grpc.aio.AioRpcError as failure:
+                if failure.code() not in NO_ANSWER:
+                    raise error_of(failure) from failure
+                await self._clock.sleep(_AGAIN_S)
+            else:
+                return True
+        return False
+
+    def _stub(self) -> FaultBookStub:
+        return FaultBookStub(self._network.channel(BMC, Plane.BMC))
+
+    def _machines(self) -> Machines:
+        return machines_of(self._run) or Machines("", is_cut_off=True)
+
+    def _others(self) -> list[str]:
+        machines, own = self._machines(), own_machine(self._state)
+        return [machine for machine in (*machines.answering, *machines.silent) if machine != own]
+
+    def _silence(self) -> str:
+        return f"the supervisor on machine {self._machines().supervisor} does not answer"
+
+    def _refusal(self) -> Refused:
+        return Refused(f"{self._silence()}, and no fault can begin without it; try again")
+
+    def _not_reached(self, machines: Collection[str]) -> FusionError:
+        return FusionError(
+            f"it has ended on this machine, but {', '.join(sorted(machines))} could not be "
+            "reached; it ends there as soon as that is possible"
+        )
+
+
+async def present_machines(run: RunState) -> Machines | None:
+    """Return the machines of ``run`` once each has answered anew or is silent; None: it has one."""
+    if machines_of(Path(run.folder)) is None:
+        return None
+    network = network_beside(run)
+    try:
+        with suppress(Refused):  # the supervisor is silent, which the relay records too
+            await SharedBook(run, network, Patience(clock_of(run))).refresh()
+    finally:
+        await network.close()
+    return machines_of(Path(run.folder))

@@ -1,0 +1,31 @@
+"""Signals to the victims of a fault, from a command or from the relay of their machine."""
+
+from __future__ import annotations
+
+import shutil
+import signal
+from collections.abc import Collection, Sequence
+from pathlib import Path
+
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
+from cluster.live.run.process_table import gone, send
+from cluster.live.run.run_state import RecordedProcess
+
+#: Wall time in which a killed process ends.
+_END_S = 5.0
+
+
+def is_hang(written: WrittenFault) -> bool:
+    return written.fault.kind.endswith("_hang")
+
+
+def strike(
+    run: Path, written: WrittenFault, victims: Sequence[RecordedProcess], disks: Collection[str]
+) -> None:
+    """Stop or kill ``victims`` of this machine. Those named in ``disks`` also lose their stores."""
+    for process in victims:
+        send(process, signal.SIGSTOP if is_hang(written) else signal.SIGKILL)
+    for process in victims:
+        if process.what in disks and gone([process], _END_S):
+            shutil.rmtree(run / process.what, ignore_errors=True)
+            FaultRegistry(run).strike(written.name, process.what)

@@ -1,0 +1,70 @@
+"""Which machines answer the supervisor, and when they did not."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Collection
+from typing import NamedTuple
+
+from cluster.live.run.machines import SILENT_S, Silence
+
+#: Silences that are kept; an experiment needs only those of its own time.
+KEPT_SILENCES = 100
+
+
+class _Answer(NamedTuple):
+    wall_s: float
+    at_s: float  # emulated
+
+
+class Presence:
+    """A machine answers, is silent after ``SILENT_S`` without an answer, or is lost."""
+
+    def __init__(self, wall_s: Callable[[], float], now_s: Callable[[], float]) -> None:
+        self._wall_s = wall_s
+        self._now_s = now_s
+        self._last: dict[str, _Answer] = {}  # of the machines that are not lost
+        self._ended: deque[Silence] = deque(maxlen=KEPT_SILENCES)
+        self._lost: set[str] = set()
+
+    def hear(self, machine: str) -> None:
+        """Take note of an answer."""
+        self._end_silence(machine)
+        self._last[machine] = _Answer(self._wall_s(), self._now_s())
+        self._lost.discard(machine)
+
+    def lose(self, machine: str) -> None:
+        """Take note that all processes of a machine are dead."""
+        self._end_silence(machine)
+        if self._last.pop(machine, None) is not None:
+            self._lost.add(machine)
+
+    def keep_only(self, living: Collection[str]) -> None:
+        """Lose all machines but those that Ray has as ``living``."""
+        for machine in self._last.keys() - set(living):
+            self.lose(machine)
+
+    def answers(self, machine: str) -> bool:
+        last = self._last.get(machine)
+        return last is not None and self._wall_s() - last.wall_s < SILENT_S
+
+    @property
+    def answering(self) -> tuple[str, ...]:
+        return tuple(filter(self.answers, sorted(self._last)))
+
+    @property
+    def silent(self) -> tuple[str, ...]:
+        return tuple(machine for machine in sorted(self._last) if not self.answers(machine))
+
+    @property
+    def lost(self) -> tuple[str, ...]:
+        return tuple(sorted(self._lost))
+
+    @property
+    def silences(self) -> tuple[Silence, ...]:
+        """Those that have ended, and those that last."""
+        return (*self._ended, *(Silence(each, self._last[each].at_s) for each in self.silent))
+
+    def _end_silence(self, machine: str) -> None:
+        if machine in self._last and not self.answers(machine):
+            self._ended.append(Silence(machine, self._last[machine].at_s, self._now_s()))

@@ -1,0 +1,88 @@
+"""Files of a run are gathered from its machines; here, a server on loopback is another one."""
+
+import asyncio
+import os
+import sqlite3
+from contextlib import closing
+from dataclasses import asdict
+
+import pytest
+
+from cluster.live.network import run_files
+from cluster.live.network.network import LiveNetwork
+from cluster.live.network.run_files import LOGS, STORES, RunFilesService, gather
+from cluster.live.network.run_token import save_token
+from cluster.live.run.machines import Machines
+from cluster.live.run.process_table import myself
+from cluster.live.run.run_state import RunState
+from cluster.rpc.services import add_services
+from tests.support.certificates import certificate
+from tests.support.live_launch import free_address
+
+HERE, THERE = "127.0.0.3", "127.0.0.2"
+
+
+@pytest.fixture
+def folders(tmp_path):
+    for number, name in enumerate(("there", "here")):
+        for path in ("logs/cna-01.jsonl", "black-boxes/cna-01.1.box", "api/login.json"):
+            file = tmp_path / name / path
+            file.parent.mkdir(parents=True)
+            file.write_text(f"{name}\n")
+            os.utime(file, (1e9 + number * 100,) * 2)
+        save_token(tmp_path / name, "a token")
+    with closing(sqlite3.connect(tmp_path / "there/vrm.sqlite")) as store:
+        store.execute("CREATE TABLE vms (name)")
+    return tmp_path
+
+
+def gathered(folders, wanted, *, token="a token", has_ended=True):
+    """Return the failures, and the paths of the gathered files."""
+    tls, port = certificate(folders), free_address().rpartition(":")[2]
+    urls = {"launcher": f"http://127.0.0.1:{port}/metrics"}
+    relay = myself(f"relay@{HERE}")
+    run = RunState("small", str(folders / "here"), relay, "up", metrics_urls=urls, tls=asdict(tls))
+
+    async def session():
+        service = RunFilesService(folders / "there", token, lambda: has_ended)
+        network = LiveNetwork(lambda _: f"{THERE}:{port}", tls=tls)
+        server = await network.serve("relay", lambda it: add_services(it, service))
+        try:
+            return await asyncio.to_thread(gather, run, wanted, folders / "all", only_ended=True)
+        finally:
+            await server.stop()
+
+    failures = asyncio.run(session())
+    files = (it for it in (folders / "all").rglob("*") if it.is_file())
+    return failures, sorted(str(it.relative_to(folders / "all")) for it in files)
+
+
+def test_logs_are_joined_in_their_order_and_boxes_kept_apart(folders, monkeypatch):
+    monkeypatch.setattr(run_files, "_PART_BYTES", 4)
+    boxes = [f"black-boxes/{HERE}.cna-01.1.box", "black-boxes/cna-01.1.box"]
+    wanted = {HERE: LOGS, THERE: (*LOGS, *STORES)}
+    assert gathered(folders, wanted) == ({}, [*boxes, "logs/cna-01.jsonl", "vrm.sqlite"])
+    assert (folders / "all/logs/cna-01.jsonl").read_text() == "there\nhere\n"
+    with closing(sqlite3.connect(folders / "all/vrm.sqlite")) as store:
+        assert store.execute("SELECT name FROM sqlite_master").fetchall() == [("vms",)]
+
+
+def test_nothing_else_can_be_asked_for(folders):
+    assert gathered(folders, {THERE: ["run-token", "api/*", "../here/logs/*"]}) == ({}, [])
+
+
+@pytest.mark.parametrize("server", [{"token": "another"}, {"has_ended": False}])
+def test_a_refusal_names_its_machine(folders, server):
+    failures, files = gathered(folders, {THERE: LOGS}, **server)
+    assert ([*failures], files) == ([THERE], [])
+
+
+def test_a_damaged_store_costs_only_itself(folders):
+    (folders / "there/vrm.sqlite").write_text("no database" * 100)
+    failures, files = gathered(folders, {THERE: ("logs/*", *STORES)})
+    assert ("vrm.sqlite" in failures[THERE], files) == (True, ["logs/cna-01.jsonl"])
+
+
+def test_a_lost_machine_is_not_asked(folders):
+    Machines(HERE, lost=(THERE,)).save(folders / "here")
+    assert gathered(folders, {THERE: LOGS}) == ({THERE: "it is lost"}, [])

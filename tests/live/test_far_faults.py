@@ -1,0 +1,235 @@
+"""Faults that are typed on one machine reach the processes of all others."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from tests.support.live_launch import becomes, eventually
+from tests.support.machines import DISK, FUSION, PYTHON, Machine, ray_machines
+from tests.support.seeded_tests import rest_at_night
+from tests.support.spread import (
+    FILE,
+    PATIENCE_S,
+    STORAGE,
+    assert_nothing_remains,
+    column,
+    condition,
+    done,
+    folder_on,
+    host_on,
+    launch,
+    pid_on,
+    state_on,
+    told,
+    wait_until_healthy,
+)
+
+pytestmark = [pytest.mark.live, pytest.mark.timeout(600)]
+
+ISOLATION = """
+question: Do all VMs stay where they are while a host is cut off?
+datacenter: spread.yaml
+settle: 1s
+duration: 45s
+faults: [{{kind: partition, at: 1s, lasts: 40s, targets: [{host}]}}]
+expectations: [failovers == 0]
+"""
+LISTEN = """
+import socket, sys
+servers = [socket.create_server(("", int(port))) for port in sys.argv[1:]]
+print(flush=True)
+sys.stdin.read()
+"""
+
+
+@pytest.fixture(scope="module", params=rest_at_night(reversed(STORAGE)))
+def cluster(request, tmp_path_factory) -> Iterator[list[Machine]]:
+    """Return Ray's head, which has launched the datacenter and has its supervisor, and two more."""
+    with ray_machines(tmp_path_factory.mktemp("machines")) as machines:
+        launch(machines[0], FILE + STORAGE[request.param], "--libvirt")
+        yield machines
+
+
+@pytest.fixture
+def healthy(cluster):
+    wait_until_healthy(cluster[0])
+    assert column(cluster[0], "id", "chaos", "status") == []
+    return cluster
+
+
+def test_an_experiment_that_must_fail_does_so(healthy):
+    head, far = healthy[0], healthy[2]
+    (head.folder / "cut.yaml").write_text(ISOLATION.format(host=host_on(far)))
+    ran = head.fusion("chaos", "run", "cut.yaml", "--world=live", "--ray-address=auto", "--json")
+    report = json.loads(ran.stdout)
+    assert host_on(far) in column(head, "from_host", "failover", "list")
+    # A machine that is too busy for its heartbeats rightly prevents a verdict.
+    is_busy = "did not run for" in ran.stdout
+    assert (ran.returncode, report["verdict"]) == ((3, "inconclusive") if is_busy else (1, "fail"))
+
+
+@pytest.mark.parametrize(
+    "words",
+    [
+        "slow_host HOST --percent=50",
+        "clock_offset HOST --offset=5s",
+        "uplink_down HOST.eth0",
+        "host_hang HOST",
+        "host_crash HOST",
+        "gateway_crash",
+        "vrm_hang",
+        "vrm_crash",
+        "full_datastore ds-1",
+        "closed_port db-01",
+        "guest_crash db-01",
+    ],
+    ids=lambda words: words.split()[0],
+)
+def test_a_fault_of_each_sort_acts_on_another_machine(healthy, words):
+    typing, far = healthy[1], healthy[2]
+    started = told(typing, "chaos", "inject", *words.replace("HOST", host_on(far)).split())
+    assert started.get("acting"), started
+    done(far, "chaos", "heal")
+
+
+def test_a_node_of_a_pair_loses_its_disk_on_its_machine(healthy):
+    if not state_on(healthy[0])["nodes"]:
+        pytest.skip("needs a standby")
+    standby = ({"vrm-1", "vrm-2"} - {state_on(healthy[0])["active_nodes"]["vrm"]}).pop()
+    (far,) = (machine for machine in healthy if pid_on(machine, standby))
+    assert told(healthy[0], "chaos", "inject", "vrm_node_loss", standby)["acting"]
+    assert not (folder_on(far) / standby).exists()
+    done(healthy[0], "chaos", "heal")
+
+
+def test_faults_from_two_machines_are_in_one_list(healthy):
+    def inject(machine, target):
+        return told(machine, "chaos", "inject", "slow_host", host_on(target), "--percent=10")["id"]
+
+    with ThreadPoolExecutor() as threads:
+        names = list(threads.map(inject, healthy[:2], healthy[1:]))
+    assert len(set(names)) == 2
+    for machine in healthy:
+        assert sorted(column(machine, "id", "chaos", "status")) == sorted(names)
+    assert sorted(column(healthy[2], "id", "chaos", "heal")) == sorted(names)
+
+
+def test_a_hang_ends_with_its_owner(healthy):
+    typing, far = healthy[1], healthy[2]
+    pid = pid_on(far, host_on(far))
+    with typing.start(*FUSION, "chaos", "inject", "host_hang", host_on(far), "--for=1h") as owner:
+        becomes(lambda: condition(far, pid), "stopped", PATIENCE_S)
+        owner.kill()
+    becomes(lambda: condition(far, pid), "running")
+    assert "left by a killed command" in done(healthy[0], "chaos", "status")
+
+
+@pytest.mark.parametrize("killed", ["relay", "supervisor"])
+def test_a_hang_is_healed_after_the_death_of_a_process_that_has_passed_it_on(healthy, killed):
+    head, typing, far = healthy
+    pid = pid_on(far, host_on(far))
+    first = told(typing, "chaos", "inject", "host_hang", host_on(far))["id"]
+    machine, name = (
+        (far, f"relay@{far.address}") if killed == "relay" else (head, "supervisor@head")
+    )
+    machine.run("kill", "-9", str(pid_on(machine, name)))
+    typing.fusion("chaos", "heal")  # it fails if their restart takes long, and acts all the same
+    becomes(lambda: condition(far, pid), "running", PATIENCE_S)
+    second = eventually(
+        "faults begin again",
+        lambda: told(typing, "chaos", "inject", "slow_host", host_on(head), "--percent=1"),
+        PATIENCE_S,
+    )
+    assert column(head, "id", "chaos", "heal") == [second["id"]] != [first]
+
+
+def test_a_hung_host_ends_when_it_loses_its_power(healthy):
+    head, far = healthy[0], healthy[2]
+    host = host_on(far)
+    pid = pid_on(far, host)
+    done(head, "chaos", "inject", "host_hang", host)
+    done(head, "host", "crash", host)
+    assert condition(far, pid) == "dead"
+    done(head, "chaos", "heal")
+    becomes(lambda: told(head, "host", "show", host).get("state"), "faulty", PATIENCE_S)
+    done(head, "host", "on", host)
+
+
+def test_any_machine_collects_and_repeats_all(healthy):
+    typing = healthy[1]
+    done(healthy[2], "chaos", "inject", "slow_host", host_on(healthy[0]), "--percent=1", "--for=1s")
+    done(typing, "collect", "--out", f"{DISK}/bundle")
+    bundle = typing.folder / "bundle"
+    logs = {file.stem for file in bundle.glob("logs/*.jsonl")}
+    assert {*map(host_on, healthy), "gateway", "supervisor@head"} <= logs
+    assert (bundle / "state/vrm/events.jsonl").exists()
+    faults = (bundle / "state/faults.jsonl").read_text().splitlines()
+    assert len(faults) == len(list(folder_on(healthy[0]).glob("book/healed-faults/*.json"))) > 0
+    token = (folder_on(typing) / "run-token").read_bytes()
+    assert not [it for it in bundle.rglob("*") if it.is_file() and token in it.read_bytes()]
+    repeated = typing.fusion("replay", "spread")
+    assert f"{len(faults)} fault" in repeated.stdout + repeated.stderr
+
+
+def test_the_address_of_libvirt_names_its_machine(healthy):
+    far = healthy[2]
+    shown = [it.fusion("host", "show", host_on(far), "--libvirt") for it in (healthy[0], far)]
+    assert [far.address in each.stderr for each in shown] == [True, False]
+    assert shown[0].stdout == shown[1].stdout != ""
+
+
+def test_a_host_is_added_only_if_all_machines_have_its_ports(healthy):
+    head, typing, far = healthy
+    port = 1 + max(int(at.rpartition(":")[2]) for at in state_on(head)["routes"])
+    with far.start(PYTHON, "-c", LISTEN, str(port + 1), str(port + 2)) as taker:
+        assert taker.stdout.readline() == "\n"
+        refused = typing.fusion("host", "add", "cna-09")
+    assert (refused.returncode, far.address in refused.stderr) == (2, True), refused.stderr
+    assert "cna-09" not in column(head, "name", "host", "list")
+
+    done(typing, "host", "add", "cna-09")
+    done(far, "vm", "migrate", "db-01", "--to", "cna-09")
+    assert told(far, "chaos", "inject", "host_hang", "cna-09")["acting"]
+    done(head, "chaos", "heal")
+
+
+def test_a_silent_machine_is_named_and_its_faults_end(healthy):
+    head, staying, unplugged = healthy
+    host, pid = host_on(unplugged), pid_on(staying, host_on(staying))
+    hang = ("chaos", "inject", "host_hang", host_on(staying), "--for=1h")
+    with unplugged.start(*FUSION, *hang) as owner:
+        becomes(lambda: condition(staying, pid), "stopped", PATIENCE_S)
+        unplugged.unplug()
+        becomes(lambda: condition(staying, pid), "running")
+        refused = head.fusion("chaos", "inject", "partition", host)
+        unplugged.plug_back()
+        owner.kill()
+    assert (refused.returncode, unplugged.address in refused.stderr) == (2, True), refused.stderr
+    assert column(head, "id", "chaos", "status") == []
+
+
+def test_the_node_of_another_machine_is_lost_but_never_that_of_the_supervisor(healthy):
+    head, typing, far = healthy
+    refused = typing.fusion("chaos", "inject", "node_loss", host_on(head))
+    assert (refused.returncode, "of the supervisor" in refused.stderr) == (2, True)
+    host = host_on(far)
+    assert told(typing, "chaos", "inject", "node_loss", host)["acting"]
+    becomes(lambda: far.run("pgrep", "-x", "raylet").stdout, "")
+    becomes(lambda: told(head, "host", "show", host).get("state"), "faulty", PATIENCE_S)
+    done(head, "chaos", "heal")
+    becomes(lambda: told(head, "host", "show", host).get("state"), "normal", PATIENCE_S)
+    assert pid_on(head, host) or pid_on(typing, host)
+
+
+def test_it_can_be_repeated_after_its_end_without_the_machine_of_the_vrm(cluster):
+    head, typing = cluster[:2]
+    done(typing, "down")
+    assert_nothing_remains([head, typing])
+    for machine in (head, typing):
+        repeated = machine.fusion("replay", "spread")
+        assert repeated.returncode in (0, 1), repeated.stderr
+        assert " faults" in repeated.stdout + repeated.stderr

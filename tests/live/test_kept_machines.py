@@ -1,0 +1,91 @@
+"""A datacenter on several machines is kept and resumed, with a policy that only one of them has."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+from tests.support.live_launch import becomes
+from tests.support.machines import DISK, Machine, ray_machines
+from tests.support.seeded_tests import rest_at_night
+from tests.support.spread import (
+    FILE,
+    PATIENCE_S,
+    STORAGE,
+    assert_nothing_remains,
+    column,
+    done,
+    launch,
+    told,
+    wait_until_healthy,
+)
+
+pytestmark = [pytest.mark.live, pytest.mark.timeout(600)]
+
+#: Ray declares a lost machine dead after 20 s, in place of a minute.
+HASTY = {"RAY_health_check_period_ms": "1000", "RAY_health_check_timeout_ms": "3000"}
+
+POLICY = """
+from fusion.policy.placement import Decision
+
+class Last:
+    def place(self, request, hosts):
+        return Decision(max(hosts.names))
+"""
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory) -> Iterator[list[Machine]]:
+    with ray_machines(tmp_path_factory.mktemp("machines"), **HASTY) as machines:
+        (machines[1].folder / "last.py").write_text(POLICY)
+        yield machines
+
+
+def acknowledged(machine):
+    """Return the number of answers of each client, none of whose entries may be lost."""
+    assert column(machine, "lost", "client", "list", "--verify") == [0] * 3
+    return column(machine, "answered", "client", "list")
+
+
+def create(machine, name):
+    done(machine, "vm", "create", name, "--start")
+    return told(machine, "vm", "show", name)["host"]
+
+
+@pytest.mark.parametrize("storage", rest_at_night(reversed(STORAGE)))
+def test_it_resumes_on_one_machine_and_on_all_again(cluster, storage):
+    head, launching, other = cluster
+    launch(launching, FILE + STORAGE[storage], "--policy", f"{DISK}/last.py:Last")
+    wait_until_healthy(other)
+    if storage == "standby":
+        done(other, "vrm", "switch")
+    assert create(head, "first") == "cna-03"
+    refused = other.fusion("state", "save", "now")
+    assert (refused.returncode, "--keep" in refused.stderr) == (2, True)
+    before = acknowledged(other)
+    done(launching, "down", "--keep")
+    assert_nothing_remains(cluster)
+    assert other.fusion("up", "spread", "--resume", "--detach").returncode == 2
+
+    done(launching, "up", "spread", "--resume", "--detach")
+    create(launching, "second")
+    done(launching, "down", "--keep")
+
+    done(launching, "up", "spread", "--resume", "--detach", "--ray-address=auto")
+    wait_until_healthy(head)
+    names = ["db-01", "db-02", "db-03", "first", "second"]
+    assert sorted(column(head, "name", "vm", "list")) == names
+    assert all(map(int.__ge__, acknowledged(other), before))
+    done(head, "down")
+    assert_nothing_remains(cluster)
+
+
+def test_without_a_standby_it_is_not_kept_without_its_stores_and_ends_with_them(cluster):
+    head, launching, other = cluster
+    launch(launching, FILE + STORAGE["plain"])
+    launching.lose()
+    refused = other.fusion("down", "--keep")
+    assert (refused.returncode, launching.address in refused.stderr) == (2, True), refused.stderr
+    becomes(lambda: list(head.folder.glob("fusion/*/run.json")), [], PATIENCE_S)
+    assert_nothing_remains([head, other])
