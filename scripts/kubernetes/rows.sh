@@ -124,6 +124,16 @@ YAML
     in_cluster chaos run crash.yaml --world live --report out &&
         jq -e '.world == "live" and .verdict == "pass"' "$WORK/out/report.json" && [ -s "$WORK/out/report.html" ]
 }
+host_in_worker() { on_worker sh -c 'cat "$FUSION_HOME"/lab/run.json' </dev/null | jq -er '[.processes[].what | select(startswith("cna-"))][0]'; }
+acts() { on_head fusion chaos inject "$@" --json | jq -e .acting; }
+far_fault() { # kind
+    local host
+    host=$(host_in_worker)
+    once "a $1 of $host, in a worker's pod, begins" acts "$1" "$host"
+    row "its VMs restart elsewhere" one_host_lost on_head
+    once "it is healed" on_head fusion chaos heal
+    row "all hosts and VMs run" all_up
+}
 seeds() {
     in_cluster sim lab.yaml --for 1m --seeds 6 --ray-address auto --out runs 2>&1 | tee "$WORK/seeds.log" &&
         grep -q '3 nodes' "$WORK/seeds.log" && [ "$(find "$WORK/runs" -name manifest.json | wc -l)" = 6 ]
@@ -170,6 +180,8 @@ plain() {
     once "it is the same datacenter" same_run "$run"
     once "no container has restarted" no_restarts
     row "all its hosts and VMs run" all_up
+    far_fault host_hang
+    far_fault partition
     kubectl delete pod "$(pod worker)" --wait=false >/dev/null
     row "a worker is deleted: its VMs restart elsewhere" one_host_lost on_head
     kubectl delete pod "$(pod head)" --wait=false >/dev/null
