@@ -10,7 +10,7 @@ from cluster import Datacenter, InvalidInput, Refused
 from cluster.cli.chaos.survey_runs import Design, Options
 from cluster.files.datacenter.loader import NO_FILE, load
 from cluster.files.datacenter_json import from_json, to_json, to_text
-from cluster.live.launch.steps import needed_tls
+from cluster.live.launch.detached.hand_over import needed_tls
 from fusion.programs import words
 from fusion.programs.notes import AS_MODELS, notes_on_limits
 from fusion.programs.published import parse_published
