@@ -26,7 +26,7 @@ SHORT_LAUNCHES = ("tests/live/test_packed.py", "tests/browser/test_live.py")
 #: Allowance of a function in the long suite.
 LONG_ALLOWANCE_S = 1.0
 #: Number of long runs in which each launch and each further case has its turn.
-SLICES = 6
+SLICES = 8
 
 
 @dataclass(frozen=True, slots=True)
