@@ -1,4 +1,4 @@
-"""Which machines answer the supervisor, and when they did not."""
+"""Record of the machines that answer the supervisor, and of their silences."""
 
 from __future__ import annotations
 
