@@ -17,7 +17,8 @@ from fusion.chaos.faults.schedule import Fault
 class StartedFault:
     """A fault that began ``age_s`` ago, and ends in ``left_s``.
 
-    ``owner_pid`` is the process that will heal it; repetitions of its start have its ``request``.
+    ``owner_pid`` is the process that will heal it, if that is on this machine. Repetitions of its
+    start have its ``request``.
     """
 
     name: str

@@ -116,7 +116,9 @@ def test_the_next_command_heals_what_a_killed_runner_left(up: Launched, folder: 
         assert told == 'fusion_experiment_running{datacenter="small",experiment="host-crash"} 1.0'
         kill(process)
     assert experiments_told_of(up.state) == []
-    struck, cut = sorted(FaultRegistry.of(up.state).faults(), key=lambda each: each.fault.targets)
+    struck, cut = sorted(
+        FaultRegistry(Path(up.state.folder)).faults(), key=lambda each: each.fault.targets
+    )
     said = up.fusion("chaos", "status")
     assert (said.returncode, said.stdout) == (0, "there are no active faults\n"), said.stderr
     for left, what in ((struck, "host_crash of cna-01"), (cut, "partition of cna-02")):

@@ -360,9 +360,9 @@ def test_the_library_has_the_outcomes_of_a_simulation(up: Launched, tmp_path: Pa
             assert (dead.detail, slow.acting) == ("vrm is dead", True)
         timed = dc.fault("slow_host", "cna-01", percent=5, duration="10m")
         assert timed.owner_pid == os.getpid()
-    assert FaultRegistry.of(up.state).faults() == []
+    assert FaultRegistry(Path(up.state.folder)).faults() == []
     assert up.told("chaos", "inject", "slow_host", "cna-01", "--percent=5", "--for=2s")["acting"]
-    assert FaultRegistry.of(up.state).faults() == []
+    assert FaultRegistry(Path(up.state.folder)).faults() == []
 
 
 @pytest.mark.processes

@@ -79,7 +79,7 @@ def _place_of(loaded: Loaded, options: LiveOptions) -> _Place:
         why = f"runs at speed {present:g}"
     elif options.netns and run.cabling is None:
         why = "runs without namespaces"
-    elif options.ray_address and _ray_of(options) != run.ray_address:
+    elif options.ray_address and not ray_address.is_same(_ray_of(options), run.ray_address):
         why = "runs on another Ray"
     else:
         return _Place(name, run)

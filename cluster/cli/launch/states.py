@@ -129,9 +129,11 @@ def keep(run: RunState, folder: Path, *, ends: bool = False) -> None:
     check_savable(run, ends=ends)
     with _interrupted_by_signals():
         if run.supervisor:
-            from cluster.live.resume.halted_runs import halt_and_save
+            from cluster.live.resume.halted_runs import absent_policies, halt_and_save
 
             halt_and_save(run, folder)
+            for sentence in absent_policies(Path(run.folder)):
+                output.warning(sentence)
         else:
             save_state(run, folder, stay_paused=ends)
 

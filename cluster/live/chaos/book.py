@@ -19,6 +19,8 @@ class Book:
     def __init__(self, run: Path) -> None:
         self._run = run
         self.records = FaultRegistry(run)
+        #: Emulated instants at which orders had reached other machines, and how long they took.
+        self.delays: list[tuple[float, float]] = []
 
     async def refresh(self) -> None:
         """Return when the files of the run show the present state of all machines."""

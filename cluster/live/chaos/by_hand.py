@@ -7,6 +7,7 @@ from pathlib import Path
 
 from cluster.live.chaos.injector import LiveInjector
 from cluster.live.chaos.site_faults import with_sites
+from cluster.live.run.machines import is_far
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.timing.shared_clock import clock_of
@@ -63,7 +64,7 @@ class LiveFaults:
                 each.fault,
                 age_s=now_s - each.fault.at_s,
                 left_s=0.0 if each.is_over(now_s) else each.until_s - now_s,
-                owner_pid=each.owner.pid if each.owner else None,
+                owner_pid=each.owner.pid if each.owner and not is_far(each.owner) else None,
                 request=each.request,
             )
             for each in self._lasting.under_way()

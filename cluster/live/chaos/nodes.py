@@ -59,7 +59,7 @@ class NodeLosses:
 
         names = ", ".join(self._hosts(written))
         await self._lookup.until(
-            noticed, GONE_S, f"the launcher has not detected the loss of {names}"
+            noticed, GONE_S, f"power control has not detected the loss of {names}"
         )
 
     async def end(self, written: WrittenFault, others: Sequence[WrittenFault]) -> None:

@@ -8,8 +8,8 @@ acts at once, and from there it reaches a supervisor that was away.
 from __future__ import annotations
 
 import json
-from collections.abc import Collection, Iterable
-from contextlib import suppress
+from collections.abc import AsyncIterator, Collection, Iterable
+from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 
 import grpc
@@ -44,6 +44,7 @@ class SharedBook(Book):
         self._state = run
         self._network = network
         self._clock = clock
+        self._emulated = clock_of(run)
 
     async def refresh(self) -> None:
         if not await self._send(()):
@@ -54,7 +55,7 @@ class SharedBook(Book):
             record=json.dumps(record_of(unnamed.with_identities(for_all)))
         )
         try:
-            async with self._clock.timeout(ANSWER_S):
+            async with self._timed(), self._clock.timeout(ANSWER_S):
                 reply = await self._stub().WriteFault(request, metadata=token_metadata(self._run))
         except (TimeoutError, grpc.aio.AioRpcError) as failure:
             if isinstance(failure, TimeoutError) or failure.code() in NO_ANSWER:
@@ -91,7 +92,12 @@ class SharedBook(Book):
 
     async def _send(self, marks: Iterable[str]) -> bool:
         """Return whether the supervisor has taken ``marks``, with the others of this machine."""
-        request = pb.MarkFaultsRequest(marks=sorted({*marks, *self.records.marks()}))
+        async with self._timed():
+            return await self._insist(
+                pb.MarkFaultsRequest(marks=sorted({*marks, *self.records.marks()}))
+            )
+
+    async def _insist(self, request: pb.MarkFaultsRequest) -> bool:
         until_s = self._clock.now() + ANSWER_S
         while not self._machines().is_cut_off and (left_s := until_s - self._clock.now()) > 0:
             try:
@@ -106,6 +112,12 @@ class SharedBook(Book):
             else:
                 return True
         return False
+
+    @asynccontextmanager
+    async def _timed(self) -> AsyncIterator[None]:
+        began_s = self._emulated.now()
+        yield
+        self.delays.append((self._emulated.now(), self._emulated.now() - began_s))
 
     def _stub(self) -> FaultBookStub:
         return FaultBookStub(self._network.channel(BMC, Plane.BMC))

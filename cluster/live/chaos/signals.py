@@ -28,4 +28,5 @@ def strike(
     for process in victims:
         if process.what in disks and gone([process], _END_S):
             shutil.rmtree(run / process.what, ignore_errors=True)
-            FaultRegistry(run).strike(written.name, process.what)
+            if not (run / process.what).exists():
+                FaultRegistry(run).strike(written.name, process.what)

@@ -27,8 +27,10 @@ from fusion.spec import Datacenter, PresentDatacenter
 class OtherMachines(Protocol):
     """All machines of a datacenter with a supervisor."""
 
-    async def reserve(self, ports: Sequence[int]) -> None:
-        """Have each keep ``ports`` for a new host. Raises ``Refused``."""
+    async def reserve(self, ports: Sequence[int], local: Sequence[int]) -> None:
+        """Have each keep ``ports`` for a new host, and the ``local`` ones that only its own machine
+        will serve. Raises ``Refused``.
+        """
 
     async def install(self, datacenter: Datacenter, chassis: Sequence[ChassisLayout]) -> None:
         """Return when each has ``datacenter``, and the present record of the run."""
@@ -94,7 +96,7 @@ class Racks(power_pb2_grpc.RacksServicer):
         count = 3 if libvirt is not None and libvirt.ports else 2
         spare, self._spare = self._spare or await asyncio.to_thread(_reserve, count), []
         if self._machines is not None:
-            await self._machines.reserve(spare[:2])
+            await self._machines.reserve(spare[:2], spare[2:])
         self._spare = spare
 
     async def _install(self, datacenter: PresentDatacenter) -> None:

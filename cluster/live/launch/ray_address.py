@@ -12,6 +12,7 @@ from pathlib import Path
 import grpc
 
 from cluster.live.launch import ray_token
+from cluster.live.run.machine import is_here
 from fusion.errors import InvalidInput, Refused
 
 #: Time limits for a connection, and for the answer of the program that listens there: Ray may be
@@ -76,6 +77,20 @@ def resolve(option: str | None) -> RayAddress | None:
             "example 10.0.0.1:6379"
         )
     return RayAddress(given, origin, found)
+
+
+def is_same(one: str, other: str) -> bool:
+    """Return whether two addresses lead to one cluster; its head may have several names."""
+
+    def ends(address: str) -> set[tuple[str, str]]:
+        host, _, port = address.rpartition(":")
+        try:
+            found = {str(each[4][0]) for each in socket.getaddrinfo(host.strip("[]"), None)}
+        except OSError:
+            return set()
+        return {("" if is_here(each) else each, port) for each in found}
+
+    return one == other or bool(one and other and ends(one) & ends(other))
 
 
 def address_file() -> Path:

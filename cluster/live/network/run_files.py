@@ -7,6 +7,7 @@ the folder of a run can be asked for, and so no credentials leave it.
 from __future__ import annotations
 
 import asyncio
+import json
 import os
 import shutil
 import tempfile
@@ -24,7 +25,7 @@ from cluster.live.network.network import CHANNEL_OPTIONS
 from cluster.live.network.run_token import check_call, token_metadata
 from cluster.live.network.tls import COMMON_NAME, Tls
 from cluster.live.run.machines import machine_of, machines_of, own_machine
-from cluster.live.run.permissions import create_private
+from cluster.live.run.permissions import create_private, write_private
 from cluster.live.run.run_copy import copy_store
 from cluster.live.run.run_state import RunState
 from cluster.rpc.errors import streaming
@@ -39,9 +40,13 @@ STORES = ("*.sqlite", "*/*.sqlite")
 
 #: Folder in that of a run that has ended, with the stores of its VRM from other machines.
 GATHERED = "gathered/stores"
+_ABSENT = "absent.json"  # in that folder: the reasons by machine where stores are missing
 
 _PART_BYTES = 1 << 20
 _HERE = "here"
+
+#: Folder in that of a halted run to which an operator copies the run's folder of another machine.
+COPIES = "copies"
 
 #: Patterns of files by the address of their machine.
 Wanted = Mapping[str, Sequence[str]]
@@ -105,7 +110,8 @@ def gather(
 ) -> dict[str, str]:
     """Copy files to the folder ``target``; return the reason by machine where some are missing.
 
-    Logs of the same name are joined. Raises ``OSError`` if ``target`` cannot be written.
+    Logs of the same name are joined. With ``only_ended``, a machine's roles must have ended, and
+    its folder in ``COPIES`` stands for it. Raises ``OSError`` if ``target`` cannot be written.
     """
     machines = machines_of(Path(run.folder))
     target.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -113,6 +119,10 @@ def gather(
     def fetch(machine: str, folder: Path) -> str:
         if machine in ("", own_machine(run)):
             return _write(_parts_of(Path(run.folder), wanted[machine]), folder)
+        if only_ended and (copy := Path(run.folder, COPIES, machine)).is_dir():
+            if not all(any(copy.glob(pattern)) for pattern in wanted[machine]):
+                return f"they are not in {copy}"
+            return _write(_parts_of(copy, wanted[machine]), folder)
         if machines is not None and machine in machines.lost:
             return "it is lost"
         request = CopyFilesRequest(patterns=wanted[machine], only_ended=only_ended)
@@ -127,6 +137,21 @@ def gather(
         failures = dict(zip(wanted, threads.map(fetch, wanted, folders), strict=True))
         _merge(folders, target)
     return {machine: why for machine, why in failures.items() if why}
+
+
+def keep_stores(run: RunState, wanted: Wanted) -> None:
+    """Copy stores to ``GATHERED``, which appears only after all attempts. Raises ``OSError``."""
+    target = Path(run.folder, GATHERED)
+    draft = target.with_suffix(".new")
+    write_private(draft / _ABSENT, json.dumps(gather(run, wanted, draft)))
+    shutil.rmtree(target, ignore_errors=True)
+    draft.replace(target)
+
+
+def absent_stores(stores: Path) -> dict[str, str]:
+    """Return the reason by machine where ``keep_stores`` could not copy to the folder."""
+    file = stores / _ABSENT
+    return json.loads(file.read_bytes()) if file.exists() else {}
 
 
 def _parts_from(run: RunState, machine: str, request: CopyFilesRequest) -> Iterator[FilePart]:

@@ -7,15 +7,24 @@ from __future__ import annotations
 
 import tempfile
 import time
+from collections.abc import Iterator
+from contextlib import closing
+from dataclasses import replace
 from pathlib import Path
 
-from cluster.live.network.run_files import all_stores, gather
+from cluster.files.saved_states.folder import store_file
+from cluster.live.actors.stores import LiveStores
+from cluster.live.network.run_files import COPIES, all_stores, gather
+from cluster.live.resume.inputs import policy_files
 from cluster.live.resume.saving import make_room, save_run
 from cluster.live.run.ending import end_of, halt_is_requested, request_halt
 from cluster.live.run.machines import machine_of
 from cluster.live.run.process_table import alive
 from cluster.live.run.run_state import RunState
+from cluster.live.run.saved_datacenter import load_datacenter
+from cluster.roles.active_standby import term_store
 from cluster.runtime.parties import BMC
+from cluster.runtime.policies.files import stored_copy
 from fusion.errors import FusionError, Refused
 
 #: Wall time in which the relay ends all roles, or gives up.
@@ -28,30 +37,48 @@ def halt_and_save(run: RunState, folder: Path) -> None:
 
     Raises ``Refused`` with nothing ended, and ``FusionError`` with the stores where they were.
     """
-    if not alive(run.launcher):
-        raise Refused(
-            f"--keep: datacenter {run.datacenter} has no relay on this machine; run the command on "
-            "another one"
-        )
-    make_room(Path(run.folder), (), folder.parent)
-    with tempfile.TemporaryDirectory(dir=run.folder) as stores:
-        if absent := _absent(run, gather(run, dict.fromkeys(_needed(run), ()), Path(stores))):
-            nothing = "nothing has ended" if end_of(Path(run.folder)) is None else "try again later"
-            raise Refused(f"--keep: {absent}; {nothing}")
+    own = Path(run.folder)
+    is_halted = end_of(own) is not None
+    if not is_halted and not alive(run.launcher):
+        remedy = "wait for a new one" + (", or run the command on another machine" * bool(run.tls))
+        raise Refused(f"--keep: datacenter {run.datacenter} has no relay on this machine; {remedy}")
+    make_room(own, (), folder.parent)
+    with tempfile.TemporaryDirectory(dir=own) as stores:
+        needed = {} if is_halted else dict.fromkeys(_needed(run), ())
+        if absent := _absent(run, gather(run, needed, Path(stores))):
+            raise Refused(f"--keep: {absent}; nothing has ended")
         try:
-            _halt(run)
-            run = run.reread()  # the witness has granted its last term
+            if alive(run.launcher):
+                _halt(run)
+                run = run.reread()
             failures = gather(run, all_stores(run), Path(stores), only_ended=True)
+            run = replace(run, active_nodes=run.active_nodes | _holders(Path(stores)))
             if absent := _absent(run, failures):
                 raise FusionError(absent)
             _drop_incomplete(run, failures, Path(stores))
-            save_run(Path(run.folder), folder, Path(stores))
+            save_run(own, folder, Path(stores))
         except (FusionError, OSError) as error:
             raise FusionError(
-                f"{run.datacenter} has stopped, but is not saved: {error}; its stores stay on "
+                f"{run.datacenter} has stopped, but is not saved: {error}. Its stores stay on "
                 f"their machines, so try again with 'fusion down --keep -d {run.datacenter}', or "
-                "give them up without --keep"
+                f"give them up without --keep. If a machine's relay has ended, first copy its "
+                f"folder {own.name} to {own / COPIES}/ADDRESS"
             ) from error
+
+
+def absent_policies(run: Path) -> Iterator[str]:
+    """Yield a sentence for each policy that a resume needs, and that only another machine has."""
+    for file in policy_files(load_datacenter(run)):
+        if not file.is_file() and (copy := stored_copy(run, file)).is_file():
+            yield f"a resume on this machine needs the policy {file}; copy it from {copy}"
+
+
+def _holders(stores: Path) -> dict[str, str]:
+    """Return the active node of each pair by the witness, whose last term no relay may have."""
+    if not store_file(stores, term_store.NAME).exists():
+        return {}
+    with closing(term_store.TermStore.open(LiveStores(stores))) as terms:
+        return {pair: term.holder for pair, term in terms.read().items() if term.holder}
 
 
 def _needed(run: RunState) -> dict[str, str]:

@@ -18,7 +18,7 @@ _FILE = "site.json"
 
 @dataclass(frozen=True, slots=True)
 class SiteRecord:
-    """Relation of a run to another datacenter on this machine; ``other`` is empty without one.
+    """Relation of a run to another datacenter with the same home; ``other`` is empty without one.
 
     A ``second`` one was launched by the file of the other. The rest describes the line.
     """
@@ -49,6 +49,25 @@ def update_site_record(folder: str | Path, **changes: Any) -> None:
     fresh = Path(folder) / f"{_FILE}.{os.getpid()}"
     write_private(fresh, json.dumps(asdict(record)) + "\n")
     fresh.replace(Path(folder) / _FILE)
+
+
+class SharedSiteRecord:
+    """Keeps the record in the ``folder`` of one of several machines the same as on the others.
+
+    A record that ``is_new`` has not been shared yet.
+    """
+
+    def __init__(self, folder: Path, *, is_new: bool) -> None:
+        self._folder = folder
+        self._shared = SiteRecord() if is_new else site_record(folder)
+
+    def follow(self, shared: SiteRecord) -> dict[str, Any]:
+        """Take over what was changed elsewhere; return the fields that were changed only here."""
+        own, before, now = map(asdict, (site_record(self._folder), self._shared, shared))
+        self._shared = shared
+        if news := {key: value for key, value in now.items() if value != before[key]}:
+            update_site_record(self._folder, **news)
+        return {key: value for key, value in (own | news).items() if value != now[key]}
 
 
 def first_site(folder: str | Path) -> str:

@@ -78,6 +78,11 @@ def store(files: PolicyFiles, run: Path) -> None:
     (run / _STORED / _INDEX).write_text(text, encoding="utf-8")
 
 
+def stored_copy(run: Path, path: Path) -> Path:
+    """Return the place of a file of another machine in the folder of a ``run``."""
+    return run / _STORED / path.relative_to(path.anchor)
+
+
 def receive_stored(run: Path) -> bool:
     """Use the files in the folder of a ``run`` in place of those of this machine, if it has any."""
     global _received, _place  # noqa: PLW0603 - a process runs the work of one other process

@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import NamedTuple
 
-from cluster.live.network.run_files import GATHERED
+from cluster.live.network.run_files import GATHERED, absent_stores
 from cluster.live.run.ending import end_of
 from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.healed_faults import HealedFaults
@@ -116,7 +116,8 @@ def read_live_record(
     lasting = [replace(fault, lasts_s=2 * until_s) for fault in active]
     record = repetition(datacenter, vrm, [*faults, *lasting], until_s)
     changed = () if receive_stored(folder) else _changed_policies(datacenter, folder)
-    missing = [*_absent_machines(folder), *record.missing, *changed]
+    absent = [*sentences_on(absent_stores(stores)), *_absent_machines(folder)]
+    missing = [*absent, *record.missing, *changed]
     if not healed.complete:
         missing.insert(0, "the oldest faults were deleted for lack of room")
     inputs = inputs_of(str(file_of(folder)), datacenter, None)
@@ -148,11 +149,17 @@ def repetition(
     )
 
 
+def sentences_on(absent: Mapping[str, str]) -> list[str]:
+    """Return a sentence for each machine whose stores are missing, with the reason."""
+    return [f"a store of the VRM is on machine {it}, and {why}" for it, why in absent.items()]
+
+
 def _absent_machines(folder: Path) -> Iterator[str]:
     """Yield a sentence for each time in which a machine did not answer, which no fault caused."""
     machines = machines_of(folder)
-    for machine, from_s, _ in machines.silences if machines else ():
-        yield f"machine {machine} did not answer from {from_s:.1f} s on, which is not repeated"
+    for machine, from_s, until_s in machines.silences if machines else ():
+        end = "on" if until_s is None else f"to {until_s:.1f} s"
+        yield f"machine {machine} did not answer from {from_s:.1f} s {end}, which is not repeated"
 
 
 def _changed_policies(datacenter: Datacenter, folder: Path) -> Iterator[str]:

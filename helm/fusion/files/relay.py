@@ -1,9 +1,9 @@
 """Relay for the metrics of all processes of a datacenter, on one page for one scrape.
 
-The processes in the head's pod (VRM, arrays, gateway, some hosts) serve metrics only on its
-loopback, and hosts of other nodes on ports that no Service can list. Like Prometheus, the relay
-finds them by the VRM's HTTP service discovery and scrapes them. It adds the labels that Prometheus
-would add (``job``, ``instance``, ``role``, ``process``), and the metric ``up``.
+The metrics of all processes are at ports of the loopback of the head's pod, which no Service can
+list; with an image of an earlier version, those of other pods are at their addresses, with TLS.
+Like Prometheus, the relay finds them by the VRM's HTTP service discovery and scrapes them. It adds
+the labels that Prometheus would add (``job``, ``instance``, ``role``, ``process``), and ``up``.
 """
 
 from __future__ import annotations

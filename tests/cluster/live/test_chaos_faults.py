@@ -17,7 +17,7 @@ import pytest
 
 from cluster.live.chaos.injector import LiveInjector
 from cluster.live.network.network import LiveNetwork
-from cluster.live.run.fault_registry import FaultRegistry
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.process_table import alive, identify, myself, stopped
 from cluster.live.run.run_state import RecordedProcess, RunState
@@ -129,7 +129,7 @@ def test_a_process_that_was_woken_by_somebody_else_is_seen(
 def test_what_a_killed_runner_left_is_healed_by_the_next(
     run: RunState, child: RecordedProcess
 ) -> None:
-    FaultRegistry.of(run).write(HANG, dead(), (child,), 60.0)
+    FaultRegistry(Path(run.folder)).add(WrittenFault("", HANG, dead(), (child,), 60.0))
     os.kill(child.pid, signal.SIGSTOP)
 
     async def play(injector: LiveInjector) -> None:
@@ -146,7 +146,9 @@ def test_what_a_killed_runner_left_is_healed_by_the_next(
 
 def test_what_cannot_be_undone_is_told_and_stays_written_down(run: RunState) -> None:
     crash = Fault(FaultKind.HOST_CRASH, 0.0, 30.0, ("cna-02",))
-    FaultRegistry.of(run).write(crash, dead(), (), 60.0)  # there is no power control here
+    FaultRegistry(Path(run.folder)).add(
+        WrittenFault("", crash, dead(), (), 60.0)
+    )  # there is no power control here
 
     async def play(injector: LiveInjector) -> None:
         (healed,) = await injector.heal_left()
@@ -180,9 +182,9 @@ def test_a_role_that_crashes_is_dead_at_once(run: RunState, child: RecordedProce
 
 
 def test_a_damaged_record_is_told_with_its_file(run: RunState) -> None:
-    book = FaultRegistry.of(run)
-    written = book.write(HANG, None, (), 0.0)
-    assert FaultRegistry.of(run).faults() == [written]
+    book = FaultRegistry(Path(run.folder))
+    written = book.add(WrittenFault("", HANG, None, ()))
+    assert FaultRegistry(Path(run.folder)).faults() == [written]
     file = book.folder / f"{written.name}.json"
     file.write_text(json.dumps({"fault": {}}), encoding="utf-8")
     with pytest.raises(FusionError, match=rf"{file}: damaged"):
@@ -193,8 +195,11 @@ def test_records_hold_every_kind_of_parameters(run: RunState) -> None:
     cut = Fault(
         FaultKind.PARTITION, 0.0, 5.0, ("cna-01",), LinkCut(peers=("vrm",), planes=("storage",))
     )
-    book = FaultRegistry.of(run)
-    first, second = book.write(cut, None, (), 0.0), book.write(HANG, dead(), (), 0.0)
+    book = FaultRegistry(Path(run.folder))
+    first, second = (
+        book.add(WrittenFault("", cut, None, ())),
+        book.add(WrittenFault("", HANG, dead(), ())),
+    )
     assert book.faults() == [first, second]
     assert [each.left_behind for each in book.faults()] == [False, True]
     book.remove(first.name)
@@ -207,7 +212,10 @@ def test_a_fault_that_has_failed_to_begin_is_not_kept_for_a_repetition(run: RunS
     reboot = Fault(FaultKind.REBOOT, 0.0, 0.0, ("cna-02",))  # it has no power
     with pytest.raises(Refused):
         with_injector(run, lambda injector: injector.inject(reboot))
-    assert (FaultRegistry.of(run).faults(), HealedFaults(Path(run.folder)).faults()) == ([], ())
+    assert (FaultRegistry(Path(run.folder)).faults(), HealedFaults(Path(run.folder)).faults()) == (
+        [],
+        (),
+    )
 
 
 def test_machines_that_an_older_version_has_launched_get_no_fault(run: RunState) -> None:

@@ -319,14 +319,16 @@ def test_what_is_written_down_is_felt_until_it_is_over(tmp_path: Path) -> None:
 
     assert healthy()
     fault = written(LinkCut(peers=PEERS)).fault
-    lasting = book.write(fault, myself("test"), (), 0.0)
+    lasting = book.add(WrittenFault("", fault, myself("test"), ()))
     assert not healthy()
     assert book.applied_by(lasting.name) == {"client"}
     book.remove(lasting.name)
     assert healthy()
     assert book.applied_by(lasting.name) == frozenset()
-    orphan = book.write(fault, RecordedProcess(myself("test").pid, "another", "gone"), (), 0.0)
+    orphan = book.add(
+        WrittenFault("", fault, RecordedProcess(myself("test").pid, "another", "gone"), ())
+    )
     assert orphan.name != lasting.name
     assert healthy()  # the owner of the fault is dead
-    book.write(fault, None, (), 1e-9)
+    book.add(WrittenFault("", fault, None, (), 1e-9))
     assert healthy()  # the fault has expired

@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 
 from cluster.live.run.experiment_registry import ExperimentRegistry
-from cluster.live.run.fault_registry import FaultRegistry
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.process_table import myself
 from cluster.live.run.processes import identify
 from cluster.telemetry.metrics.experiments import ExperimentMetrics
@@ -65,9 +65,9 @@ def test_faults_are_shown_by_hand_but_those_of_experiments(tmp_path: Path) -> No
     hang = Fault(FaultKind.HOST_HANG, 0.0, 0.0, ("cna-01",))
     crash = Fault(FaultKind.HOST_CRASH, 0.0, 0.0, ("cna-02",))
     with ExperimentRegistry(tmp_path).running("calm"):
-        faults.write(crash, myself("fusion chaos"), (), 0.0)
-        faults.write(hang, None, (), 0.0)
-        by_hand = faults.write(hang, identify(os.getppid(), "fusion chaos"), (), 0.0)
+        faults.add(WrittenFault("", crash, myself("fusion chaos"), ()))
+        faults.add(WrittenFault("", hang, None, ()))
+        by_hand = faults.add(WrittenFault("", hang, identify(os.getppid(), "fusion chaos"), ()))
         twice = sample("host_hang by hand").replace("1.0", "2.0")
         assert shown(tmp_path) == [sample("calm"), twice]
         faults.remove(by_hand.name)

@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import shutil
 import sqlite3
 from contextlib import closing
 from dataclasses import asdict
@@ -10,7 +11,16 @@ import pytest
 
 from cluster.live.network import run_files
 from cluster.live.network.network import LiveNetwork
-from cluster.live.network.run_files import LOGS, STORES, RunFilesService, gather
+from cluster.live.network.run_files import (
+    COPIES,
+    GATHERED,
+    LOGS,
+    STORES,
+    RunFilesService,
+    absent_stores,
+    gather,
+    keep_stores,
+)
 from cluster.live.network.run_token import save_token
 from cluster.live.run.machines import Machines
 from cluster.live.run.process_table import myself
@@ -86,3 +96,21 @@ def test_a_damaged_store_costs_only_itself(folders):
 def test_a_lost_machine_is_not_asked(folders):
     Machines(HERE, lost=(THERE,)).save(folders / "here")
     assert gathered(folders, {THERE: LOGS}) == ({THERE: "it is lost"}, [])
+
+
+@pytest.mark.parametrize("is_complete", [True, False])
+def test_a_copy_by_hand_stands_for_a_machine_whose_roles_have_ended(folders, is_complete):
+    Machines(HERE, lost=(THERE,)).save(folders / "here")
+    copy = shutil.copytree(folders / "there", folders / "here" / COPIES / THERE)
+    wanted = {THERE: ["*.sqlite", *([] if is_complete else ["vrm-1/*.sqlite"])]}
+    assert gathered(folders, wanted) == (
+        ({}, ["vrm.sqlite"]) if is_complete else ({THERE: f"they are not in {copy}"}, [])
+    )
+
+
+def test_stores_that_are_kept_after_the_end_name_the_machines_without_them(folders):
+    Machines(HERE, lost=(THERE,)).save(folders / "there")
+    run = RunState("small", str(folders / "there"), myself(f"relay@{HERE}"), "up")
+    keep_stores(run, {HERE: ["vrm.sqlite"], THERE: ["vrm-1/*.sqlite"]})
+    kept = folders / "there" / GATHERED
+    assert ((kept / "vrm.sqlite").exists(), absent_stores(kept)) == (True, {THERE: "it is lost"})

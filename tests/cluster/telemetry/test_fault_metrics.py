@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from cluster.live.run.experiment_registry import ExperimentRegistry
-from cluster.live.run.fault_registry import FaultRegistry
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.telemetry.metrics.faults import ENDED_SHOWN, FaultMetrics
 from fusion.chaos.faults.kinds import FaultKind
@@ -51,7 +51,9 @@ def test_a_launch_shows_its_last_healed_faults_and_each_target_once(tmp_path: Pa
     for number in range(1, 13):
         crash = Fault(FaultKind.HOST_CRASH, number, 1.0, (f"h{number}",))
         HealedFaults(tmp_path).keep(f"fault-{number}", crash, number + 1.0, ())
-    FaultRegistry(tmp_path).write(Fault(FaultKind.HOST_CRASH, 20.0, 9.0, ("h12",)), None, (), 9.0)
+    FaultRegistry(tmp_path).add(
+        WrittenFault("", Fault(FaultKind.HOST_CRASH, 20.0, 9.0, ("h12",)), None, (), 29.0)
+    )
     found = shown(ExperimentRegistry(tmp_path).spans(21.0, ENDED_SHOWN))
     assert {target: value for _, target, _, value in found} == {
         **{f"h{number}": 0.0 for number in range(3, 12)},

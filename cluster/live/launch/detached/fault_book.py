@@ -11,10 +11,17 @@ from cluster.live.chaos.shared_book import ANSWER_S
 from cluster.live.launch.detached.messages import Orders, Report
 from cluster.live.launch.detached.presence import Presence
 from cluster.live.network.run_token import check_call
-from cluster.live.run.fault_registry import FaultRegistry, Mark, WrittenFault, written_of
+from cluster.live.run.fault_registry import (
+    FaultRegistry,
+    Mark,
+    WrittenFault,
+    entities_of,
+    written_of,
+)
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.machines import Machines, ProcessFacts, ProcessState, space_of
 from cluster.live.run.run_state import RecordedProcess
+from cluster.live.run.site_record import site_record, update_site_record
 from cluster.live.timing.clock import LiveClock
 from cluster.rpc.errors import unary_with_context
 from cluster.rpc.v1 import machines_pb2 as pb
@@ -26,7 +33,7 @@ _FOLDER = "book"
 
 
 class FaultBook:
-    """Faults and marks of all machines, and the last report of each.
+    """Faults and marks of all machines, the last report of each, and the line to another site.
 
     ``started`` returns the processes whose start the supervisor has seen, and not yet their end.
     """
@@ -34,9 +41,11 @@ class FaultBook:
     def __init__(
         self, run: Path, presence: Presence, started: Callable[[], Iterable[RecordedProcess]]
     ) -> None:
-        (run / _FOLDER).mkdir(exist_ok=True)
-        self._records = FaultRegistry(run / _FOLDER)
-        self._healed = HealedFaults(run / _FOLDER)
+        self._folder = run / _FOLDER
+        self._folder.mkdir(exist_ok=True)
+        self._records = FaultRegistry(self._folder)
+        self._healed = HealedFaults(self._folder)
+        self._site = site_record(self._folder)
         self._presence = presence
         self._started = started
         self._reports: dict[str, Report] = {}
@@ -59,30 +68,33 @@ class FaultBook:
         if marks <= self._marks:
             return
         self._records.add_marks(marks)
-        for written in self._faults:
-            if instants := self._records.marked(written.name, Mark.HEALED):
-                if until_s := [float(each) for each in instants if each]:
-                    struck = self._records.struck(written.name)
-                    self._healed.keep(written.name, written.fault, min(until_s), struck)
-                self._records.remove(written.name)
-        self._read()
+        healed = entities_of(self._records.marks(), Mark.HEALED)
+        for written in (each for each in self._faults if each.name in healed):
+            if until_s := [float(each) for each in healed[written.name] if each]:
+                struck = self._records.struck(written.name)
+                self._healed.keep(written.name, written.fault, min(until_s), struck)
+            self._records.remove(written.name)
+        self._marks = self._records.marks()
+        if healed:
+            self._read()
 
     def take(self, machine: str, report: Report) -> bool:
         """Take note of the report of a relay; return whether it has news."""
         before, self._reports[machine] = self._reports.get(machine), report
         self.add_marks(report.marks)
+        if report.site_changes:
+            update_site_record(self._folder, **report.site_changes)
+            self._site = site_record(self._folder)
         self._doomed &= self._living()
         return report != before
 
     def disown(self) -> None:
         """End the faults whose owners are on no machine that answers."""
-        if not self._is_complete():
+        if not (self._is_complete() and self._presence.is_reliable):
             return
         heard = {self._reports[machine].space for machine in self._presence.answering}
-        for written in self._faults:
-            if written.owner is not None and space_of(written.owner) not in heard:
-                self._records.mark(written.name, Mark.LEFT)
-        self._marks = self._records.marks()
+        left = (it for it in self._faults if it.owner and space_of(it.owner) not in heard)
+        self._marks |= {self._records.mark(each.name, Mark.LEFT) for each in left}
 
     def doom(self, name: str) -> set[RecordedProcess]:
         """Have the relays kill the present processes called ``name``, and return these."""
@@ -111,7 +123,8 @@ class FaultBook:
                 {owner: name for each in reports for owner, name in each.experiments.items()},
             )
         healed = {name: self._healed.text_of(name) for name in self._healed_names - has_healed}
-        return Orders(self._faults, self._marks, machines, frozenset(self._doomed), healed)
+        doomed = frozenset(self._doomed)
+        return Orders(self._faults, self._marks, machines, doomed, healed, self._site)
 
     def _read(self) -> None:
         self._faults, self._marks = self._records.faults(), self._records.marks()

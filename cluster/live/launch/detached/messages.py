@@ -14,6 +14,7 @@ from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.machines import Machines, ProcessFacts
 from cluster.live.run.origin import Origin
 from cluster.live.run.run_state import RecordedProcess, RunState
+from cluster.live.run.site_record import SiteRecord
 from fusion.spec import Datacenter
 
 
@@ -49,6 +50,7 @@ class Orders:
     doomed: frozenset[RecordedProcess] = frozenset()
     #: Files of the healed faults that this relay has not got yet, by their names.
     healed: Mapping[str, str] = field(default_factory=dict)
+    site: SiteRecord = field(default_factory=SiteRecord)
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,3 +63,5 @@ class Report:
     experiments: Mapping[RecordedProcess, str]
     #: The relay is about to end its own Ray node, for a fault.
     leaves: bool = False
+    #: Fields of the record of the other site that were changed on this machine.
+    site_changes: Mapping[str, object] = field(default_factory=dict)

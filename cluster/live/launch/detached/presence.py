@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import math
 from collections import deque
 from collections.abc import Callable, Collection
 from typing import NamedTuple
 
-from cluster.live.run.machines import SILENT_S, Silence
+from cluster.live.run.machines import SILENT_S, Machines, Silence
 
 #: Silences that are kept; an experiment needs only those of its own time.
 KEPT_SILENCES = 100
+
+#: Wall time without any answer, even of its own machine, in which the supervisor has not run.
+_PAUSE_S = SILENT_S / 2
 
 
 class _Answer(NamedTuple):
@@ -26,27 +30,44 @@ class Presence:
         self._last: dict[str, _Answer] = {}  # of the machines that are not lost
         self._ended: deque[Silence] = deque(maxlen=KEPT_SILENCES)
         self._lost: set[str] = set()
+        self._resumed_s = -math.inf  # wall time of the first answer after a pause of all
+
+    def recall(self, former: Machines) -> None:
+        """Continue the record of the supervisor before this one."""
+        for machine, from_s, until_s in former.silences:
+            self._ended.append(Silence(machine, from_s, until_s or self._now_s()))
+        self._lost.update(former.lost)
+        for machine in (*former.answering, *former.silent):
+            self.hear(machine)  # it may have processes, so its silence or its loss counts
 
     def hear(self, machine: str) -> None:
         """Take note of an answer."""
+        if self._has_paused():
+            self._resumed_s = self._wall_s()
         self._end_silence(machine)
         self._last[machine] = _Answer(self._wall_s(), self._now_s())
         self._lost.discard(machine)
 
     def lose(self, machine: str) -> None:
-        """Take note that all processes of a machine are dead."""
+        """Take note that a fault has ended all processes of a machine."""
         self._end_silence(machine)
         if self._last.pop(machine, None) is not None:
             self._lost.add(machine)
 
     def keep_only(self, living: Collection[str]) -> None:
-        """Lose all machines but those that Ray has as ``living``."""
+        """Lose all machines but the ``living``. No fault did that, so it counts as a silence."""
         for machine in self._last.keys() - set(living):
-            self.lose(machine)
+            self._ended.append(Silence(machine, self._last.pop(machine).at_s, self._now_s()))
+            self._lost.add(machine)
 
     def answers(self, machine: str) -> bool:
         last = self._last.get(machine)
         return last is not None and self._wall_s() - last.wall_s < SILENT_S
+
+    @property
+    def is_reliable(self) -> bool:
+        """Whether silences are real: after a pause of the supervisor, all machines seem silent."""
+        return not self._has_paused() and self._wall_s() - self._resumed_s >= _PAUSE_S
 
     @property
     def answering(self) -> tuple[str, ...]:
@@ -64,6 +85,10 @@ class Presence:
     def silences(self) -> tuple[Silence, ...]:
         """Those that have ended, and those that last."""
         return (*self._ended, *(Silence(each, self._last[each].at_s) for each in self.silent))
+
+    def _has_paused(self) -> bool:
+        latest_s = max((each.wall_s for each in self._last.values()), default=math.inf)
+        return self._wall_s() - latest_s >= _PAUSE_S
 
     def _end_silence(self, machine: str) -> None:
         if machine in self._last and not self.answers(machine):

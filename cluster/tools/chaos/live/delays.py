@@ -53,8 +53,19 @@ def silences_in(run: Run, silences: Iterable[Silence]) -> Iterator[str]:
     lasted_s = run.looks[-1].at_s if run.looks else 0.0
     for machine, from_s, until_s in silences:
         if from_s - run.began_s < lasted_s and (until_s is None or until_s > run.began_s):
-            at = format_duration(round(max(from_s - run.began_s, 0.0), 1))
-            yield f"machine {machine} did not answer from {at} on"
+            end = "on" if until_s is None else f"to {_instant(until_s - run.began_s)}"
+            yield f"machine {machine} did not answer from {_instant(from_s - run.began_s)} {end}"
+
+
+def late_faults_in(run: Run, delays: Delays, heartbeat_s: float) -> Iterator[str]:
+    """Yield a sentence for each order to begin or end a fault that took more than a heartbeat.
+
+    The fault has then not lasted as long as the report says.
+    """
+    for until_s, late_s in delays:
+        if late_s > heartbeat_s and until_s > run.began_s:
+            took, at = format_duration(round(late_s, 1)), _instant(until_s - late_s - run.began_s)
+            yield f"an order to begin or end a fault took {took} at {at}"
 
 
 def stalls_in(run: Run, delays: Mapping[str, Delays], heartbeat_s: float) -> Iterator[str]:
@@ -69,5 +80,9 @@ def stalls_in(run: Run, delays: Mapping[str, Delays], heartbeat_s: float) -> Ite
                 for began_s, ended_s in hangs
             )
             if late_s > heartbeat_s and to_s > 0 and from_s < lasted_s and not is_explained:
-                at = format_duration(round(max(from_s, 0.0), 1))
-                yield f"{name} did not run for {format_duration(round(late_s, 1))} at {at}"
+                took = format_duration(round(late_s, 1))
+                yield f"{name} did not run for {took} at {_instant(from_s)}"
+
+
+def _instant(at_s: float) -> str:
+    return format_duration(round(max(at_s, 0.0), 1))

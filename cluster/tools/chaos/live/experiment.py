@@ -8,6 +8,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from cluster.api.worlds.remote import RemoteConnection
+from cluster.live.chaos.injector import LiveInjector
 from cluster.live.chaos.shared_book import present_machines
 from cluster.live.launch.raised_alerts import raised_alerts
 from cluster.live.network.addresses import AddressBook
@@ -21,7 +22,6 @@ from cluster.live.timing.members import MemberKind
 from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import status_of
 from cluster.programs.client import SupervisorClient
-from cluster.runtime.injector import Injector
 from cluster.simulated.runs import provenance
 from cluster.telemetry.observe.programs import PROMETHEUS
 from cluster.tools.chaos.blast_radius import blast_radius
@@ -33,7 +33,12 @@ from cluster.tools.chaos.live.clients import (
     choose_clients,
     needs_own_gateway,
 )
-from cluster.tools.chaos.live.delays import delays_of_processes, silences_in, stalls_in
+from cluster.tools.chaos.live.delays import (
+    delays_of_processes,
+    late_faults_in,
+    silences_in,
+    stalls_in,
+)
 from cluster.tools.chaos.live.precision import Precision
 from cluster.tools.chaos.live.site_checks import violations_of_sites
 from cluster.tools.chaos.programs import ExperimentPrograms
@@ -86,7 +91,7 @@ def _programs_of(datacenter: Datacenter) -> object:
 async def carry_out(
     loaded: Loaded,
     run: RunState,
-    injector: Injector,
+    injector: LiveInjector,
     *,
     control: Run | None = None,
     choice: ClientChoice | None = None,
@@ -134,7 +139,10 @@ async def carry_out(
             disturbed = control
             if not control.aborted:
                 disturbed = await _run_once(then, context, run, clock, disturbed=True)
-                disturbed = replace(disturbed, alerts=await _alerts(run, disturbed))
+                heartbeat_s = loaded.datacenter.heartbeat_interval_s
+                late = late_faults_in(disturbed, injector.delays, heartbeat_s)
+                alerts = await _alerts(run, disturbed)
+                disturbed = replace(disturbed, alerts=alerts, stalls=(*disturbed.stalls, *late))
     finally:
         membership.close()
         await network.close()

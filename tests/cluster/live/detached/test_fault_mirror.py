@@ -20,8 +20,9 @@ from cluster.live.run.machines import (
     for_all,
     machines_of,
 )
-from cluster.live.run.process_table import alive, identify, myself, stopped
+from cluster.live.run.process_table import alive, gone, identify, myself, stopped
 from cluster.live.run.run_state import RecordedProcess
+from cluster.live.run.site_record import SiteRecord, site_record, update_site_record
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from tests.support.live_launch import becomes
@@ -141,13 +142,46 @@ def test_a_relay_without_a_supervisor_ends_a_hang_at_its_time_or_without_its_own
 
 def test_a_hang_ends_when_the_machine_of_its_owner_is_silent(rig):
     rig.hang(owner=FAR_OWNER)
-    for rig.at_s, is_stopped in ((SILENT_S - 0.1, True), (SILENT_S, False)):
+    for rig.at_s, is_stopped in ((2, True), (4, True), (SILENT_S - 0.1, True), (SILENT_S, False)):
         rig.exchange(with_there=False)
         assert (stopped(rig.host), rig.records.faults()[0].left_behind) == (
             is_stopped,
             not is_stopped,
         )
     assert machines_of(rig.folder).silent == ("there",)
+
+
+def test_a_pause_of_the_supervisor_ends_no_fault_that_its_relays_can_keep(rig):
+    rig.hang(owner=for_all(myself("fusion chaos")))
+    elsewhere = RecordedProcess(8, "1@there", "cna-02")
+    rig.inject(victim=elsewhere, owner=FAR_OWNER)
+    rig.at_s = 2 * SILENT_S
+    rig.mirror.act()
+    rig.exchange(with_there=False)  # its answer comes a moment later
+    rig.exchange()
+    assert stopped(rig.host)
+    assert [each.left_behind for each in rig.records.faults()] == [False, False]
+
+
+def test_a_crash_that_has_ended_before_its_order_arrives_kills_nothing(rig):
+    crash = Fault(FaultKind.HOST_CRASH, 0.0, 0.0, ("cna-01",))
+    name = rig.book.write(WrittenFault("", crash, None, (for_all(rig.host),)))
+    rig.book.add_marks({f"{name}.{Mark.SIGNAL}-", f"{name}.{Mark.ENDED}-"})
+    rig.exchange()
+    assert not gone([rig.host], 0.2)
+
+
+def test_changes_of_the_other_site_reach_the_book_and_come_from_it(rig):
+    update_site_record(rig.folder, other="lyon", delay_s=0.01)
+    rig.exchange()
+    assert rig.book.orders("there", set()).site == SiteRecord("lyon", delay_s=0.01)
+    rig.book.take("there", Report("there", frozenset(), {}, {}, site_changes={"other": ""}))
+    update_site_record(rig.folder, loss=0.5)
+    for restarted in (Rig.exchange, Rig.restart_relay, Rig.restart_supervisor):
+        restarted(rig)
+        rig.exchange()
+        wanted = SiteRecord("", delay_s=0.01, loss=0.5)
+        assert (site_record(rig.folder), rig.book.orders("there", set()).site) == (wanted, wanted)
 
 
 def test_a_crash_kills_only_after_its_mark(rig):

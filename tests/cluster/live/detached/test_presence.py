@@ -3,7 +3,7 @@
 import pytest
 
 from cluster.live.launch.detached.presence import Presence
-from cluster.live.run.machines import SILENT_S, Silence
+from cluster.live.run.machines import SILENT_S, Machines, Silence
 
 
 class Time:
@@ -38,13 +38,22 @@ def test_a_silence_ends_with_an_answer_or_a_loss_and_is_kept(end, lost):
     assert presence.lost == lost
 
 
-def test_a_machine_that_is_lost_while_it_answers_was_never_silent_and_can_return():
+def test_a_loss_counts_as_a_silence_unless_a_fault_has_caused_it():
     time = Time()
-    presence = time.presence("a", "b")
+    presence = time.presence("a", "b", "c")
+    time.wall_s += 1
+    presence.lose("c")
     presence.keep_only(["a"])
-    time.wall_s += SILENT_S - 1
-    presence.hear("a")
-    time.wall_s += 2
-    assert (presence.lost, presence.silences) == (("b",), ())
+    assert (presence.lost, presence.silences) == (("b", "c"), (Silence("b", 200.0, 202.0),))
     presence.hear("b")
-    assert (presence.lost, presence.answering) == ((), ("a", "b"))
+    assert (presence.lost, presence.answering) == (("c",), ("a", "b"))
+
+
+def test_a_restarted_supervisor_knows_the_silences_and_losses_before_it():
+    time = Time()
+    presence = time.presence()
+    silences = (Silence("a", 10.0, 30.0), Silence("b", 150.0))
+    presence.recall(Machines("a", ("a", "d"), ("b",), ("c",), silences))
+    presence.keep_only(["a", "b"])
+    assert presence.lost == ("c", "d")
+    assert presence.silences == (silences[0], ("b", 150.0, 200.0), ("d", 200.0, 200.0))

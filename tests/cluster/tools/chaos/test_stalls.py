@@ -14,7 +14,12 @@ from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.page import TimePage
 from cluster.live.timing.shared_clock import SharedClock
 from cluster.tools.chaos.file import load
-from cluster.tools.chaos.live.delays import delays_of_processes, silences_in, stalls_in
+from cluster.tools.chaos.live.delays import (
+    delays_of_processes,
+    late_faults_in,
+    silences_in,
+    stalls_in,
+)
 from cluster.tools.chaos.live.precision import Precision
 from fusion.chaos.experiment.evidence import Judgement, Measurement, ObservedFault, Run
 from fusion.chaos.experiment.verdict import explain_waits, judge
@@ -37,6 +42,18 @@ RUN = Run((Measurement(60.0, {}),), {}, faults=(HANG,), began_s=100.0)
 )
 def test_only_long_delays_without_a_hang_are_stalls(until_s, late_s, stalls):
     assert list(stalls_in(RUN, {"vrm": [(until_s, late_s)]}, heartbeat_s=1.0)) == stalls
+
+
+@pytest.mark.parametrize(
+    ("until_s", "late_s", "late"),
+    [
+        (115.0, 5.0, ["an order to begin or end a fault took 5s at 10s"]),  # also that of a hang
+        (110.9, 0.9, []),
+        (99.0, 5.0, []),
+    ],
+)
+def test_a_fault_whose_order_takes_more_than_a_heartbeat_is_late(until_s, late_s, late):
+    assert list(late_faults_in(RUN, [(until_s, late_s)], heartbeat_s=1.0)) == late
 
 
 def test_a_stall_makes_a_run_inconclusive_and_a_wait_does_not():

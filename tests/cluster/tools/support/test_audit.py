@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from cluster.frontends.accounts.users import set_password
-from cluster.live.run.fault_registry import FaultRegistry
+from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.permissions import protect_runs
 from cluster.live.run.process_table import identify
@@ -73,7 +73,7 @@ def test_files_of_commands_are_private_with_any_umask(run, state, findings):
     fault, before = Fault(FaultKind.HOST_CRASH, 1.0, 0.0, ("cna-01",)), os.umask(0)
     try:
         book = FaultRegistry(run)
-        book.strike(book.write(fault, None, (), 0.0).name, "cna-01")
+        book.strike(book.add(WrittenFault("", fault, None, ())).name, "cna-01")
         HealedFaults(run).keep("fault-1", fault, 2.0, ())
     finally:
         os.umask(before)
