@@ -68,6 +68,7 @@ nothing_left() { no_pods && [ -z "$(kubectl get all,cm,secret,pvc,pdb,netpol,sa 
 
 # Processes that are stopped cannot handle SIGTERM, so they end as by a loss of power.
 freeze() { kubectl exec "$1" -c ray -- sh -c 'kill -STOP -1'; }
+end_raylet() { on_head sh -c 'kill -KILL "$(sed -n "s/^PPid:\s*//p" "/proc/$0/status")"' "$(state | jq .launcher.pid)"; }
 remove() { kubectl delete pod "$@" --grace-period 1 --wait=false >/dev/null; }
 
 # The datacenter
@@ -186,6 +187,10 @@ plain() {
     row "a worker is deleted: its VMs restart elsewhere" one_host_lost on_head
     kubectl delete pod "$(pod head)" --wait=false >/dev/null
     row "the head is deleted: a new datacenter is launched" new_run "$run"
+    row "all its hosts and VMs run" all_up
+    run=$(run_of)
+    once "the raylet in the head's pod is killed" end_raylet
+    row "a new datacenter is launched" new_run "$run"
     row "all its hosts and VMs run" all_up
     uninstall
 }

@@ -8,6 +8,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from cluster.live.run.fault_registry import FaultRegistry
+from fusion.chaos.faults.kinds import FaultKind, FaultSort
 from tests.support.live_launch import becomes, eventually
 from tests.support.machines import DISK, FUSION, PYTHON, Machine, ray_machines
 from tests.support.seeded_tests import rest_at_night
@@ -38,6 +40,46 @@ duration: 45s
 faults: [{{kind: partition, at: 1s, lasts: 40s, targets: [{host}]}}]
 expectations: [failovers == 0]
 """
+#: One of each sort comes first.
+FAULTS = (
+    "slow_host HOST --percent=50",
+    "clock_offset HOST --offset=5s",
+    "uplink_down HOST.eth0",
+    "host_hang HOST",
+    "host_crash HOST",
+    "gateway_crash",
+    "vrm_hang",
+    "vrm_crash",
+    "full_datastore ds-1",
+    "closed_port db-01",
+    "guest_crash db-01",
+    "power_off HOST",
+    "reboot HOST",
+    "lost_limits HOST",
+    "array_crash san-1",
+    "array_hang san-1",
+    "gateway_hang",
+    "partition HOST",
+    "slow_link HOST --latency=20ms",
+    "lossy_link HOST --loss=5%",
+    "bandwidth HOST --bandwidth=10Mbit/s",
+    "flapping HOST --down=1s --up=5s",
+    "uplink_flapping HOST.eth0 --down=1s --up=5s",
+    "slow_uplink HOST.eth0 --percent=50",
+    "switch_down r1",
+    "late_ports HOST --delay=1s",
+    "wrong_vlan db-02",
+    "blocked_clients db-03",
+    "load_burst db-* --percent=50",
+    "guest_memory_hog db-* --rate=10MiB/s",
+    "guest_network_hog db-* --rate=10MiB/s",
+    "guest_hang db-03",
+    "vrm_node_crash vrm-1",
+    "vrm_node_hang vrm-2",
+    "array_node_crash san-1-a",
+    "array_node_hang san-1-b",
+    "array_node_loss san-1-a",
+)
 LISTEN = """
 import socket, sys
 servers = [socket.create_server(("", int(port))) for port in sys.argv[1:]]
@@ -68,32 +110,32 @@ def test_an_experiment_that_must_fail_does_so(healthy):
     report = json.loads(ran.stdout)
     assert host_on(far) in column(head, "from_host", "failover", "list")
     # A machine that is too busy for its heartbeats rightly prevents a verdict.
-    is_busy = "did not run for" in ran.stdout
+    is_busy = "A machine was overloaded" in report["why"]
     assert (ran.returncode, report["verdict"]) == ((3, "inconclusive") if is_busy else (1, "fail"))
 
 
-@pytest.mark.parametrize(
-    "words",
-    [
-        "slow_host HOST --percent=50",
-        "clock_offset HOST --offset=5s",
-        "uplink_down HOST.eth0",
-        "host_hang HOST",
-        "host_crash HOST",
-        "gateway_crash",
-        "vrm_hang",
-        "vrm_crash",
-        "full_datastore ds-1",
-        "closed_port db-01",
-        "guest_crash db-01",
-    ],
-    ids=lambda words: words.split()[0],
-)
-def test_a_fault_of_each_sort_acts_on_another_machine(healthy, words):
+def test_each_kind_of_fault_of_one_site_is_tried():
+    tried = {words.split()[0] for words in FAULTS} | {"node_loss", "vrm_node_loss"}
+    assert tried == {kind for kind in FaultKind if kind.spec.sort is not FaultSort.SITE}
+
+
+@pytest.mark.parametrize("words", rest_at_night(FAULTS, 11), ids=lambda words: words.split()[0])
+def test_a_fault_acts_on_another_machine(healthy, words):
     typing, far = healthy[1], healthy[2]
-    started = told(typing, "chaos", "inject", *words.replace("HOST", host_on(far)).split())
-    assert started.get("acting"), started
+    if "_node_" in words and not state_on(far)["nodes"]:
+        pytest.skip("needs a standby")
+    ran = typing.fusion("chaos", "inject", *words.replace("HOST", host_on(far)).split(), "--json")
     done(far, "chaos", "heal")
+    assert (ran.returncode, ran.stderr) == (0, "")  # it would warn of a target without an effect
+    assert json.loads(ran.stdout)["acting"]
+
+
+def test_a_physical_switch_fails_on_all_machines(healthy):
+    name = told(healthy[1], "chaos", "inject", "switch_down", "r1")["id"]
+    for machine in healthy:
+        assert host_on(machine) in FaultRegistry(folder_on(machine)).applied_by(name)
+    becomes(lambda: "normal" in column(healthy[0], "state", "host", "list"), False, PATIENCE_S)
+    done(healthy[2], "chaos", "heal")
 
 
 def test_a_node_of_a_pair_loses_its_disk_on_its_machine(healthy):
@@ -145,6 +187,23 @@ def test_a_hang_is_healed_after_the_death_of_a_process_that_has_passed_it_on(hea
         PATIENCE_S,
     )
     assert column(head, "id", "chaos", "heal") == [second["id"]] != [first]
+
+
+@pytest.mark.nightly
+def test_without_the_supervisor_nothing_begins_and_a_hang_is_healed_on_its_machine(healthy):
+    head, typing, far = healthy
+    pid, supervisor = pid_on(far, host_on(far)), str(pid_on(head, "supervisor@head"))
+    done(typing, "chaos", "inject", "host_hang", host_on(far))
+    head.run("kill", "-STOP", supervisor)
+    try:
+        refused = typing.fusion("chaos", "inject", "partition", host_on(typing))
+        healed = far.fusion("chaos", "heal")
+        becomes(lambda: condition(far, pid), "running")
+    finally:
+        head.run("kill", "-CONT", supervisor)
+    assert (refused.returncode, "supervisor" in refused.stderr) == (2, True), refused.stderr
+    assert (healed.returncode, typing.address in healed.stderr) == (1, True), healed.stderr
+    becomes(lambda: told(head, "chaos", "status"), {"faults": []}, PATIENCE_S)
 
 
 def test_a_hung_host_ends_when_it_loses_its_power(healthy):

@@ -2,7 +2,8 @@
 
 A machine is a network namespace with a cable to a bridge, which is in a namespace without other
 links. Its processes see only each other, and its disk is mounted at the same path as on all
-others. So nothing leaves the rig, and a lost machine takes everything with it.
+others. So nothing leaves the rig, and a lost machine takes everything with it. Where the kernel has
+time namespaces, each machine also has a monotonic clock of its own; the calendar is the same.
 """
 
 from __future__ import annotations
@@ -36,6 +37,7 @@ _START_RAY = (
     *("--num-cpus=1", f"--object-store-memory={80 << 20}"),
 )
 _COMMAND_S = 180.0
+_OWN_CLOCK = ("--time",) if Path("/proc/self/ns/time").exists() else ()
 
 
 class Machine:
@@ -77,11 +79,12 @@ class Machine:
 
     def switch_on(self) -> None:
         """Start the machine, also after its loss, with what is on its disk."""
+        ahead = [f"--monotonic={self.address.rpartition('.')[2]}000"] if _OWN_CLOCK else []
         self._first = subprocess.Popen(
             [
                 *("ip", "netns", "exec", self._name),
                 *("unshare", "--pid", "--mount", "--mount-proc", "--fork", "--kill-child"),
-                *("bash", "-c", _INIT),
+                *(*_OWN_CLOCK, *ahead, "bash", "-c", _INIT),
             ],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
@@ -161,7 +164,7 @@ class Machine:
         (first,) = _children(self._first.pid)
         return [
             *("ip", "netns", "exec", self._name),
-            *("nsenter", f"--target={first}", "--pid", "--mount"),
+            *("nsenter", f"--target={first}", "--pid", "--mount", *_OWN_CLOCK),
             *("setpriv", "--pdeathsig=KILL"),  # ends with nsenter, which stays outside
             *("env", f"--chdir={DISK}", *command),
         ]

@@ -20,6 +20,7 @@ heartbeat: {interval: 2s, misses: 5}
 hosts:
   - name: "cna-{:02d}"
     count: 3
+    rack: r1
     cores: 8
     mhz: 2600
     memory: 64GiB

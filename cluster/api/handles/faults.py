@@ -81,7 +81,7 @@ class Fault(Handle):
     acting: bool
     #: The effect, or why there is none; after its end, the last one that was read.
     detail: str
-    #: Process that will heal a live fault with a duration.
+    #: Process that will heal a live fault with a duration, if it is on this machine.
     owner_pid: int | None
 
     def __init__(self, driver: Driver, row: Row) -> None:

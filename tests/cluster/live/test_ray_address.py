@@ -27,6 +27,14 @@ def no_ray_around(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ray_token, "version", lambda _: "2.60.0")
 
 
+@pytest.mark.parametrize(
+    ("other", "is_same"),
+    [("localhost:6379", True), ("127.0.0.2:6379", True), ("127.0.0.1:6380", False), ("", False)],
+)
+def test_a_head_can_have_several_names(other: str, is_same: bool) -> None:
+    assert ray_address.is_same("127.0.0.1:6379", other) is is_same
+
+
 def leave_address_file(tmp_path: Path, address: str) -> Path:
     file = tmp_path / "ray" / "ray_current_cluster"
     file.parent.mkdir()

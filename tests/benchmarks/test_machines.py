@@ -1,0 +1,183 @@
+"""Cost of a datacenter on three machines, and the times in which faults reach them."""
+
+import json
+import os
+import subprocess
+import sys
+import time
+from collections import Counter
+from pathlib import Path
+from statistics import median
+
+import pytest
+
+from tests.benchmarks.launched import launched
+from tests.support.live_launch import becomes
+from tests.support.machines import FUSION, PYTHON, ROOT, ray_machines
+from tests.support.spread import (
+    FILE,
+    STORAGE,
+    column,
+    condition,
+    done,
+    host_on,
+    launch,
+    pid_on,
+    told,
+    wait_until_healthy,
+)
+
+RELEASED = "9de41679"
+WATCHED_S = 30.0
+
+FIFTY = """
+datacenter: spread
+heartbeat: {interval: 1s, misses: 10}
+storage: {lease: 30s}
+hosts: [{name: "cna-{:02d}", count: 50, cores: 16, mhz: 2600, memory: 128GiB}]
+vms:
+  - {name: "web-{:03d}", count: 200, vcpus: 2, mhz: 2000, memory: 4GiB, boot: 2s}
+  - {name: mover, vcpus: 2, mhz: 2000, memory: 8GiB, boot: 2s, initial_host: cna-02}
+"""
+
+#: Prints the seconds that each fault takes to begin, without the start of a command.
+INJECT = """
+import asyncio, sys, time
+from cluster.api.operations import faults
+from cluster.api.worlds.remote import opened
+from cluster.live.run.run_state import find
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import LinkCut
+from fusion.chaos.faults.schedule import Fault
+
+async def main(host):
+    async with opened(find(None)) as connection:
+        for kind, parameters in (("partition", LinkCut()), ("host_hang", None)) * 12:
+            began_s = time.perf_counter()
+            started = await faults.inject(
+                connection, Fault(FaultKind(kind), 0.0, 0.0, (host,), parameters)
+            )
+            print(kind, time.perf_counter() - began_s)
+            await faults.heal(connection, started.name)
+            await asyncio.sleep(0.5)
+
+asyncio.run(main(sys.argv[1]))
+"""
+
+
+@pytest.fixture(scope="module")
+def released(tmp_path_factory) -> Path:
+    folder = tmp_path_factory.mktemp("released")
+    archive = subprocess.run(["git", "archive", RELEASED], capture_output=True, check=True)
+    subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
+    subprocess.run(
+        [sys.executable, "-m", "compileall", "-q", "cluster", "fusion"], cwd=folder, check=True
+    )
+    return folder
+
+
+def used_s(machines) -> float:
+    """Return the processor time of all living processes of the machines."""
+    lines = (it.run("sh", "-c", "cat /proc/[0-9]*/stat").stdout.splitlines() for it in machines)
+    fields = (line.rpartition(") ")[2].split() for some in lines for line in some)
+    return sum(int(each[11]) + int(each[12]) for each in fields) / os.sysconf("SC_CLK_TCK")
+
+
+def timed(work, *arguments) -> float:
+    began_s = time.perf_counter()
+    work(*arguments)
+    return time.perf_counter() - began_s
+
+
+@pytest.mark.timeout(1800)
+@pytest.mark.parametrize("version", [RELEASED, "present"])
+def test_fifty_hosts(tmp_path, released, version):
+    code = released if version == RELEASED else ROOT
+    with ray_machines(tmp_path, PYTHONPATH=str(code)) as machines:
+        head = machines[0]
+        (head.folder / "spread.yaml").write_text(FIFTY)
+        began_s, command = time.perf_counter(), ("up", "spread.yaml", "--ray-address=auto")
+        ran = head.run(*FUSION, *command, "--detach", within_s=900)
+        assert ran.returncode == 0, ran.stderr
+        up_s = time.perf_counter() - began_s
+        assert set(column(head, "state", "vm", "list")) == {"running"}
+        time.sleep(10)
+        before_s = used_s(machines)
+        time.sleep(WATCHED_S)
+        idle = (used_s(machines) - before_s) / WATCHED_S
+        moves = [("vm", "migrate", "mover", "--to", host) for host in ("cna-03", "cna-02") * 3]
+        migration_s = median(timed(done, head, *words) for words in moves)
+    print(f"\n{version}: up in {up_s:.0f} s, idle {idle:.2f} cores, migration {migration_s:.2f} s")
+
+
+@pytest.mark.timeout(900)
+@pytest.mark.parametrize("storage", STORAGE)
+def test_times_of_faults(tmp_path, storage):
+    with ray_machines(tmp_path) as (head, typing, far):
+        launch(head, FILE + STORAGE[storage])
+        wait_until_healthy(head)
+        host, taken_s = host_on(far), {}
+        ran = typing.run(PYTHON, "-c", INJECT, host)
+        assert ran.returncode == 0, ran.stderr
+        for kind, seconds in map(str.split, ran.stdout.splitlines()):
+            taken_s.setdefault(f"{kind} confirmed", []).append(float(seconds))
+
+        def until(wanted):
+            return timed(becomes, lambda: condition(far, pid), wanted, 60)
+
+        pid, hang = pid_on(far, host), ("chaos", "inject", "host_hang", host)
+        for title, end in (("is killed", None), ("loses its machine", typing.unplug)):
+            with typing.start(*FUSION, *hang, "--for=1h") as owner:
+                until("stopped")
+                (end or owner.kill)()
+                taken_s[f"a hang ends after its owner {title}"] = [until("running")]
+                owner.kill()
+        typing.plug_back()
+        wait_until_healthy(head)
+        done(head, *hang)
+        taken_s["'host crash' of a hung host"] = [timed(done, head, "host", "crash", host)]
+        assert condition(far, pid) == "dead"
+    for title, found in taken_s.items():
+        print(f"\n{storage}: {title}: {median(found):.2f} s, at most {max(found):.2f} s", end="")
+
+
+@pytest.mark.timeout(1800)
+def test_a_thousand_hosts_lose_a_machine(tmp_path):
+    """A client on each of 100 VMs checks what was acknowledged."""
+    text = (ROOT / "cluster/files/scenarios/thousand.yaml").read_text()
+    text += 'clients: [{vms: ["db-00??"], every: 2s, durability: disk}]\n'
+    with ray_machines(tmp_path) as (head, _, far):
+        launch(head, text, "--speed=0.5")
+
+        def placed():
+            vms = told(head, "vm", "list").get("vms", ())
+            return Counter((vm["state"], vm["host"] in lost) for vm in vms)
+
+        def lost_hosts():
+            hosts = told(head, "host", "list")["hosts"]
+            return {host["name"] for host in hosts if host["state"] != "normal"}
+
+        assert not (lost := lost_hosts())
+        assert placed() == {("running", False): 10_000}
+        far.lose()
+        began_s = time.perf_counter()
+        becomes(lambda: len(lost_hosts()), 250, 300)
+        lost = lost_hosts()
+        becomes(placed, {("running", False): 10_000}, 900)
+        took_s = time.perf_counter() - began_s
+        clients = json.loads(done(head, "client", "list", "--verify", "--json"))["clients"]
+        assert clients
+        assert all(each["answered"] and not each["lost"] for each in clients)
+    print(f"\nall 10,000 VMs run {took_s:.0f} s after the loss of 250 hosts, at speed 0.5")
+
+
+@pytest.mark.timeout(900)
+def test_a_launch_on_one_machine(released, monkeypatch):
+    """Five pairs in turn."""
+    taken_s = {released: [], ROOT: []}
+    for code in (released, ROOT) * 5:
+        monkeypatch.chdir(code)
+        monkeypatch.setenv("PYTHONPATH", str(code))
+        with launched("demo") as demo:
+            taken_s[code].append(max(demo.complete_s.values()))
+    print(f"\ndemo: {median(taken_s[ROOT]):.2f} s; {RELEASED}: {median(taken_s[released]):.2f} s")
