@@ -72,7 +72,7 @@ FAULTS = (
     "blocked_clients db-03",
     "load_burst db-* --percent=50",
     "guest_memory_hog db-* --rate=10MiB/s",
-    "guest_network_hog db-* --rate=10MiB/s",
+    "guest_network_hog db-* --rate=80Mbit/s",
     "guest_hang db-03",
     "vrm_node_crash vrm-1",
     "vrm_node_hang vrm-2",
@@ -134,7 +134,12 @@ def test_a_physical_switch_fails_on_all_machines(healthy):
     name = told(healthy[1], "chaos", "inject", "switch_down", "r1")["id"]
     for machine in healthy:
         assert host_on(machine) in FaultRegistry(folder_on(machine)).applied_by(name)
-    becomes(lambda: "normal" in column(healthy[0], "state", "host", "list"), False, PATIENCE_S)
+
+    def alarmed():
+        rows = told(healthy[0], "alarm", "list").get("alarms", ())
+        return {row["host"] for row in rows if row["name"] == "host.uplink"}
+
+    becomes(alarmed, set(map(host_on, healthy)), PATIENCE_S)
     done(healthy[2], "chaos", "heal")
 
 

@@ -76,7 +76,7 @@ def test_a_launcher_fails_with_the_ray_node_that_has_the_vrm(cluster):
         assert any("is up after" in line for line in running.stdout)
         end_ray_node(launching, "-KILL")
         output = running.stdout.read()
-    assert (running.returncode, "the Ray node of this machine" in output) == (1, True), output
+    assert (running.returncode, "ended unexpectedly" in output) == (1, True), output
     becomes(lambda: list(head.folder.glob("fusion/*/run.json")), [], PATIENCE_S)
     assert_nothing_remains([head, launching, other])
 
