@@ -76,11 +76,14 @@ def released(tmp_path_factory) -> Path:
     return folder
 
 
-def used_s(machines) -> float:
-    """Return the processor time of all living processes of the machines."""
-    lines = (it.run("sh", "-c", "cat /proc/[0-9]*/stat").stdout.splitlines() for it in machines)
-    fields = (line.rpartition(") ")[2].split() for some in lines for line in some)
-    return sum(int(each[11]) + int(each[12]) for each in fields) / os.sysconf("SC_CLK_TCK")
+def used_s(machines) -> Counter[str]:
+    """Return the processor time of all living processes of the machines, by their names."""
+    found = Counter()
+    for machine in machines:
+        for line in machine.run("sh", "-c", "cat /proc/[0-9]*/stat").stdout.splitlines():
+            name, _, rest = line.partition("(")[2].rpartition(") ")
+            found[name] += sum(map(int, rest.split()[11:13])) / os.sysconf("SC_CLK_TCK")
+    return found
 
 
 def timed(work, *arguments) -> float:
@@ -104,10 +107,12 @@ def test_fifty_hosts(tmp_path, released, version):
         time.sleep(10)
         before_s = used_s(machines)
         time.sleep(WATCHED_S)
-        idle = (used_s(machines) - before_s) / WATCHED_S
+        spent_s = used_s(machines) - before_s
         moves = [("vm", "migrate", "mover", "--to", host) for host in ("cna-03", "cna-02") * 3]
         migration_s = median(timed(done, head, *words) for words in moves)
+    idle = spent_s.total() / WATCHED_S
     print(f"\n{version}: up in {up_s:.0f} s, idle {idle:.2f} cores, migration {migration_s:.2f} s")
+    print(", ".join(f"{name} {took_s / WATCHED_S:.3f}" for name, took_s in spent_s.most_common(8)))
 
 
 @pytest.mark.timeout(900)

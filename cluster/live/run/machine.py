@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import socket
 import sys
+from functools import cache
 from ipaddress import ip_address
 from pathlib import Path
 
@@ -16,6 +17,7 @@ _BOOT = Path("/proc/sys/kernel/random/boot_id")
 _NAMESPACES = Path("/proc/self/ns")
 
 
+@cache
 def process_space() -> str:
     """Return an identity shared by all processes that can find each other by pid."""
     return _identity("pid")

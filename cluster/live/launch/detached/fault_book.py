@@ -85,7 +85,7 @@ class FaultBook:
         if report.site_changes:
             update_site_record(self._folder, **report.site_changes)
             self._site = site_record(self._folder)
-        self._doomed &= self._living()
+        self._doomed = self._doomed and self._doomed & self._living()
         return report != before
 
     def disown(self) -> None:

@@ -44,7 +44,7 @@ class Orders:
 
     faults: Sequence[WrittenFault]
     marks: frozenset[str]
-    #: None while a restarted supervisor has yet to hear from some.
+    #: None if they have not changed, or while a restarted supervisor has yet to hear from some.
     machines: Machines | None
     #: Processes of hosts that were switched off; Ray cannot end one that is stopped.
     doomed: frozenset[RecordedProcess] = frozenset()
