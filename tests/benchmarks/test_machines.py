@@ -93,7 +93,7 @@ def timed(work, *arguments) -> float:
 
 
 @pytest.mark.timeout(1800)
-@pytest.mark.parametrize("version", [RELEASED, "present"])
+@pytest.mark.parametrize("version", ["present", RELEASED])
 def test_fifty_hosts(tmp_path, released, version):
     code = released if version == RELEASED else ROOT
     with ray_machines(tmp_path, PYTHONPATH=str(code)) as machines:
