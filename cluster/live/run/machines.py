@@ -26,6 +26,7 @@ SUPERVISOR, RELAY, RAYLET = "supervisor@head", "relay@", "raylet"
 SILENT_S = 6.0
 
 _FILE = "machines.json"
+_SUPERVISOR_MARK = "supervisor-mark"
 _AT = "@"
 
 
@@ -104,6 +105,19 @@ def machines_of(run: Path) -> Machines | None:
         experiments={RecordedProcess(*process): name for process, name in tree["experiments"]},
         is_cut_off=tree["is_cut_off"],
     )
+
+
+def mark_supervisor(run: Path) -> None:
+    """Tell the processes of this machine that a supervisor has begun to call them."""
+    (run / _SUPERVISOR_MARK).touch(0o600)
+
+
+def supervisor_mark(run: Path) -> int:
+    """Return a number that changes with each ``mark_supervisor``."""
+    try:
+        return (run / _SUPERVISOR_MARK).stat().st_mtime_ns
+    except OSError:
+        return 0
 
 
 def own_machine(run: RunState) -> str:
