@@ -148,9 +148,9 @@ def test_times_of_faults(tmp_path, storage):
 
 @pytest.mark.timeout(1800)
 def test_a_thousand_hosts_lose_a_machine(tmp_path):
-    """A client on each of 100 VMs checks what was acknowledged."""
+    """A client on each of 2,000 VMs checks what was acknowledged."""
     text = (ROOT / "cluster/files/scenarios/thousand.yaml").read_text()
-    text += 'clients: [{vms: ["db-00??"], every: 2s, durability: disk}]\n'
+    text += 'clients: [{vms: ["db-{:04d}"], every: 20s, durability: disk}]\n'
     with ray_machines(tmp_path) as (head, _, far):
         launch(head, text, "--speed=0.5")
 
