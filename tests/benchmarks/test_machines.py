@@ -1,6 +1,5 @@
 """Cost of a datacenter on three machines, and the times in which faults reach them."""
 
-import json
 import os
 import subprocess
 import sys
@@ -164,15 +163,14 @@ def test_a_thousand_hosts_lose_a_machine(tmp_path):
 
         assert not (lost := lost_hosts())
         assert placed() == {("running", False): 10_000}
+        becomes(lambda: min(column(head, "answered", "client", "list"), default=0) > 0, True, 300)
         far.lose()
         began_s = time.perf_counter()
         becomes(lambda: len(lost_hosts()), 250, 300)
         lost = lost_hosts()
         becomes(placed, {("running", False): 10_000}, 900)
         took_s = time.perf_counter() - began_s
-        clients = json.loads(done(head, "client", "list", "--verify", "--json"))["clients"]
-        assert clients
-        assert all(each["answered"] and not each["lost"] for each in clients)
+        assert column(head, "lost", "client", "list", "--verify") == [0] * 2000
     print(f"\nall 10,000 VMs run {took_s:.0f} s after the loss of 250 hosts, at speed 0.5")
 
 
