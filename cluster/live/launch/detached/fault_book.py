@@ -50,6 +50,7 @@ class FaultBook:
         self._started = started
         self._reports: dict[str, Report] = {}
         self._doomed: set[RecordedProcess] = set()
+        self._marks: frozenset[str] = frozenset()
         self._read()
 
     @property
