@@ -8,6 +8,7 @@ from dataclasses import replace
 
 import pytest
 
+from cluster import Datacenter
 from cluster.rpc.v1 import pairs_pb2, pairs_pb2_grpc
 from fusion.availability.fault_tolerance.settings import PairSettings
 from fusion.base import seeds
@@ -138,3 +139,16 @@ def test_no_vm_stays_down_for_a_standby_that_began_after_its_loss(seed: int) -> 
         here.wait(2 * RESTARTED_S)
         assert here.all_run() or standby(here) in ("", before)
         assert here.found == []
+
+
+@pytest.mark.parametrize("lost", [["h1"], ["h2"], ["h1", "h2"]], ids="+".join)
+def test_a_named_host_counts_only_for_the_first_standby(lost) -> None:
+    hosts = [{"name": "h{}", "count": 4, "cores": 8, "mhz": 2600, "memory": "32GiB"}]
+    vms = [{"name": "db", "vcpus": 1, "mhz": 2000, "memory": "1GiB", "initial_host": "h1"}]
+    with Datacenter.simulate({"hosts": hosts, "vms": vms}) as dc:
+        dc.vms["db"].protect(to="h2")
+        for host in lost:
+            dc.hosts[host].crash()
+        dc.run(RESTARTED_S)
+        pair = dc.vms["db"].ft_pair
+        assert pair.standby in ("h3", "h4")

@@ -179,7 +179,9 @@ class PairKeeper:
         except AgentUnavailable:
             pass  # it may have begun: the primary or the array shows that
         except FusionError as refusal:
+            named = pair.named
             self._end(pair)
+            pair.named = named  # it has not had its first standby yet
             self._report_unprotected(pair, str(refusal))
             return False
         return True
@@ -337,7 +339,6 @@ class PairKeeper:
         lost = primary.has_lost(pair.primary_incarnation)
         with self.core.store.transaction():
             self._have(pair.vm, primary, epoch)
-            pair.named = None
             if progress is None or progress.standby_failed:
                 pair.failed[standby] = None
                 self.room.doubt(standby)
@@ -439,6 +440,7 @@ class PairKeeper:
             self.core.inventory.epochs.note_epoch(vm, epoch)
 
     def _end(self, pair: Pair, *, taken_over: bool = False) -> None:
+        pair.named = None  # the operator has chosen only the first standby
         self._starved_s.pop(pair, None)
         if pair.vm.awaits_resume:
             pair.former = pair.standby
