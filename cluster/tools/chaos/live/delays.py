@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import heapq
 from collections.abc import Iterable, Iterator, Mapping
 
 import grpc
@@ -14,7 +15,8 @@ from cluster.live.run.run_state import RunState
 from cluster.rpc.v1.time_pb2 import ListDelaysRequest
 from cluster.rpc.v1.time_pb2_grpc import DelaysStub
 from cluster.runtime.parties import ARBITER, BMC
-from fusion.chaos.experiment.evidence import Run
+from fusion.chaos.experiment.evidence import Finding, Judgement, Run, Verdict
+from fusion.chaos.experiment.spec import Condition
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.units import format_duration
 
@@ -23,6 +25,9 @@ ANSWER_S = 5.0
 
 #: Faults that stop processes, whose loops are late because of that.
 HANGS = frozenset(kind.value for kind in FaultKind if kind.value.endswith("_hang"))
+
+#: Processes that a request passes: the gateway, a host and an array.
+_HOPS = 3
 
 #: Instants at which a loop ran again, each with its delay.
 Delays = Iterable[tuple[float, float]]
@@ -70,18 +75,46 @@ def late_faults_in(run: Run, delays: Delays, heartbeat_s: float) -> Iterator[str
 
 def stalls_in(run: Run, delays: Mapping[str, Delays], heartbeat_s: float) -> Iterator[str]:
     """Yield a sentence for each delay in ``run`` of more than a heartbeat that no hang explains."""
-    hangs = [(each.began_s, each.ended_s) for each in run.faults if each.kind in HANGS]
-    lasted_s = run.looks[-1].at_s if run.looks else 0.0
     for name, found in delays.items():
-        for until_s, late_s in found:
-            from_s, to_s = until_s - run.began_s - late_s, until_s - run.began_s
-            is_explained = any(
-                began_s - heartbeat_s <= from_s and to_s <= ended_s + heartbeat_s
-                for began_s, ended_s in hangs
-            )
-            if late_s > heartbeat_s and to_s > 0 and from_s < lasted_s and not is_explained:
+        for from_s, late_s in _unexplained(run, found, heartbeat_s):
+            if late_s > heartbeat_s:
                 took = format_duration(round(late_s, 1))
                 yield f"{name} did not run for {took} at {_instant(from_s)}"
+
+
+def delays_behind(
+    verdict: Verdict, run: Run, delays: Mapping[str, Delays], heartbeat_s: float
+) -> Iterator[str]:
+    """Yield a sentence if short delays of processes can explain all that fails in ``verdict``."""
+    longest_s = (
+        max((late_s for _, late_s in _unexplained(run, found, heartbeat_s)), default=0.0)
+        for found in delays.values()
+    )
+    added_s = sum(heapq.nlargest(_HOPS, longest_s))
+    failed = [each for each in verdict.findings if each.judgement is Judgement.FAIL]
+    if failed and all(_holds_without(added_s, each) for each in failed):
+        yield f"late processes may have added {format_duration(round(added_s, 2))} to a time"
+
+
+def _holds_without(added_s: float, finding: Finding) -> bool:
+    limit = finding.of
+    if not isinstance(limit, Condition) or not limit.figure.endswith("_s") or finding.value is None:
+        return False
+    return limit.bound > 0 and limit.comparison.holds(finding.value - added_s, limit.bound)
+
+
+def _unexplained(run: Run, delays: Delays, heartbeat_s: float) -> Iterator[tuple[float, float]]:
+    """Yield the beginning and the length of each delay within ``run`` that no hang explains."""
+    hangs = [(each.began_s, each.ended_s) for each in run.faults if each.kind in HANGS]
+    lasted_s = run.looks[-1].at_s if run.looks else 0.0
+    for until_s, late_s in delays:
+        from_s, to_s = until_s - run.began_s - late_s, until_s - run.began_s
+        is_explained = any(
+            began_s - heartbeat_s <= from_s and to_s <= ended_s + heartbeat_s
+            for began_s, ended_s in hangs
+        )
+        if to_s > 0 and from_s < lasted_s and not is_explained:
+            yield from_s, late_s
 
 
 def _instant(at_s: float) -> str:

@@ -34,6 +34,7 @@ from cluster.tools.chaos.live.clients import (
     needs_own_gateway,
 )
 from cluster.tools.chaos.live.delays import (
+    delays_behind,
     delays_of_processes,
     late_faults_in,
     silences_in,
@@ -143,6 +144,11 @@ async def carry_out(
                 late = late_faults_in(disturbed, injector.delays, heartbeat_s)
                 alerts = await _alerts(run, disturbed)
                 disturbed = replace(disturbed, alerts=alerts, stalls=(*disturbed.stalls, *late))
+                if clock.watch is not None and not disturbed.stalls:
+                    verdict = judge(loaded.experiment, control, disturbed)
+                    delays = await delays_of_processes(run)
+                    causes = delays_behind(verdict, disturbed, delays, heartbeat_s)
+                    disturbed = replace(disturbed, stalls=tuple(causes))
     finally:
         membership.close()
         await network.close()
@@ -231,7 +237,7 @@ async def _with_waits(
     if clock.watch is None:
         after_s = status_of(clock).waited_s
         return replace(run, waited_s={why: after_s[why] - before_s[why] for why in after_s})
-    delays = {"the experiment": list(clock.watch.delays), **await delays_of_processes(state)}
+    delays = {"the experiment": clock.watch.delays, **await delays_of_processes(state)}
     machines = await present_machines(state)
     silences = silences_in(run, machines.silences if machines else ())
     return replace(

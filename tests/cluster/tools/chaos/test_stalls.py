@@ -15,6 +15,7 @@ from cluster.live.timing.page import TimePage
 from cluster.live.timing.shared_clock import SharedClock
 from cluster.tools.chaos.file import load
 from cluster.tools.chaos.live.delays import (
+    delays_behind,
     delays_of_processes,
     late_faults_in,
     silences_in,
@@ -54,6 +55,19 @@ def test_only_long_delays_without_a_hang_are_stalls(until_s, late_s, stalls):
 )
 def test_a_fault_whose_order_takes_more_than_a_heartbeat_is_late(until_s, late_s, late):
     assert list(late_faults_in(RUN, [(until_s, late_s)], heartbeat_s=1.0)) == late
+
+
+@pytest.mark.parametrize(
+    ("gap_s", "lost", "is_doubtful"),
+    [(0.14, 0, False), (0.44, 0, True), (0.46, 0, False), (0.44, 1, False)],
+)
+def test_a_limit_that_is_missed_by_the_delays_of_three_processes_is_doubtful(
+    gap_s, lost, is_doubtful
+):
+    experiment = load("a-datastore-is-emptied-under-load").experiment  # allows 150 ms
+    run = replace(RUN, outcomes={"longest_gap_s": gap_s, "lost_entries": lost})
+    delays = dict.fromkeys("abcd", ((135.0, 0.1), (140.0, 0.05), (120.3, 10.1)))
+    assert any(delays_behind(judge(experiment, RUN, run), run, delays, 1.0)) == is_doubtful
 
 
 def test_a_stall_makes_a_run_inconclusive_and_a_wait_does_not():
