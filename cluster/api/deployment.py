@@ -82,6 +82,10 @@ class Deployment(ABC):
     def place_of_files(self) -> str:
         """Place of these files, for messages."""
 
+    def machines(self) -> dict[str, str]:
+        """Return the address of the machine of each party; empty on one machine."""
+        return {}
+
     def urls(self) -> dict[str, Any]:
         """Return the addresses of its console and observers, by keys that end in ``_url``."""
         return dict.fromkeys(("console_url", "prometheus_url", "grafana_url"))

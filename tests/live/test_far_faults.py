@@ -246,6 +246,23 @@ def test_the_address_of_libvirt_names_its_machine(healthy):
     assert shown[0].stdout == shown[1].stdout != ""
 
 
+def test_the_machine_of_a_host_is_shown_and_has_its_black_box(healthy):
+    head, typing, far = healthy
+    host = host_on(far)
+    assert told(typing, "status")["machines"][host] == far.address
+    assert far.address in done(typing, "host", "show", host)
+    assert head.address in typing.fusion("console").stderr
+    found = told(typing, "host", "black-box", host, "--source=file")
+    assert (len(found["boxes"]) > 0, found["missing"]) == (True, [])
+
+
+def test_an_experiment_finds_the_running_datacenter_without_its_file(healthy):
+    typing, far = healthy[1:]
+    (typing.folder / "cut.yaml").write_text(ISOLATION.format(host=host_on(far)))
+    plan = done(typing, "chaos", "run", "cut.yaml", "--world=live", "-d", "spread", "--dry-run")
+    assert host_on(far) in plan
+
+
 def test_a_host_is_added_only_if_all_machines_have_its_ports(healthy):
     head, typing, far = healthy
     port = 1 + max(int(at.rpartition(":")[2]) for at in state_on(head)["routes"])

@@ -78,6 +78,8 @@ class Status(Record):
     alarms: dict[str, int]
     programs: Records[ProgramSummary]
     probes: Records[ProbeSummary]
+    #: Address of the machine of each host and other party; empty on one machine.
+    machines: dict[str, str]
 
 
 class WithStatus(Driven):

@@ -37,6 +37,7 @@ class Summary:
     urls: Row
     libvirt: list[Row] | None
     programs: Overview
+    machines: dict[str, str]  # by party; empty on one machine
 
 
 async def read_summary(connection: Connection) -> Summary:
@@ -61,6 +62,7 @@ async def read_summary(connection: Connection) -> Summary:
         urls=deployment.urls(),
         libvirt=[places.addresses(each.spec.name) for each in status.hosts] if places else None,
         programs=programs,
+        machines=deployment.machines(),
     )
 
 
@@ -89,4 +91,5 @@ def status_row(summary: Summary) -> Row:
         "alarms": summary.alarms,
         "programs": [*summary.programs.programs],
         "probes": [*summary.programs.probes],
+        "machines": summary.machines,
     }

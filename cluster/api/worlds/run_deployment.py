@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
-from contextlib import suppress
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -18,6 +18,7 @@ from cluster.live.network.addresses import is_loopback
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run import processes
 from cluster.live.run.libvirt_places import LibvirtPlaces
+from cluster.live.run.machines import machines_by_party, machines_of
 from cluster.live.run.observer_record import observers_of
 from cluster.live.run.run_state import RunState, read
 from cluster.live.run.site_gateway import gateway_address
@@ -32,6 +33,7 @@ from fusion.base.time_status import TimeStatus
 from fusion.errors import FusionError
 
 if TYPE_CHECKING:
+    from cluster.live.network.run_files import Wanted
     from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
     from fusion.spec import PresentDatacenter
 
@@ -111,18 +113,40 @@ class RunDeployment(Deployment):
             await network.close()
 
     def box_files(self, host: str) -> ReadBlackBoxesReply:
+        from cluster.live.network.run_files import BOXES, on_all_machines
         from cluster.telemetry.black_boxes.run_folder import read_files
 
-        return read_files(self._folder, (host,))
+        with self._gathered(on_all_machines(self._run, BOXES), "files") as (folder, found):
+            found.MergeFrom(read_files(folder, (host,)))
+        return found
 
     def stored_boxes(self, host: str) -> ReadBlackBoxesReply:
-        from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
+        from cluster.live.network.run_files import stores_of_vrm
         from cluster.telemetry.black_boxes.run_folder import read_stored
 
-        found = ReadBlackBoxesReply()
-        for database in sorted(self._folder.rglob("vrm.sqlite")):  # two, with a standby
-            found.MergeFrom(read_stored(database, (host,)))
+        with self._gathered(stores_of_vrm(self._run), "databases") as (folder, found):
+            for database in sorted(folder.rglob("vrm.sqlite")):  # two, with a standby
+                found.MergeFrom(read_stored(database, (host,)))
         return found
+
+    @contextmanager
+    def _gathered(self, wanted: Wanted, what: str) -> Iterator[tuple[Path, ReadBlackBoxesReply]]:
+        """Yield a folder with the ``wanted`` files, and a reply that names the missing ones."""
+        from tempfile import TemporaryDirectory
+
+        from cluster.live.network.run_files import gather
+        from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
+
+        if machines_of(self._folder) is None:
+            yield self._folder, ReadBlackBoxesReply()
+            return
+        with TemporaryDirectory() as folder:
+            failures = gather(self._run, wanted, Path(folder)).items()
+            missing = [f"the {what} of machine {it} are missing: {why}" for it, why in failures]
+            yield Path(folder), ReadBlackBoxesReply(missing=missing)
+
+    def machines(self) -> dict[str, str]:
+        return machines_by_party(self._run)
 
     @property
     def place_of_files(self) -> str:

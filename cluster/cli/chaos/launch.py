@@ -30,6 +30,7 @@ from cluster.live.run.run_state import SIMULATED, RunState, running
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import status_of
+from cluster.runtime.policies.files import stored_copy
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.live.clients import choose_clients
 from cluster.tools.chaos.live.experiment import carry_out, difference
@@ -112,9 +113,11 @@ def source_of(name: str) -> str:
         )
     files = launch_record(Path(run.folder)).inputs.source
     source = next(iter(files), name)
+    if files and (copy := stored_copy(Path(run.folder), Path(source))).is_file():
+        return str(copy)
     if not (Path(source).is_file() if files else name in datacenter_file.scenarios()):
         raise Refused(
-            f"--datacenter: the file from which {name} was launched is not on this machine; leave "
+            f"--datacenter: the file from which {name} was launched no longer exists; leave "
             "the option out, and name that file in the experiment"
         )
     return source

@@ -28,7 +28,7 @@ from cluster.cli.terminal.submission import (
     submits_tasks,
 )
 from cluster.cli.terminal.task_lines import took
-from cluster.live.run.machines import far_machine_of
+from cluster.live.run.machines import far_machine_of, machine_of, machines_by_party
 from cluster.live.run.run_state import find
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.units import format_mhz, format_rate, format_size
@@ -60,7 +60,8 @@ def list_hosts(
     if json:
         output.document({"hosts": [host_row(host) for host in found]})
     else:
-        tables.show(output.console(), tables.host_columns(found), "There are no hosts.")
+        columns = tables.host_columns(found, machines_by_party(find(datacenter)))
+        tables.show(output.console(), columns, "There are no hosts.")
 
 
 @hosts.command("show")
@@ -91,7 +92,8 @@ def show_host(
         output.document(host_details(host, guests))
         return
     console = output.console()
-    tables.show_facts(console, _facts(host))
+    machine = machine_of(find(datacenter), host.spec.name)
+    tables.show_facts(console, _facts(host) | ({"Machine": machine} if machine else {}))
     console.print()
     tables.show(console, tables.vm_columns(guests), "The host has no VMs.")
 

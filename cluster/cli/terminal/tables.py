@@ -117,8 +117,9 @@ def _balancing(cluster: vrm.Cluster) -> str:
     return cluster.balancing.automation or _yes(cluster.drs)
 
 
-def host_columns(hosts: Iterable[vrm.Host]) -> list[Column]:
+def host_columns(hosts: Iterable[vrm.Host], machines: dict[str, str] | None = None) -> list[Column]:
     rows = [host_row(host) for host in hosts]
+    places = [machines.get(row["name"], "-") for row in rows] if machines else []
     return [
         Column("HOST", [row["name"] for row in rows]),
         Column("STATE", [host_phrase(row) for row in rows], coloured=True),
@@ -129,6 +130,7 @@ def host_columns(hosts: Iterable[vrm.Host]) -> list[Column]:
         Column("MEMORY", [_host_memory(row) for row in rows], right=True),
         Column("OF", [format_size(row["memory_bytes"]) for row in rows], right=True),
         Column("VMS", [str(row["vms"]) for row in rows], right=True),
+        *([Column("MACHINE", places, dispensable=1)] if places else []),
         Column("PID", [str(row["pid"] or "-") for row in rows], right=True, dispensable=5),
         Column("ADDRESS", [row["address"] or "-" for row in rows], dispensable=2),
         Column("METRICS", [row["metrics_url"] or "-" for row in rows], dispensable=6),

@@ -35,7 +35,8 @@ from cluster.runtime.parties import BMC, LAUNCHER, VRM
 from fusion.errors import FusionError, Refused
 
 #: Patterns of the files of which each machine has its own, and of the stores.
-LOGS = ("logs/*", "black-boxes/*.box")
+BOXES = ("black-boxes/*.box",)
+LOGS = ("logs/*", *BOXES)
 STORES = ("*.sqlite", "*/*.sqlite")
 
 #: Folder in that of a run that has ended, with the stores of its VRM from other machines.
@@ -92,10 +93,17 @@ def stores_of_vrm(run: RunState) -> dict[str, list[str]]:
 
 def logs_and_stores(run: RunState) -> dict[str, list[str]]:
     """Return the stores in use, and the logs and black boxes of all machines."""
-    machines, wanted = machines_of(Path(run.folder)), all_stores(run)
-    for machine in (*machines.answering, *machines.silent, *machines.lost) if machines else ():
-        wanted.setdefault(machine, []).extend(LOGS)
+    wanted = all_stores(run)
+    for machine, patterns in on_all_machines(run, LOGS).items():
+        wanted.setdefault(machine, []).extend(patterns)
     return wanted
+
+
+def on_all_machines(run: RunState, patterns: Sequence[str]) -> Wanted:
+    """Return ``patterns`` for each machine, also for those that cannot answer."""
+    machines = machines_of(Path(run.folder))
+    known = (*machines.answering, *machines.silent, *machines.lost) if machines else ()
+    return dict.fromkeys(known, patterns)
 
 
 def _of_nodes(run: RunState, nodes: Iterable[str]) -> defaultdict[str, list[str]]:

@@ -135,8 +135,13 @@ def machine_of(run: RunState, party: str) -> str:
     return "" if host == LOOPBACK else host
 
 
+def machines_by_party(run: RunState) -> dict[str, str]:
+    """Return the machine of each party that has one; empty on one machine."""
+    return {name: machine for name in run.addresses if (machine := machine_of(run, name))}
+
+
 def far_machine_of(run: RunState, party: str) -> str:
-    """Return the same, unless that is this machine."""
+    """Return the machine of ``party``; empty if it is this machine."""
     machine = machine_of(run, party)
     return "" if not machine or is_here(machine) else machine
 

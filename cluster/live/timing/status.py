@@ -22,8 +22,8 @@ def follows_wall_clock(datacenter: str) -> Refused:
 def cannot_advance(datacenter: str) -> Refused:
     """Return the error for a jump of the time of a live datacenter."""
     return Refused(
-        f"the time of {datacenter} cannot be advanced, since it runs in real processes; set a "
-        "higher speed, or launch it with 'fusion up --world simulated'"
+        f"the time of {datacenter} cannot be advanced, since it runs in real processes; launch it "
+        "with a higher --speed, or on one machine with 'fusion up --world simulated'"
     )
 
 

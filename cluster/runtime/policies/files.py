@@ -72,10 +72,15 @@ def receive(files: PolicyFiles) -> None:
 
 def store(files: PolicyFiles, run: Path) -> None:
     """Write ``files`` of another machine to the folder of a ``run``, for all its processes."""
-    _write({**files.texts, **files.models}, run / _STORED)
+    store_copies({**files.texts, **files.models}, run)
     index = {"texts": [*files.texts], "models": [*files.models]}
     text = json.dumps(index | {"folder": files.folder, "home": files.home}, default=str)
     (run / _STORED / _INDEX).write_text(text, encoding="utf-8")
+
+
+def store_copies(contents: Mapping[Path, bytes], run: Path) -> None:
+    """Write files of another machine to the places that ``stored_copy`` returns."""
+    _write(contents, run / _STORED)
 
 
 def stored_copy(run: Path, path: Path) -> Path:
