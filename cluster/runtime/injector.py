@@ -16,12 +16,14 @@ MOST_PEERS = 3
 @dataclass(frozen=True, slots=True)
 class Health:
     """Health of a fault. ``acting``: an effect is measured; ``detail`` describes it, or the reason
-    why there is none. ``missed`` are the targets without an effect so far.
+    why there is none. ``missed`` are the targets without an effect so far. It ``has_ended`` if
+    something other than its owner has ended it.
     """
 
     acting: bool
     detail: str = ""
     missed: tuple[str, ...] = ()
+    has_ended: bool = False
 
 
 def health_of(fault: Fault, struck: Collection[str], why: str) -> Health:

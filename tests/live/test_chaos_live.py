@@ -44,6 +44,15 @@ pytestmark = [pytest.mark.live, pytest.mark.both_worlds]
 T = TypeVar("T")
 ROOT = str(Path(__file__).parents[2])
 
+SLOW_HOST = """
+question: Are all writes kept while a host is slow?
+datacenter: small.yaml
+settle: 1s
+duration: 6s
+faults: [{kind: slow_host, at: 1s, lasts: 4s, targets: [cna-01], percent: 10}]
+expectations: [lost_entries == 0]
+"""
+
 FILE = """
 datacenter: small
 heartbeat: {interval: 500ms, misses: 4}
@@ -161,6 +170,40 @@ def test_an_experiment_is_carried_out_in_the_datacenter_that_runs(up: Launched) 
     assert "disconnected" in {span.state for span in evidence.run.states if span.entity == "cna-02"}
     assert evidence.control.faults == ()
     assert up.state.launcher == launcher
+
+
+@pytest.mark.processes
+def test_an_experiment_whose_fault_another_command_heals_does_not_pass(up: Launched) -> None:
+    file = up.home.parent / "slow.yaml"
+    file.write_text(SLOW_HOST, encoding="utf-8")
+    records = FaultRegistry(Path(up.state.folder))
+
+    def heal_early(progress):
+        if any(health.acting for health in progress.faults.values()):
+            for written in records.faults():
+                records.remove(written.name)
+
+    evidence = carry_out_live(
+        load(str(file)), LiveOptions(), watcher=heal_early, interrupted=never_interrupted
+    )
+    (struck,) = evidence.run.faults
+    assert (struck.observed, evidence.verdict.judgement) == (True, Judgement.INCONCLUSIVE)
+    assert "healed by another command" in evidence.verdict.why
+
+
+@pytest.mark.processes
+def test_with_drs_the_faults_meet_a_datacenter_that_no_control_has_changed(tmp_path) -> None:
+    (tmp_path / "small.yaml").write_text(FILE.replace("small", "balanced"))
+    (tmp_path / "slow.yaml").write_text(SLOW_HOST + "clusters: [{name: default, drs: true}]")
+    evidence = carry_out_live(
+        load(str(tmp_path / "slow.yaml")),
+        LiveOptions(),
+        watcher=ignore_progress,
+        interrupted=never_interrupted,
+    )
+    assert evidence.verdict.judgement is Judgement.PASS, evidence.verdict
+    runs = sorted(Path(os.environ["FUSION_HOME"]).glob("balanced/run-*"))
+    assert [FaultRegistry(run).is_used() for run in runs] == [False, True]
 
 
 @pytest.mark.processes

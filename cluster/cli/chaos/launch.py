@@ -37,7 +37,7 @@ from cluster.tools.chaos.live.experiment import carry_out, difference
 from cluster.tools.chaos.live.site_checks import check_sites
 from cluster.tools.chaos.runner import ExperimentProgress
 from fusion.availability.services.clients import MARK
-from fusion.chaos.experiment.evidence import Evidence
+from fusion.chaos.experiment.evidence import Evidence, Run
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.errors import FusionError, Refused
 from fusion.spec import ClientSpec
@@ -174,10 +174,10 @@ def carry_out_live(
     called while it still runs.
     """
 
-    async def session() -> Evidence:
+    async def session(control: Run | None = None, *, only_control: bool = False) -> Evidence:
         async with (
             _datacenter(loaded, options, interrupted=interrupted, note=note) as run,
-            observing(run) if options.observe else nullcontext(),
+            observing(run) if options.observe and not only_control else nullcontext(),
             _injecting(run) as injector,
         ):
             there = load_datacenter(Path(run.folder)).clients
@@ -195,14 +195,25 @@ def carry_out_live(
                     loaded,
                     run,
                     injector,
+                    control=control,
+                    only_control=only_control,
                     choice=choice,
                     watcher=watcher,
                     interrupted=interrupted,
                 )
-            await asyncio.to_thread(before_end, run)
+            if not only_control or evidence.control.aborted:
+                await asyncio.to_thread(before_end, run)
             return evidence
 
-    return asyncio.run(session())
+    # After a control, the faults would meet VMs that DRS has long moved, at another time of day.
+    if not (loaded.experiment.has_faults and any(it.planned for it in loaded.datacenter.clusters)):
+        return asyncio.run(session())
+    if _place_of(loaded, options).run is not None:
+        note("the faults follow the control, in which DRS or power management may move VMs")
+        return asyncio.run(session())
+    note("the control has a launch of its own, since DRS or power management moves VMs")
+    first = asyncio.run(session(only_control=True))
+    return first if first.control.aborted else asyncio.run(session(first.control))
 
 
 @asynccontextmanager

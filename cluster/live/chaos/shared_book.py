@@ -7,6 +7,7 @@ acts at once, and from there it reaches a supervisor that was away.
 
 from __future__ import annotations
 
+import asyncio
 import json
 from collections.abc import AsyncIterator, Collection, Iterable
 from contextlib import asynccontextmanager, suppress
@@ -17,8 +18,15 @@ import grpc
 from cluster.live.chaos.book import Book
 from cluster.live.network.beside import network_beside
 from cluster.live.network.run_token import token_metadata
-from cluster.live.run.fault_registry import Mark, WrittenFault, record_of
-from cluster.live.run.machines import Machines, for_all, machine_of, machines_of, own_machine
+from cluster.live.run.disk import has_room
+from cluster.live.run.fault_registry import Mark, WrittenFault, name_of_mark, record_of
+from cluster.live.run.machines import (
+    Machines,
+    global_identity,
+    machine_of,
+    machines_of,
+    own_machine,
+)
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.patience import Patience
 from cluster.live.timing.shared_clock import clock_of
@@ -28,12 +36,16 @@ from cluster.rpc.v1.machines_pb2_grpc import FaultBookStub
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Plane
 from cluster.runtime.parties import BMC
-from fusion.errors import FusionError, Refused
+from fusion.errors import FusionError, NotFound, Refused
 
 #: Wall time limit for an answer of the supervisor, which may wait twice for a silent machine, or
 #: be restarted meanwhile.
 ANSWER_S = 20.0
 _AGAIN_S = 0.2
+
+
+class NotReached(FusionError):
+    """A fault has ended on this machine, and ends on others when they are reached."""
 
 
 class SharedBook(Book):
@@ -51,8 +63,20 @@ class SharedBook(Book):
             raise self._refusal()
 
     async def write(self, unnamed: WrittenFault) -> WrittenFault:
+        writing = asyncio.ensure_future(self._write(unnamed))
+        try:
+            return self.records.fault(await asyncio.shield(writing))
+        except (asyncio.CancelledError, NotFound) as error:  # the caller will not get its name
+            with suppress(FusionError):
+                await self._send([name_of_mark(await writing, Mark.HEALED)])
+            if isinstance(error, NotFound):
+                raise FusionError("the relay of this machine has not stored the fault") from error
+            raise
+
+    async def _write(self, unnamed: WrittenFault) -> str:
+        """Return the name that the supervisor gives a fault."""
         request = pb.WriteFaultRequest(
-            record=json.dumps(record_of(unnamed.with_identities(for_all)))
+            record=json.dumps(record_of(unnamed.with_identities(global_identity)))
         )
         try:
             async with self._timed(), self._clock.timeout(ANSWER_S):
@@ -64,7 +88,7 @@ class SharedBook(Book):
                     "status' when it is back"
                 ) from failure
             raise error_of(failure) from failure
-        return self.records.fault(reply.name)
+        return reply.name
 
     async def strike(self, written: WrittenFault, disks: Collection[str] = ()) -> None:
         # One mark has both, so that no relay can have only a part of the order.
@@ -135,21 +159,25 @@ class SharedBook(Book):
     def _refusal(self) -> Refused:
         return Refused(f"{self._silence()}, and no fault can begin without it; try again")
 
-    def _not_reached(self, machines: Collection[str]) -> FusionError:
-        return FusionError(
-            f"it has ended on this machine, but {', '.join(sorted(machines))} could not be "
-            "reached; it ends there as soon as that is possible"
+    def _not_reached(self, machines: Collection[str]) -> NotReached:
+        return NotReached(
+            f"the fault has ended on this machine, but {', '.join(sorted(machines))} could not be "
+            "reached; it ends there when the connection is back"
         )
 
 
-async def present_machines(run: RunState) -> Machines | None:
-    """Return the machines of ``run`` once each has answered anew or is silent; None: it has one."""
+async def refresh_machines(run: RunState) -> str:
+    """Wait until each machine has answered anew, or is silent.
+
+    Return the reason if the record of the machines may be out of date all the same.
+    """
     if machines_of(Path(run.folder)) is None:
-        return None
+        return ""
     network = network_beside(run)
     try:
-        with suppress(Refused):  # the supervisor is silent, which the relay records too
-            await SharedBook(run, network, Patience(clock_of(run))).refresh()
+        await SharedBook(run, network, Patience(clock_of(run))).refresh()
+    except Refused:
+        return "the supervisor did not answer at the end"
     finally:
         await network.close()
-    return machines_of(Path(run.folder))
+    return "" if has_room(Path(run.folder)) else f"the disk of machine {own_machine(run)} was full"

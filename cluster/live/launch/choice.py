@@ -1,4 +1,4 @@
-"""Choice of who supervises a datacenter on an existing Ray cluster, by the nodes that this has."""
+"""Choice between launcher and supervisor, by the nodes of an existing Ray cluster."""
 
 from __future__ import annotations
 

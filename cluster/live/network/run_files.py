@@ -148,9 +148,13 @@ def gather(
 
 
 def keep_stores(run: RunState, wanted: Wanted) -> None:
-    """Copy stores to ``GATHERED``, which appears only after all attempts. Raises ``OSError``."""
+    """Copy stores to ``GATHERED``. They count as absent until the end. Raises ``OSError``."""
     target = Path(run.folder, GATHERED)
     draft = target.with_suffix(".new")
+    if not target.exists():
+        target.mkdir(mode=0o700, parents=True)
+        unfinished = dict.fromkeys(wanted, "the copy had not ended at the shutdown")
+        write_private(target / _ABSENT, json.dumps(unfinished))
     write_private(draft / _ABSENT, json.dumps(gather(run, wanted, draft)))
     shutil.rmtree(target, ignore_errors=True)
     draft.replace(target)

@@ -17,12 +17,13 @@ from cluster.live.actors.stores import LiveStores
 from cluster.live.network.run_files import COPIES, all_stores, gather
 from cluster.live.resume.inputs import policy_files
 from cluster.live.resume.saving import make_room, save_run
-from cluster.live.run.ending import end_of, halt_is_requested, request_halt
+from cluster.live.run.ending import end_of, halt_is_requested, remove_halt_request, request_halt
 from cluster.live.run.machines import machine_of
 from cluster.live.run.process_table import alive
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.roles.active_standby import term_store
+from cluster.roles.resume.pairs import roles_without_data
 from cluster.runtime.parties import BMC
 from cluster.runtime.policies.files import stored_copy
 from fusion.errors import FusionError, Refused
@@ -56,14 +57,21 @@ def halt_and_save(run: RunState, folder: Path) -> None:
             if absent := _absent(run, failures):
                 raise FusionError(absent)
             _drop_incomplete(run, failures, Path(stores))
-            save_run(own, folder, Path(stores))
-        except (FusionError, OSError) as error:
+            if lost := roles_without_data(load_datacenter(own), LiveStores(Path(stores))):
+                raise FusionError(f"no machine that answers has the data of {', '.join(lost)}")
+            # A machine whose folder had to be copied may have lost its power.
+            save_run(own, folder, Path(stores), complete=not any(own.glob(f"{COPIES}/*")))
+        except (FusionError, OSError, KeyboardInterrupt) as error:
+            state = "may have stopped" if end_of(own) is None else "has stopped"
             raise FusionError(
-                f"{run.datacenter} has stopped, but is not saved: {error}. Its stores stay on "
+                f"{run.datacenter} {state}, but is not saved: "
+                f"{str(error) or 'the command was interrupted'}. Its stores stay on "
                 f"their machines, so try again with 'fusion down --keep -d {run.datacenter}', or "
-                f"give them up without --keep. If a machine's relay has ended, first copy its "
+                f"discard them with 'fusion down'. If a machine's relay has ended, first copy its "
                 f"folder {own.name} to {own / COPIES}/ADDRESS"
             ) from error
+        finally:
+            remove_halt_request(own)  # a later relay would halt the datacenter unattended
 
 
 def absent_policies(run: Path) -> Iterator[str]:
@@ -74,7 +82,7 @@ def absent_policies(run: Path) -> Iterator[str]:
 
 
 def _holders(stores: Path) -> dict[str, str]:
-    """Return the active node of each pair by the witness, whose last term no relay may have."""
+    """Return the active node of each pair from the witness; relays may miss the last term."""
     if not store_file(stores, term_store.NAME).exists():
         return {}
     with closing(term_store.TermStore.open(LiveStores(stores))) as terms:
@@ -82,7 +90,7 @@ def _holders(stores: Path) -> dict[str, str]:
 
 
 def _needed(run: RunState) -> dict[str, str]:
-    """Return for each machine that the state cannot do without a party that has a store there."""
+    """Return the needed machines, each with a party whose store it has."""
     parties = {"the supervisor": BMC, **{node: node for node in run.active_nodes.values()}}
     return {machine_of(run, party): title for title, party in parties.items()}
 

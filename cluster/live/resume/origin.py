@@ -98,7 +98,7 @@ def _folder_of(datacenter: str, state: str, known: list[str]) -> Path:
     if state:
         return find_state(datacenter, state)
     run, kept = last_launched(home() / datacenter), state_folder(datacenter, KEPT)
-    if kept in states_of(datacenter) and (run is None or runs.is_void(run) or _is_newer(kept, run)):
+    if kept in states_of(datacenter) and (run is None or _is_newer(kept, run)):
         return kept
     if run is None:
         raise Refused(f"there is no earlier run of {datacenter}; choose a saved state with --state")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 from pathlib import Path
 
 from cluster.files.output_files import Unwritten, reported
@@ -46,11 +47,13 @@ def make_room(run: Path, stores: Iterable[str], parent: Path) -> None:
         parent.mkdir(mode=0o700, exist_ok=True)
 
 
-def save_run(run: Path, folder: Path, stores: Path | None = None) -> Manifest:
+def save_run(
+    run: Path, folder: Path, stores: Path | None = None, *, complete: bool = True
+) -> Manifest:
     """Save a run that is paused or has ended as the state in ``folder``.
 
-    Its ``stores`` may be in a folder of their own. Raises ``FusionError``; a former state in
-    ``folder`` then remains.
+    Its ``stores`` may be in a folder of their own, and may lack their last commits unless they are
+    ``complete``. Raises ``FusionError``; a former state in ``folder`` then remains.
     """
     check_single_site(run)
     datacenter = runs.datacenter_of(run)
@@ -58,7 +61,8 @@ def save_run(run: Path, folder: Path, stores: Path | None = None) -> Manifest:
     def copy_stores(draft: Path) -> Moment:
         runs.copy_stores(stores or run, stores_of(datacenter), draft)
         save_data(run, draft)
-        return runs.moment_of(run)  # afterwards, so that no store has a later instant
+        moment = runs.moment_of(run)  # afterwards, so that no store has a later instant
+        return replace(moment, complete=moment.complete and complete)
 
     make_room(run, stores_of(datacenter), folder.parent)
     with locked(folder.parent):

@@ -28,7 +28,7 @@ def halt_is_requested(folder: Path) -> bool:
     return (folder / _HALT).exists()
 
 
-def confirm_halt(folder: Path) -> None:
+def remove_halt_request(folder: Path) -> None:
     (folder / _HALT).unlink(missing_ok=True)
 
 

@@ -26,7 +26,7 @@ SUPERVISOR, RELAY, RAYLET = "supervisor@head", "relay@", "raylet"
 SILENT_S = 6.0
 
 _FILE = "machines.json"
-_SUPERVISOR_MARK = "supervisor-mark"
+_CONTACT = "supervisor-contact"
 _AT = "@"
 
 
@@ -107,15 +107,15 @@ def machines_of(run: Path) -> Machines | None:
     )
 
 
-def mark_supervisor(run: Path) -> None:
-    """Tell the processes of this machine that a supervisor has begun to call them."""
-    (run / _SUPERVISOR_MARK).touch(0o600)
+def record_supervisor_contact(run: Path) -> None:
+    """Record for the processes of this machine that a supervisor has begun to call them."""
+    (run / _CONTACT).touch(0o600)
 
 
-def supervisor_mark(run: Path) -> int:
-    """Return a number that changes with each ``mark_supervisor``."""
+def last_supervisor_contact(run: Path) -> int:
+    """Return a number that changes with each ``record_supervisor_contact``."""
     try:
-        return (run / _SUPERVISOR_MARK).stat().st_mtime_ns
+        return (run / _CONTACT).stat().st_mtime_ns
     except OSError:
         return 0
 
@@ -151,14 +151,14 @@ def is_far(process: RecordedProcess) -> bool:
     return _AT in process.started
 
 
-def for_all(process: RecordedProcess, space: str = "") -> RecordedProcess:
+def global_identity(process: RecordedProcess, space: str = "") -> RecordedProcess:
     """Return the identity for all machines of a process of this one, or of that with ``space``."""
     if is_far(process):
         return process
     return replace(process, started=f"{process.started}{_AT}{space or process_space()}")
 
 
-def for_here(process: RecordedProcess) -> RecordedProcess:
+def local_identity(process: RecordedProcess) -> RecordedProcess:
     """Return the identity on this machine of a process of any."""
     return replace(process, started=process.started.removesuffix(f"{_AT}{process_space()}"))
 

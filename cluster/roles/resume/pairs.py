@@ -8,10 +8,12 @@ from contextlib import ExitStack, closing
 from cluster.roles.active_standby.node import NodeNames
 from cluster.roles.active_standby.node_state_store import NodeStateStore
 from cluster.roles.active_standby.term_store import TermStore
-from cluster.roles.resume.catalog import NodeStores, schema_of
+from cluster.roles.resume.catalog import NodeStores, pairs_of, schema_of
+from cluster.runtime.parties import VRM
 from cluster.runtime.stores import Stores
 from fusion.policy import active_standby
-from fusion.policy.active_standby import Term
+from fusion.policy.active_standby import PairRole, Term
+from fusion.spec import Datacenter
 
 
 def resume_pair(stores: Stores, nodes: Sequence[NodeNames], boot: str) -> str:
@@ -38,3 +40,21 @@ def resume_pair(stores: Stores, nodes: Sequence[NodeNames], boot: str) -> str:
             seat.set(node_states[node])
             seat.set_boot(boot)
     return heir
+
+
+def roles_without_data(datacenter: Datacenter, stores: Stores) -> list[str]:
+    """Return the VRM and the arrays whose stores are empty, or are those of joining nodes."""
+
+    def has_data(names: NodeNames) -> bool:
+        own = NodeStores(stores, names.node)
+        if not schema_of(own, names.store):
+            return False
+        with closing(NodeStateStore.open(own)) as seat:
+            return seat.node_state.role is not PairRole.JOINING
+
+    pairs = pairs_of(datacenter)
+    return [
+        role
+        for role in (VRM, *(array.name for array in datacenter.arrays))
+        if not (any(map(has_data, pairs[role])) if role in pairs else schema_of(stores, role))
+    ]

@@ -180,6 +180,8 @@ class RunFaults:
         if episode.ended_s is not None:
             return
         await self._examine(episode)
+        if episode.health is not None and episode.health.has_ended:
+            episode.unhealed = f"it was over before its time ({episode.health.detail})."
         episode.ended_s = now_s()
         handle, episode.handle = episode.handle, ""
         try:

@@ -12,7 +12,7 @@ from cluster.live.run.run_folder import runs_of
 from cluster.live.run.run_state import RunState, home, running
 from cluster.live.run.saved_datacenter import file_of
 from cluster.live.timing.shared_clock import clock_of
-from cluster.tools.live_replay.record import LiveRecord, read_live_record, sentences_on
+from cluster.tools.live_replay.record import LiveRecord, describe_missing_stores, read_live_record
 from fusion.errors import Refused
 
 
@@ -40,7 +40,7 @@ def _record_of_running(run: RunState) -> LiveRecord:
     if machines_of(folder) is None:
         return read_live_record(folder, now_s)
     with tempfile.TemporaryDirectory() as stores:
-        absent = sentences_on(gather(run, stores_of_vrm(run), Path(stores)))
+        absent = describe_missing_stores(gather(run, stores_of_vrm(run), Path(stores)))
         if absent and not any(Path(stores).iterdir()):
             raise Refused(f"{run.datacenter} cannot be repeated: {absent[0]}")
         record = read_live_record(folder, now_s, Path(stores))

@@ -116,7 +116,7 @@ def read_live_record(
     lasting = [replace(fault, lasts_s=2 * until_s) for fault in active]
     record = repetition(datacenter, vrm, [*faults, *lasting], until_s)
     changed = () if receive_stored(folder) else _changed_policies(datacenter, folder)
-    absent = [*sentences_on(absent_stores(stores)), *_absent_machines(folder)]
+    absent = [*describe_missing_stores(absent_stores(stores)), *_absent_machines(folder)]
     missing = [*absent, *record.missing, *changed]
     if not healed.complete:
         missing.insert(0, "the oldest faults were deleted for lack of room")
@@ -149,7 +149,7 @@ def repetition(
     )
 
 
-def sentences_on(absent: Mapping[str, str]) -> list[str]:
+def describe_missing_stores(absent: Mapping[str, str]) -> list[str]:
     """Return a sentence for each machine whose stores are missing, with the reason."""
     return [f"a store of the VRM is on machine {it}, and {why}" for it, why in absent.items()]
 
@@ -159,7 +159,7 @@ def _absent_machines(folder: Path) -> Iterator[str]:
     machines = machines_of(folder)
     for machine, from_s, until_s in machines.silences if machines else ():
         end = "on" if until_s is None else f"to {until_s:.1f} s"
-        yield f"machine {machine} did not answer from {from_s:.1f} s {end}, which is not repeated"
+        yield f"machine {machine} did not answer from {from_s:.1f} s {end}; the replay omits that"
 
 
 def _changed_policies(datacenter: Datacenter, folder: Path) -> Iterator[str]:

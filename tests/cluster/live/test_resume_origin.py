@@ -106,6 +106,14 @@ def test_the_newer_of_the_last_run_and_the_kept_state_is_resumed() -> None:
     assert find_origin("", str(first)).folder == first
 
 
+@pytest.mark.parametrize("phase", ["launching", "up"])
+def test_a_run_with_stores_on_several_machines_counts_once_it_was_up(home: Path, phase) -> None:
+    needed, last = ended_run(1), ended_run(2)
+    spread = {"tls": {"ca": "ca.pem"}, "nodes": {"vrm": ("vrm-1", "vrm-2")}}
+    run_state.RunState("small", str(last), myself("launcher"), phase, **spread).save()
+    assert last_launched(home / "small") == (last if phase == "up" else needed)
+
+
 def test_failed_launches_do_not_remove_the_run_to_resume(home: Path) -> None:
     needed = ended_run(1)
     claim = NameClaim("small")

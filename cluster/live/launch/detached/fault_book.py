@@ -7,6 +7,8 @@ from collections.abc import Awaitable, Callable, Iterable, Set
 from pathlib import Path
 from typing import Any
 
+import structlog
+
 from cluster.live.chaos.shared_book import ANSWER_S
 from cluster.live.launch.detached.messages import Orders, Report
 from cluster.live.launch.detached.presence import Presence
@@ -28,7 +30,9 @@ from cluster.rpc.v1 import machines_pb2 as pb
 from cluster.rpc.v1.machines_pb2_grpc import FaultBookServicer
 from fusion.errors import FusionError, InvalidInput, Refused
 
-#: Apart from the copy that the relay of the same machine has.
+log = structlog.get_logger()
+
+#: Folder of the book, separate from the relay's copy on the same machine.
 _FOLDER = "book"
 
 
@@ -49,14 +53,14 @@ class FaultBook:
         self._presence = presence
         self._started = started
         self._reports: dict[str, Report] = {}
-        self._doomed: set[RecordedProcess] = set()
+        self._to_kill: set[RecordedProcess] = set()
         self._marks: frozenset[str] = frozenset()
         self._read()
 
     @property
     def is_used(self) -> bool:
         """Whether there are faults, or processes to kill."""
-        return bool(self._faults or self._doomed)
+        return bool(self._faults or self._to_kill)
 
     def write(self, unnamed: WrittenFault) -> str:
         """Record a fault, and return its name, which no other one gets."""
@@ -73,7 +77,10 @@ class FaultBook:
         for written in (each for each in self._faults if each.name in healed):
             if until_s := [float(each) for each in healed[written.name] if each]:
                 struck = self._records.struck(written.name)
-                self._healed.keep(written.name, written.fault, min(until_s), struck)
+                try:
+                    self._healed.keep(written.name, written.fault, min(until_s), struck)
+                except OSError as error:  # a full disk must not keep a fault active
+                    log.error("replays will lack a fault", fault=written.name, reason=str(error))
             self._records.remove(written.name)
         self._marks = self._records.marks()
         if healed:
@@ -86,24 +93,24 @@ class FaultBook:
         if report.site_changes:
             update_site_record(self._folder, **report.site_changes)
             self._site = site_record(self._folder)
-        self._doomed = self._doomed and self._doomed & self._living()
+        self._to_kill = self._to_kill and self._to_kill & self._living()
         return report != before
 
-    def disown(self) -> None:
+    def end_orphaned_faults(self) -> None:
         """End the faults whose owners are on no machine that answers."""
         if not (self._is_complete() and self._presence.is_reliable):
             return
         heard = {self._reports[machine].space for machine in self._presence.answering}
         left = (it for it in self._faults if it.owner and space_of(it.owner) not in heard)
-        self._marks |= {self._records.mark(each.name, Mark.LEFT) for each in left}
+        self._marks |= {self._records.mark(each.name, Mark.OWNER_ENDED) for each in left}
 
-    def doom(self, name: str) -> set[RecordedProcess]:
+    def order_kill(self, name: str) -> set[RecordedProcess]:
         """Have the relays kill the present processes called ``name``, and return these."""
-        doomed = {process for process in self._living() if process.what == name}
-        self._doomed |= doomed
-        return doomed
+        to_kill = {process for process in self._living() if process.what == name}
+        self._to_kill |= to_kill
+        return to_kill
 
-    def is_any_heard(self, processes: Set[RecordedProcess]) -> bool:
+    def is_any_reported_alive(self, processes: Set[RecordedProcess]) -> bool:
         """Return whether one of ``processes`` lives on a machine that answers."""
         heard = (self._reports.get(machine) for machine in self._presence.answering)
         spaces = {report.space for report in heard if report is not None}
@@ -124,8 +131,8 @@ class FaultBook:
                 {owner: name for each in reports for owner, name in each.experiments.items()},
             )
         healed = {name: self._healed.text_of(name) for name in self._healed_names - has_healed}
-        doomed = frozenset(self._doomed)
-        return Orders(self._faults, self._marks, machines, doomed, healed, self._site)
+        to_kill = frozenset(self._to_kill)
+        return Orders(self._faults, self._marks, machines, to_kill, healed, self._site)
 
     def _read(self) -> None:
         self._faults, self._marks = self._records.faults(), self._records.marks()

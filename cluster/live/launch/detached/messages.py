@@ -47,7 +47,7 @@ class Orders:
     #: None if they have not changed, or while a restarted supervisor has yet to hear from some.
     machines: Machines | None
     #: Processes of hosts that were switched off; Ray cannot end one that is stopped.
-    doomed: frozenset[RecordedProcess] = frozenset()
+    to_kill: frozenset[RecordedProcess] = frozenset()
     #: Files of the healed faults that this relay has not got yet, by their names.
     healed: Mapping[str, str] = field(default_factory=dict)
     site: SiteRecord = field(default_factory=SiteRecord)
@@ -61,7 +61,7 @@ class Report:
     marks: frozenset[str]
     processes: Mapping[RecordedProcess, ProcessFacts]
     experiments: Mapping[RecordedProcess, str]
-    #: The relay is about to end its own Ray node, for a fault.
-    leaves: bool = False
+    #: A fault is about to end the relay's Ray node, and no role lives on another node there.
+    ends_machine: bool = False
     #: Fields of the record of the other site that were changed on this machine.
     site_changes: Mapping[str, object] = field(default_factory=dict)

@@ -12,7 +12,7 @@ from cluster.live.run.machines import SILENT_S, Machines, Silence
 #: Silences that are kept; an experiment needs only those of its own time.
 KEPT_SILENCES = 100
 
-#: Wall time without any answer, even of its own machine, in which the supervisor has not run.
+#: If no relay answers for this wall time, the supervisor itself was stalled.
 _PAUSE_S = SILENT_S / 2
 
 
@@ -32,15 +32,15 @@ class Presence:
         self._lost: set[str] = set()
         self._resumed_s = -math.inf  # wall time of the first answer after a pause of all
 
-    def recall(self, former: Machines) -> None:
+    def restore_from(self, former: Machines) -> None:
         """Continue the record of the supervisor before this one."""
         for machine, from_s, until_s in former.silences:
             self._ended.append(Silence(machine, from_s, until_s or self._now_s()))
         self._lost.update(former.lost)
         for machine in (*former.answering, *former.silent):
-            self.hear(machine)  # it may have processes, so its silence or its loss counts
+            self.record_answer(machine)  # it may have processes, so its silence or its loss counts
 
-    def hear(self, machine: str) -> None:
+    def record_answer(self, machine: str) -> None:
         """Take note of an answer."""
         if self._has_paused():
             self._resumed_s = self._wall_s()
@@ -54,7 +54,7 @@ class Presence:
         if self._last.pop(machine, None) is not None:
             self._lost.add(machine)
 
-    def keep_only(self, living: Collection[str]) -> None:
+    def lose_all_except(self, living: Collection[str]) -> None:
         """Lose all machines but the ``living``. No fault did that, so it counts as a silence."""
         for machine in self._last.keys() - set(living):
             self._ended.append(Silence(machine, self._last.pop(machine).at_s, self._now_s()))

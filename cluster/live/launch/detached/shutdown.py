@@ -66,6 +66,13 @@ async def has_supervisor(ray: RayConnection, namespace: str) -> bool:
         return True
 
 
+async def is_being_kept(ray: RayConnection, namespace: str) -> bool:
+    """Return whether any relay has ended the supervisor for ``fusion down --keep``."""
+    relays = [actor for actor in await ray.find(namespace) if actor.name.startswith(RELAY)]
+    asked = (asyncio.wait_for(relay.ask("is_keeping"), _RELAY_S) for relay in relays)  # noqa: TID251 - time has ended
+    return True in await asyncio.gather(*asked, return_exceptions=True)
+
+
 async def _halt(
     ray: RayConnection, namespace: str, last: str
 ) -> tuple[list[LiveActor], list[LiveActor]]:

@@ -9,11 +9,12 @@ from pathlib import Path
 
 from cluster.api.worlds.remote import RemoteConnection
 from cluster.live.chaos.injector import LiveInjector
-from cluster.live.chaos.shared_book import present_machines
+from cluster.live.chaos.shared_book import refresh_machines
 from cluster.live.launch.raised_alerts import raised_alerts
 from cluster.live.network.addresses import AddressBook
 from cluster.live.network.network import LiveNetwork
 from cluster.live.network.tls import Tls
+from cluster.live.run.machines import machines_of
 from cluster.live.run.observer_record import observers_of
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.calendar import calendar_of
@@ -95,13 +96,15 @@ async def carry_out(
     injector: LiveInjector,
     *,
     control: Run | None = None,
+    only_control: bool = False,
     choice: ClientChoice | None = None,
     watcher: Callable[[ExperimentProgress], None],
     interrupted: Callable[[], bool],
 ) -> Evidence:
     """Return the evidence of ``loaded``, run in the datacenter of ``run``.
 
-    ``control`` replaces the run without faults, and ``choice`` the clients of the datacenter.
+    ``control`` replaces the run without faults, and ``choice`` the clients of the datacenter. With
+    ``only_control``, no fault is injected.
     """
     check_programs(loaded)
     loaded = replace(loaded, experiment=loaded.experiment.for_live_world())
@@ -138,7 +141,7 @@ async def carry_out(
                 # have ended.
                 then = _settled(loaded)
             disturbed = control
-            if not control.aborted:
+            if not (control.aborted or only_control):
                 disturbed = await _run_once(then, context, run, clock, disturbed=True)
                 heartbeat_s = loaded.datacenter.heartbeat_interval_s
                 late = late_faults_in(disturbed, injector.delays, heartbeat_s)
@@ -238,8 +241,8 @@ async def _with_waits(
         after_s = status_of(clock).waited_s
         return replace(run, waited_s={why: after_s[why] - before_s[why] for why in after_s})
     delays = {"the experiment": clock.watch.delays, **await delays_of_processes(state)}
-    machines = await present_machines(state)
+    outdated = await refresh_machines(state)
+    machines = machines_of(Path(state.folder))
     silences = silences_in(run, machines.silences if machines else ())
-    return replace(
-        run, stalls=(*silences, *stalls_in(run, delays, datacenter.heartbeat_interval_s))
-    )
+    stalls = stalls_in(run, delays, datacenter.heartbeat_interval_s)
+    return replace(run, stalls=tuple(filter(None, (*silences, outdated, *stalls))))

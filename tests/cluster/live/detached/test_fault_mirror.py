@@ -3,6 +3,7 @@
 import subprocess
 import sys
 from dataclasses import replace
+from unittest.mock import Mock
 
 import pytest
 
@@ -10,14 +11,14 @@ from cluster.live.launch.detached.fault_book import FaultBook
 from cluster.live.launch.detached.fault_mirror import FaultMirror
 from cluster.live.launch.detached.messages import Report
 from cluster.live.launch.detached.presence import Presence
-from cluster.live.run.fault_registry import FaultRegistry, Mark, WrittenFault
+from cluster.live.run.fault_registry import FaultRegistry, Mark, WrittenFault, name_of_mark
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.machines import (
     SILENT_S,
     ProcessFacts,
     ProcessState,
     Silence,
-    for_all,
+    global_identity,
     machines_of,
 )
 from cluster.live.run.process_table import alive, gone, identify, myself, stopped
@@ -56,7 +57,7 @@ class Rig:
     def restart_supervisor(self):
         self.presence = Presence(self.now, self.now)
         for machine in ("here", "there"):
-            self.presence.hear(machine)
+            self.presence.record_answer(machine)
         self.book = FaultBook(self.folder, self.presence, list)
 
     def restart_relay(self):
@@ -65,15 +66,15 @@ class Rig:
     def exchange(self, *, with_there=True):
         for _ in range(2):
             if with_there:
-                self.presence.hear("there")
+                self.presence.record_answer("there")
                 self.book.take("there", Report("there", frozenset(), self.far_processes, {}))
-            self.book.disown()
-            self.presence.hear("here")
+            self.book.end_orphaned_faults()
+            self.presence.record_answer("here")
             self.book.take("here", self.mirror.follow(self.book.orders("there", set())))
 
     def inject(self, kind=FaultKind.HOST_HANG, victim=None, **fields):
         fault = Fault(kind, self.at_s, 0.0, ("cna-01",))
-        unnamed = WrittenFault("", fault, None, (victim or for_all(self.host),))
+        unnamed = WrittenFault("", fault, None, (victim or global_identity(self.host),))
         name = self.book.write(replace(unnamed, **fields))
         self.exchange()
         self.records.mark(name, Mark.SIGNAL)
@@ -107,6 +108,13 @@ def test_a_hang_lasts_until_it_is_healed_and_is_then_kept(rig, restarted):
     assert (stopped(rig.host), rig.records.faults()) == (False, [])
     assert [each.lasts_s for each in HealedFaults(rig.folder).faults()] == [4.0]
     assert rig.inject() != name
+
+
+def test_a_hang_is_healed_although_the_disk_of_the_supervisor_is_full(rig, monkeypatch):
+    monkeypatch.setattr(HealedFaults, "keep", Mock(side_effect=OSError("full")))
+    rig.book.add_marks({name_of_mark(rig.hang(), Mark.HEALED, "1.0")})
+    rig.exchange()
+    assert (stopped(rig.host), rig.records.faults()) == (False, [])
 
 
 def test_a_withdrawn_fault_is_not_kept(rig):
@@ -152,7 +160,7 @@ def test_a_hang_ends_when_the_machine_of_its_owner_is_silent(rig):
 
 
 def test_a_pause_of_the_supervisor_ends_no_fault_that_its_relays_can_keep(rig):
-    rig.hang(owner=for_all(myself("fusion chaos")))
+    rig.hang(owner=global_identity(myself("fusion chaos")))
     elsewhere = RecordedProcess(8, "1@there", "cna-02")
     rig.inject(victim=elsewhere, owner=FAR_OWNER)
     rig.at_s = 2 * SILENT_S
@@ -165,7 +173,7 @@ def test_a_pause_of_the_supervisor_ends_no_fault_that_its_relays_can_keep(rig):
 
 def test_a_crash_that_has_ended_before_its_order_arrives_kills_nothing(rig):
     crash = Fault(FaultKind.HOST_CRASH, 0.0, 0.0, ("cna-01",))
-    name = rig.book.write(WrittenFault("", crash, None, (for_all(rig.host),)))
+    name = rig.book.write(WrittenFault("", crash, None, (global_identity(rig.host),)))
     rig.book.add_marks({f"{name}.{Mark.SIGNAL}-", f"{name}.{Mark.ENDED}-"})
     rig.exchange()
     assert not gone([rig.host], 0.2)
@@ -186,7 +194,7 @@ def test_changes_of_the_other_site_reach_the_book_and_come_from_it(rig):
 
 def test_a_crash_kills_only_after_its_mark(rig):
     crash = Fault(FaultKind.HOST_CRASH, 0.0, 0.0, ("cna-01",))
-    name = rig.book.write(WrittenFault("", crash, None, (for_all(rig.host),)))
+    name = rig.book.write(WrittenFault("", crash, None, (global_identity(rig.host),)))
     rig.exchange()
     assert alive(rig.host)
     rig.records.mark(name, Mark.SIGNAL)
@@ -197,7 +205,7 @@ def test_a_crash_kills_only_after_its_mark(rig):
 def test_only_roles_of_the_run_on_this_machine_get_signals(rig, monkeypatch):
     sent = []
     monkeypatch.setattr("cluster.live.chaos.signals.send", lambda process, _: sent.append(process))
-    for stranger in (for_all(rig.host, "there"), for_all(myself("cna-01"))):
+    for stranger in (global_identity(rig.host, "there"), global_identity(myself("cna-01"))):
         rig.inject(FaultKind.HOST_CRASH, stranger)
     assert sent == []
     rig.inject(FaultKind.HOST_CRASH)
@@ -206,12 +214,12 @@ def test_only_roles_of_the_run_on_this_machine_get_signals(rig, monkeypatch):
 
 def test_a_stopped_process_that_is_switched_off_is_killed(rig):
     rig.hang()
-    doomed = rig.book.doom("cna-01")
-    assert rig.book.is_any_heard(doomed)
+    to_kill = rig.book.order_kill("cna-01")
+    assert rig.book.is_any_reported_alive(to_kill)
     rig.exchange()
     becomes(lambda: alive(rig.host), False)
     rig.exchange()
-    assert not rig.book.is_any_heard(doomed)
+    assert not rig.book.is_any_reported_alive(to_kill)
 
 
 def test_no_process_seems_dead_until_a_restarted_supervisor_has_heard_its_machine(rig):
