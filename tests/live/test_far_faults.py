@@ -40,6 +40,13 @@ duration: 45s
 faults: [{{kind: partition, at: 1s, lasts: 40s, targets: [{host}]}}]
 expectations: [failovers == 0]
 """
+SLOW_ADDED_HOST = """
+question: Are all writes kept while the added host is slow?
+settle: 1s
+duration: 5s
+faults: [{kind: slow_host, at: 1s, lasts: 3s, targets: [cna-09], percent: 10}]
+expectations: [lost_durable_entries == 0]
+"""
 #: One of each sort comes first.
 FAULTS = (
     "slow_host HOST --percent=50",
@@ -276,6 +283,11 @@ def test_a_host_is_added_only_if_all_machines_have_its_ports(healthy):
     done(far, "vm", "migrate", "db-01", "--to", "cna-09")
     assert told(far, "chaos", "inject", "host_hang", "cna-09")["acting"]
     done(head, "chaos", "heal")
+    (far.folder / "slow.yaml").write_text(SLOW_ADDED_HOST)
+    ran = far.fusion("chaos", "run", "slow.yaml", "--world=live", "-d", "spread", "--report=out")
+    assert "--datacenter spread" in ran.stdout, ran.stderr
+    (fault,) = json.loads((far.folder / "out/report.json").read_text())["run"]["faults"]
+    assert (fault["targets"], fault["observed"]) == (["cna-09"], True)
 
 
 def test_a_silent_machine_is_named_and_its_faults_end(healthy):

@@ -32,6 +32,7 @@ from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import status_of
 from cluster.runtime.policies.files import stored_copy
 from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.file.loader import Running
 from cluster.tools.chaos.live.clients import choose_clients
 from cluster.tools.chaos.live.experiment import carry_out, difference
 from cluster.tools.chaos.live.site_checks import check_sites
@@ -103,7 +104,7 @@ def _site_in_use(name: str, why: str) -> Refused:
     )
 
 
-def source_of(name: str) -> str:
+def source_of(name: str) -> Running:
     """Return the file or scenario of the running datacenter ``name``. Raises ``FusionError``."""
     run = find_living(name)
     if run.world == SIMULATED:
@@ -114,13 +115,13 @@ def source_of(name: str) -> str:
     files = launch_record(Path(run.folder)).inputs.source
     source = next(iter(files), name)
     if files and (copy := stored_copy(Path(run.folder), Path(source))).is_file():
-        return str(copy)
+        source = str(copy)
     if not (Path(source).is_file() if files else name in datacenter_file.scenarios()):
         raise Refused(
             f"--datacenter: the file from which {name} was launched no longer exists; leave "
             "the option out, and name that file in the experiment"
         )
-    return source
+    return Running(source, load_datacenter(Path(run.folder)))
 
 
 def check_runs_in(name: str, loaded: Loaded, options: LiveOptions) -> None:

@@ -83,7 +83,14 @@ def unprotect_vms(names: Vms, options: SubmitOptions) -> None:
 
 
 async def _describe_protected(client: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
-    standbys = {pair["vm_name"]: pair["standby"] for pair in await operations.list_pairs(client)}
+    pairs, machines = await operations.list_pairs(client), client.deployment.machines()
+    standbys = {pair["vm_name"]: pair["standby"] for pair in pairs}
+    for pair in pairs:
+        if (machine := machines.get(pair["standby"])) and machine == machines.get(pair["primary"]):
+            output.warning(
+                f"both hosts of {pair['vm_name']} run on machine {machine}, so it is not protected "
+                "against the loss of that machine; choose the standby's host with --to"
+            )
     lines = task_lines(outcome, lambda task: f"is protected after {took(task)}")
     return [
         f"{line}, by a standby on {standby}"

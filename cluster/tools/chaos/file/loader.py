@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from importlib import resources
 from importlib.resources.abc import Traversable
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from cluster.files import datacenter as datacenter_file
 from cluster.files.datacenter.expansion.plan import Mistakes
@@ -31,10 +31,17 @@ from cluster.tools.chaos.file.stand_ins import with_stand_ins
 from fusion.chaos.experiment.spec import Experiment
 from fusion.errors import InvalidInput
 from fusion.programs.spec import CheckSpec
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, PresentDatacenter
 
 #: Keys that datacenter files do not have.
 _OWN_KEYS = ExperimentFile.key_names() - DatacenterFile.key_names()
+
+
+class Running(NamedTuple):
+    """The file or scenario of a running datacenter, and that datacenter with its present hosts."""
+
+    source: str
+    present: PresentDatacenter
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,11 +90,15 @@ def is_experiment(source: str) -> bool:
 
 
 def load(
-    source: str, *, seed: int | None = None, datasets: Path | None = None, inside: str | None = None
+    source: str,
+    *,
+    seed: int | None = None,
+    datasets: Path | None = None,
+    inside: Running | None = None,
 ) -> Loaded:
     """Return the experiment in a file, or the packaged one of that name, under ``seed`` if given.
 
-    The datacenter file or scenario ``inside`` takes the place of the one that it names. Raises
+    The running datacenter ``inside`` takes the place of the one that it names. Raises
     ``DatacenterFileError`` with all mistakes in the file and in its datacenter.
     """
     text, folder = _read(source)
@@ -100,18 +111,21 @@ def load(
 
 
 def _checked(
-    source: str, text: str, folder: Path | None, datasets: Path | None, inside: str | None
+    source: str, text: str, folder: Path | None, datasets: Path | None, inside: Running | None
 ) -> Loaded:
     mistakes = Mistakes()
     file = _validate(text, source, mistakes)
     if datasets is None and file.datasets is not None:
         datasets = (folder or Path()) / file.datasets
     try:
-        datacenter_source = inside or _datacenter_of(file, folder)
+        datacenter_source = inside.source if inside else _datacenter_of(file, folder)
         datacenter = _datacenter(file, datacenter_source, datasets)
     except ExperimentFileError as error:
         expand(file, "", {}, mistakes)
         raise ExperimentFileError([*mistakes.sentences, *error.mistakes], error.located) from None
+    if inside and inside.present.host_history and "hosts" not in file.replaced():
+        datacenter = datacenter.with_hosts(inside.present.hosts)
+        datacenter = replace(datacenter, network=inside.present.network)  # it has their cables
     sources = {Path(source).name: _sha256(text)}
     if Path(datacenter_source).is_file():
         written = read_text(Path(datacenter_source), MAX_FILE_BYTES)

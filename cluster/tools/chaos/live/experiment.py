@@ -70,7 +70,7 @@ def difference(loaded: Loaded, running: PresentDatacenter) -> str:
     same_clients = not wanted.clients or wanted.clients == running.clients
     fixed_clients = not running.clients or needs_own_gateway(loaded.experiment)
     for what, ours, theirs in (
-        ("hosts", wanted.hosts, running.hosts),
+        ("hosts", wanted.hosts, running.with_hosts(running.hosts).hosts),
         ("VMs", [vm.spec.name for vm in wanted.vms], [vm.spec.name for vm in running.vms]),
         ("arrays", wanted.arrays, running.arrays),
         ("networks", wanted.network, running.network),
@@ -156,14 +156,14 @@ async def carry_out(
         membership.close()
         await network.close()
     experiment = loaded.experiment
-    command = ["fusion", "chaos", "run", loaded.source, "--world", "live"]
+    command = ["fusion", "chaos", "run", loaded.source, *loaded.options, "--world", "live"]
     if clock.speed != loaded.datacenter.speed:
         command += ["--speed", f"{clock.speed:g}"]
     if run.cabling is not None:
         command.append("--netns")
     if run.tls:
         command += ["--ray-address", run.ray_address]
-    if loaded.datacenter.programs is not None:
+    if loaded.datacenter.programs is not None and "--run-programs" not in command:
         command.append("--run-programs")
     return Evidence(
         experiment=experiment,
