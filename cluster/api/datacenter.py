@@ -106,10 +106,8 @@ class Datacenter(
         ``fusion up``. As there, the ``faults`` of the file are not injected. ``speed`` is that
         at which time passes by itself once a port is open. With ``run_programs``, the real
         programs of the file run, time passes by itself at speed 1, and it returns when they are
-        ready.
+        ready. A ``RuntimeWarning`` names VMs and programs that have not started, with the reason.
         """
-        from cluster.api.worlds.simulating import simulated  # others need none of the roles
-
         beginning = Beginning.of(
             source,
             seed=seed,
@@ -119,6 +117,12 @@ class Datacenter(
             run_programs=run_programs,
             publish=publish,
         )
+        return cls._simulate(beginning, speed)
+
+    @classmethod
+    def _simulate(cls, beginning: Beginning, speed: float | None) -> Self:
+        from cluster.api.worlds.simulating import simulated  # others need none of the roles
+
         if speed is not None:
             check_new_speed(speed := values.positive(speed, "speed"))
         state = beginning.saved_state

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, TypeAlias
 
 from cluster.api import values
+from cluster.runtime.embedding import embedded
 from fusion.errors import InvalidInput, Refused
 
 if TYPE_CHECKING:
@@ -42,17 +43,17 @@ class Beginning:
         cls,
         source: object,
         *,
-        seed: object,
-        name: object,
-        policy: object,
-        datasets: object,
+        seed: object = None,
+        name: object = None,
+        policy: object = None,
+        datasets: object = None,
         run_programs: object = False,
         publish: object = (),
     ) -> Beginning:
         """Raise ``FusionError`` for an argument that is wrong, or that a saved state refuses."""
         replaced: dict[str, object] = {}
         if seed is not None:
-            replaced["seed"] = values.whole(seed, "seed", 0, 2**63 - 1)
+            replaced["seed"] = values.seed(seed)
         if name is not None:  # it runs beside one with the name and the ports of the file
             replaced |= {"datacenter": values.text(name, "name"), "first_port": None}
         beginning = cls(
@@ -70,6 +71,11 @@ class Beginning:
         return beginning
 
     @property
+    def seed(self) -> int | None:
+        """The seed that replaces that of its source, if any."""
+        return values.seed(self.replaced["seed"]) if "seed" in self.replaced else None
+
+    @property
     def saved_state(self) -> Path | None:
         """The folder of the state that it continues, if any."""
         from cluster.files.datacenter import scenarios
@@ -84,7 +90,8 @@ class Beginning:
 
         source, keys = (self.source, {}) if isinstance(self.source, str) else (NO_FILE, self.source)
         replaced = {**keys, **self.replaced}
-        return load(source, datasets=self.datasets, policy=self.policy, replaced=replaced)
+        with embedded():
+            return load(source, datasets=self.datasets, policy=self.policy, replaced=replaced)
 
     def check_programs(self, datacenter: Datacenter) -> tuple[Published, ...]:
         """Return the ports to publish. Raises ``FusionError`` if programs may not or cannot run."""

@@ -51,6 +51,10 @@ def byte_rate(value: float | str, place: str) -> float:
     return parsed(parse_byte_rate, value, place)
 
 
+def seed(value: object) -> int:
+    return whole(value, "seed", 0, 2**63 - 1)
+
+
 def text(value: object, place: str) -> str:
     """Return a text that is not empty."""
     if not isinstance(value, str) or not value:

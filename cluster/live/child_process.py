@@ -11,6 +11,7 @@ from multiprocessing.connection import Connection
 from pathlib import Path
 
 from cluster.live.unused_libraries import allow_libraries
+from cluster.runtime.children import python_command
 
 #: Time between two checks of a child for its parent.
 _CHECK_S = 1.0
@@ -30,8 +31,7 @@ def start(module: str, output: Path | None = None) -> tuple[subprocess.Popen[byt
     errors = None if os.environ.get("FUSION_DEBUG") else subprocess.DEVNULL
     with theirs, (output or Path(os.devnull)).open("ab") as opened:
         process = subprocess.Popen(
-            # -P and the folder: packages beside the user's files have no effect on imports.
-            [sys.executable, "-P", "-m", module, str(theirs.fileno())],
+            python_command(module, str(theirs.fileno())),
             pass_fds=[theirs.fileno()],
             stdin=subprocess.DEVNULL,
             stdout=opened,

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import os
 import select
-import time
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass, field
 from tempfile import TemporaryFile
 
 from cluster.programs.client import Call, SupervisorClient
+from cluster.runtime import wall_clock
+from cluster.runtime.children import users_variables
 
 _CHUNK_BYTES = 1 << 16
 
@@ -44,7 +45,7 @@ class Command:
             streams=streams,
             run=[*self.run],
             vm=self.vm,
-            inherited=dict(os.environ),
+            inherited=users_variables(),
             environment=dict(self.environment),
             folder=folder,
             terminal=terminal,
@@ -75,7 +76,7 @@ def capture(client: SupervisorClient, command: Command, given: bytes, timeout_s:
                 streams.append(writing)
                 read[reading] = bytearray()
             call = held.enter_context(closing(command.start(client, streams)))
-        _read_until_end(call, read, time.monotonic() + timeout_s)
+        _read_until_end(call, read, wall_clock.monotonic() + timeout_s)
         output, errors = (bytes(text) + rest_of(pipe) for pipe, text in read.items())
         return Captured(call.result, output, errors)
 
@@ -93,7 +94,7 @@ def _read_until_end(call: Call, read: Mapping[int, bytearray], until_s: float) -
     waiting = select.poll()
     for descriptor in (call.connection.fileno(), *read):
         waiting.register(descriptor, select.POLLIN)
-    while not call.is_over and (left_s := until_s - time.monotonic()) > 0:
+    while not call.is_over and (left_s := until_s - wall_clock.monotonic()) > 0:
         for descriptor, _ in waiting.poll(1000 * min(left_s, 60.0)):
             if descriptor not in read:
                 call.read()

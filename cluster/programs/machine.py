@@ -8,7 +8,6 @@ import os
 import signal
 import socket
 import subprocess
-import sys
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
@@ -19,6 +18,7 @@ from typing import Any
 from cluster.programs import kernel
 from cluster.programs.init import MOST_BYTES
 from cluster.programs.system_files import SystemFiles
+from cluster.runtime.children import python_command
 from fusion.errors import Refused
 from fusion.programs import words
 
@@ -91,7 +91,7 @@ class Machine:
         self._processes: dict[int, Process] = {}
         self._channel, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
         with theirs:
-            command = [sys.executable, "-P", "-m", "cluster.programs.init"]
+            command = python_command("cluster.programs.init")
             self._parent = subprocess.Popen(
                 command, stdin=theirs.fileno(), stdout=subprocess.DEVNULL
             )

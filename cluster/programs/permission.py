@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from cluster.programs.tools import find_tool
+from cluster.runtime.children import python_command
 from fusion.errors import Refused
 from fusion.programs import words
 from fusion.programs.published import Published, parse_published
@@ -124,7 +125,7 @@ def check_machine() -> None:
                 f"real programs need the program {tool!r}, which is missing; install {package}"
             )
     trial = subprocess.run(
-        [sys.executable, "-P", "-m", "cluster.programs.trial"],
+        python_command("cluster.programs.trial"),
         stdin=subprocess.DEVNULL,
         capture_output=True,
         text=True,

@@ -5,8 +5,6 @@ from __future__ import annotations
 import asyncio
 import math
 import subprocess
-import sys
-import time
 from collections.abc import Iterable, Sequence
 from contextlib import ExitStack, suppress
 from dataclasses import asdict
@@ -15,6 +13,8 @@ from pathlib import Path
 from cluster.files.datacenter_json import to_text
 from cluster.programs.client import SupervisorClient, SupervisorGone
 from cluster.programs.publishing import listen_at
+from cluster.runtime import wall_clock
+from cluster.runtime.children import python_command
 from fusion.base.names import some_of
 from fusion.errors import Refused
 from fusion.programs.facts import ListedVm
@@ -35,13 +35,17 @@ class SupervisorProcess:
     """
 
     def __init__(
-        self, datacenter: Datacenter, run_folder: Path, published: Sequence[Published] = ()
+        self,
+        datacenter: Datacenter,
+        run_folder: Path,
+        published: Sequence[Published] = (),
+        variables: dict[str, str] | None = None,
     ) -> None:
         self.client = SupervisorClient(run_folder)
         places = self.places = self.client.places
         places.folder.mkdir(mode=0o700, parents=True, exist_ok=True)
         places.datacenter.write_text(to_text(datacenter), encoding="utf-8")
-        command = [sys.executable, "-P", "-m", "cluster.programs.main", str(places.run_folder)]
+        command = python_command("cluster.programs.main", str(places.run_folder))
         with places.errors.open("wb") as errors, ExitStack() as held:
             # The supervisor has no access to the network of this machine.
             ports = {held.enter_context(listen_at(it)).fileno(): it.target for it in published}
@@ -52,6 +56,7 @@ class SupervisorProcess:
                 stdout=subprocess.PIPE,
                 stderr=errors,
                 text=True,
+                env=variables,
                 process_group=0,  # Ctrl-C is for the owner
             )
         self.pid = self._process.pid
@@ -68,7 +73,7 @@ class SupervisorProcess:
         self, at_s: float, *, paused: bool, waited_s: float, until_s: float = math.inf
     ) -> None:
         """Send the present instant; see ``EmulatedClock``."""
-        now = {"at_s": at_s, "wall_s": time.monotonic(), "until_s": until_s}
+        now = {"at_s": at_s, "wall_s": wall_clock.monotonic(), "until_s": until_s}
         self._send({"time": now | {"paused": paused, "waited_s": waited_s}})
 
     def set_inventory(self, vms: Iterable[ListedVm]) -> None:

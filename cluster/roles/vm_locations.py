@@ -11,12 +11,12 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass, field, replace
 
 import grpc
-import structlog
 
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from fusion.networks.switching.ports import Port
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Shares of a heartbeat interval: the shortest time between two calls to the VRM, and the time
 #: limit of one.

@@ -14,7 +14,7 @@ ROOT = Path(__file__).parents[2]
 
 #: The files and folders from which the wheel is built.
 SOURCES = (
-    *("pyproject.toml", "setup.py", "README.md", "CONTRIBUTING.md"),
+    *("pyproject.toml", "setup.py", "pytest_fusion.py", "README.md", "CONTRIBUTING.md"),
     *("cluster", "fusion", "fusion_gym", "docs", "examples"),
 )
 

@@ -94,8 +94,8 @@ class Alarms(Collection[Alarm]):
     async def _read(self, connection: Connection) -> list[Row]:
         return list((await operations.list_alarms(connection))["alarms"])
 
-    def __getitem__(self, name: int | str) -> Alarm:
-        if isinstance(name, str):
+    def __getitem__(self, name: int | str | Alarm) -> Alarm:
+        if isinstance(name, str | Handle):
             return super().__getitem__(name)
         return Alarm(self._driver, self._driver.read(lambda it: operations.show_alarm(it, name)))
 

@@ -27,8 +27,9 @@ from fusion.errors import FusionError, InvalidInput
 
 __all__ = ["Fault", "FaultKind", "FaultOptions", "Faults", "Targets"]
 
-#: A name, a pattern such as ``web-*``, a handle, or several of them.
-Targets: TypeAlias = str | Handle | Iterable[str | Handle]
+#: A name, a pattern such as ``web-*``, a handle, or several of them. ``None``, the ``host`` of a
+#: stopped VM, is refused.
+Targets: TypeAlias = str | Handle | Iterable[str | Handle | None] | None
 
 
 class FaultOptions(TypedDict, total=False):

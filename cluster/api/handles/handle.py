@@ -25,7 +25,10 @@ class Driven:
 
 
 class Handle(Driven, Fields):
-    """A part of a datacenter. Each attribute is read when it is used, so it is never stale."""
+    """A part of a datacenter. Each attribute is read when it is used, so it is never stale.
+
+    It equals its name, and every other handle of the same part.
+    """
 
     #: Key of its rows that identifies it.
     _identity: ClassVar[str] = "name"
@@ -53,12 +56,15 @@ class Handle(Driven, Fields):
         return value
 
     def __eq__(self, other: object) -> bool:
+        if isinstance(other, str):
+            return other == self._name
         if not isinstance(other, Handle):
             return NotImplemented
         return (type(other), other._driver, other._key) == (type(self), self._driver, self._key)
 
     def __hash__(self) -> int:
-        return hash(self._key)
+        # Handles from before and after a renaming are equal, and so need the same hash.
+        return hash(self._driver.first_names.setdefault((type(self), self._key), self._name))
 
     def __str__(self) -> str:
         return self._name
@@ -91,9 +97,17 @@ class Collection(Driven, Generic[H]):
         hint = f"; did you mean {close}?" if close else ""
         raise NotFound(f"there is no {self._noun} {name!r}{hint}")
 
-    def __getitem__(self, name: str) -> H:
+    def __getitem__(self, name: str | H) -> H:
+        if isinstance(name, Handle):
+            return self._member(name)
         wanted = values.text(name, self._noun)
         return self._handle(self._driver, self._driver.read(lambda it: self._find(it, wanted)))
+
+    def _member(self, handle: H) -> H:
+        """Return ``handle``. Raises ``NotFound`` unless it is one of these."""
+        if handle not in self:
+            raise NotFound(f"{handle!r} is no {self._noun} of {self._driver.name}")
+        return handle
 
     def __iter__(self) -> Iterator[H]:
         return (self._handle(self._driver, row) for row in self._driver.read(self._read))
@@ -102,7 +116,7 @@ class Collection(Driven, Generic[H]):
         return len(self._driver.read(self._read))
 
     def __contains__(self, wanted: object) -> bool:
-        return any(wanted in (each, each.name) for each in self)
+        return any(each == wanted for each in self)
 
     def matching(self, pattern: str) -> Records[H]:
         """Return those whose names match a pattern such as ``web-*``."""

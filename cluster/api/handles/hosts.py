@@ -233,7 +233,7 @@ class Host(HostFields, Handle):
         )
 
     def remove(self, *, wait: bool = True) -> Task:
-        """Power it off, and take it out of the datacenter. It has to be in maintenance."""
+        """Power it off, and take it out of the datacenter. It has to be in maintenance, or dead."""
         return submitted(self._driver, lambda it: operations.remove(it, self._key), wait)
 
 

@@ -55,6 +55,12 @@ class Site(
         """Its name."""
         return self._driver.name
 
+    def __eq__(self, other: object) -> bool:
+        return other._driver is self._driver if isinstance(other, Site) else other == self.name
+
+    def __hash__(self) -> int:
+        return hash(self.name)
+
     def __repr__(self) -> str:
         return f"<Site {self.name}>"
 
@@ -166,7 +172,8 @@ class Sites(Driven):
         name = wanted.name if isinstance(wanted, Site) else wanted
         return any(site.name == name for site in self)
 
-    def __getitem__(self, name: str) -> Site:
+    def __getitem__(self, name: str | Site) -> Site:
+        name = name.name if isinstance(name, Site) else name
         found = {site.name: site for site in self}
         if values.text(name, "site") not in found:
             raise NotFound(f"there is no site {name!r}; there is {' and '.join(found)}")

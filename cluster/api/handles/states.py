@@ -88,8 +88,7 @@ class WithStates(Driven):
             from cluster.simulated.world.saved_states import WorldState  # it needs all roles
 
             simulation = cast("Simulation", driver)
-            with simulation.turn():
-                state = WorldState.of(simulation.world)
+            state = simulation.in_turn(lambda: WorldState.of(simulation.world))
             _make_parent(folder)
             with places.locked(folder.parent):
                 state.write(folder, driver.run_folder)

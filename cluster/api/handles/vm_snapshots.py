@@ -75,7 +75,9 @@ class Snapshots(Collection[Snapshot]):
         await self._vm._find(connection)
         return await operations.list_snapshots(connection, self._vm._key)
 
-    def __getitem__(self, name: str) -> Snapshot:
+    def __getitem__(self, name: str | Snapshot) -> Snapshot:
+        if isinstance(name, Handle):
+            return self._member(name)
         find = partial(self._find, name=values.text(name, self._noun))
         return Snapshot(self._driver, self._driver.read(find), self._vm)
 

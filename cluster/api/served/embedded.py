@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import tempfile
 from collections.abc import Sequence
 from functools import cached_property
 from pathlib import Path
@@ -10,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from cluster.api.served.ports import free_port
 from cluster.api.served.serving import Serving
+from cluster.api.worlds.scratch_folder import scratch_folder
 from cluster.api.worlds.simulation import Simulation
 from cluster.files.output_files import reported
 from cluster.live.run.libvirt_places import LibvirtPlaces, places_in
@@ -40,16 +40,16 @@ class Embedded(Serving):
 
     @cached_property
     def _folder(self) -> Path:
-        return Path(self.held.enter_context(tempfile.TemporaryDirectory(prefix="fusion-")))
+        return self.held.enter_context(scratch_folder())
 
     @cached_property
     def login(self) -> Login:
         return new_login()
 
-    def serve_programs(self, published: Sequence[Published], state: Path | None) -> None:
-        """Start the real programs, and return once they are ready. Raises ``FusionError``.
+    def serve_programs(self, published: Sequence[Published], state: Path | None) -> str:
+        """Start the real programs, wait for them, and return a message on those that are not ready.
 
-        Their folders are those of a saved ``state``, if there is one.
+        Their folders are those of a saved ``state``, if there is one. Raises ``FusionError``.
         """
         if state is not None:
             with reported(self._folder):
@@ -57,7 +57,7 @@ class Embedded(Serving):
         self.pacer.speed = 1.0
         programs = self.run_programs(self._folder, published)
         self.pacer.start()
-        programs.supervisor.wait_until_ready()
+        return programs.supervisor.wait_until_ready()
 
     def serve_grpc(self) -> dict[str, str]:
         self.first.open_grpc()
@@ -99,6 +99,8 @@ class Embedded(Serving):
         from cluster.api.served.publication import Publication
 
         if self._publication is None:
+            for site in self.sites:
+                self.simulation.wait_for_name(site.world.datacenter.name)
             self._publication = Publication(self, self.login)
         self.pacer.start()
         return self._publication

@@ -6,7 +6,6 @@ and logs errors in those of the program that uses the library.
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
@@ -27,6 +26,7 @@ from cluster.api.served.time_service import PacerService
 from cluster.live.network.server import SERVER_OPTIONS
 from cluster.live.run.ports import LOOPBACK, is_free
 from cluster.rpc.v1.time_pb2_grpc import add_TimeServicer_to_server
+from cluster.runtime import wall_clock
 from cluster.runtime.parties import BMC, GATEWAY
 from cluster.simulated.network.serving import Handlers
 from cluster.simulated.runs.changes import CallHead
@@ -97,7 +97,7 @@ class GrpcPort(grpc.GenericRpcHandler):
         self, behaviour: Callable[..., Any], request: Any, context: grpc.ServicerContext
     ) -> Any:
         while self._entrance.hangs(self._party) and context.is_active():
-            time.sleep(STEP_S)
+            wall_clock.sleep(STEP_S)
         return behaviour(request, context)
 
     def _carry(

@@ -9,8 +9,6 @@ from datetime import timedelta
 from functools import partial
 from urllib.parse import urlsplit
 
-import structlog
-
 from cluster.api.errors import SimulationFailed
 from cluster.api.served.box_files import BoxFiles
 from cluster.api.served.entrance import LoopEntrance
@@ -33,12 +31,13 @@ from cluster.live.servers import login
 from cluster.live.servers.alarm_forwarder import forward_from
 from cluster.live.servers.audit import AuditFile
 from cluster.live.timing.page import TimePage
+from cluster.runtime.log import Logger
 from cluster.runtime.parties import VRM
 from cluster.runtime.role import Endpoint
 from cluster.simulated.world.saved_states import restore_power
 from cluster.simulated.world.world import SimulatedWorld
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Number of the last failures that ``fusion status`` shows.
 _FAILURES_SHOWN = 3

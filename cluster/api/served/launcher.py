@@ -20,8 +20,6 @@ from dataclasses import asdict, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, NoReturn
 
-import structlog
-
 from cluster.api.served import party_logs
 from cluster.api.served.record import ServedRecord
 from cluster.live.actors import logs
@@ -42,12 +40,13 @@ from cluster.live.run.saved_datacenter import save_datacenter
 from cluster.live.run.site_record import update_site_record
 from cluster.live.servers import login
 from cluster.live.timing.page import TimePage
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError, Refused
 
 if TYPE_CHECKING:
     from cluster.api.served.launched_world import LaunchedWorld
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 def main() -> NoReturn:

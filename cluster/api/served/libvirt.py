@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -16,6 +15,7 @@ from cluster.live.libvirt.serving import ServedHosts, new_request_id
 from cluster.live.run.libvirt_places import LibvirtPlaces
 from cluster.live.timing.clock import LiveClock
 from cluster.roles.agent.agent import Agent
+from cluster.runtime import wall_clock
 from fusion.spec import HostSpec
 
 #: The living agents with their hosts, by the names of their processes.
@@ -26,7 +26,7 @@ class _WorldClock(LiveClock):
     """Shows the time of the world, and waits by the wall clock, also in a pause."""
 
     def __init__(self, now: Callable[[], float], speed: float) -> None:
-        super().__init__(time.time(), speed)
+        super().__init__(wall_clock.unix(), speed)
         self._now = now
 
     def now(self) -> float:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
@@ -19,6 +18,7 @@ from cluster.api.served.threads import Threads
 from cluster.live.actors.exporter import Exporter
 from cluster.live.run.ports import LOOPBACK
 from cluster.programs.overview import rows_for_metrics
+from cluster.runtime import wall_clock
 from cluster.runtime.parties import LAUNCHER, VRM, VRM_NODES
 from cluster.simulated.runs.targets import SimulatedTarget, SiteTargets
 from cluster.telemetry.metrics.discovery import Target, discovery
@@ -78,14 +78,14 @@ class SiteMetrics:
     @contextmanager
     def _holding(self, party: str) -> Iterator[None]:
         """Hold the world once ``party`` is awake. Raises ``ScrapeDropped``."""
-        simulation, give_up_s = self._entrance.simulation, time.monotonic() + _SILENT_S
+        simulation, give_up_s = self._entrance.simulation, wall_clock.monotonic() + _SILENT_S
         try:
-            while time.monotonic() < give_up_s:
+            while wall_clock.monotonic() < give_up_s:
                 with simulation.turn():
                     if not self._entrance.hangs(party):
                         yield
                         return
-                time.sleep(5 * STEP_S)
+                wall_clock.sleep(5 * STEP_S)
         except Closed as closed:
             raise ScrapeDropped from closed
         raise ScrapeDropped

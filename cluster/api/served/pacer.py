@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import math
 import threading
-import time
 from collections.abc import Callable, Generator
 from contextlib import suppress
 from dataclasses import replace
@@ -13,6 +12,7 @@ from typing import TYPE_CHECKING
 from cluster.api.errors import Closed
 from cluster.api.worlds.simulation import Simulation
 from cluster.live.timing.page import RECENT_S, STALL_S
+from cluster.runtime import wall_clock
 from cluster.runtime.hooks import Event
 from cluster.simulated.runs.quiet import QuietTime
 from fusion.base.time_status import TimeStatus, check_new_speed
@@ -116,17 +116,15 @@ class Pacer:
         simulation, key = self._simulation, object()
         self._advances.append(key)
         try:
-            with simulation.turn():
-                until_s = simulation.now() + duration_s
-                quiet = QuietTime(simulation.world, until_s) if skips_quiet else None
+            until_s, quiet = simulation.in_turn(simulation.now) + duration_s, None
+            if skips_quiet:
+                quiet = simulation.in_turn(lambda: QuietTime(simulation.world, until_s))
             while True:
                 status = replace(self.status(), quiet=quiet.account() if quiet else None)
                 yield status
                 if status.now_s >= until_s or self._is_full:
                     return
-                report_s = time.monotonic() + _REPORT_S
-                while simulation.now() < until_s and time.monotonic() < report_s:
-                    simulation.run_slice(until_s, quiet)
+                simulation.run_until(until_s, quiet, _REPORT_S)
         finally:
             self._advances.remove(key)
 
@@ -134,22 +132,22 @@ class Pacer:
         with suppress(Closed):
             if self.programs is not None:
                 self._follow_wall_clock(self.programs)
-            last_wall_s, last_s = time.monotonic(), self._simulation.now()
+            last_wall_s, last_s = wall_clock.monotonic(), self._simulation.now()
             while not self._ended.wait(STEP_S):
-                wall_s = time.monotonic()
+                wall_s = wall_clock.monotonic()
                 self._step(wall_s - last_wall_s, last_s)
                 last_wall_s, last_s = wall_s, self._simulation.now()
 
     def _follow_wall_clock(self, programs: WorldPrograms) -> None:
         """Keep the world at the instant that is due, in fine steps. Others may run it, too."""
         simulation, pace = self._simulation, programs.pace
-        counted_s, waited_s = time.monotonic(), pace.waited_s
+        counted_s, waited_s = wall_clock.monotonic(), pace.waited_s
         while not self._ended.wait(_FINE_STEP_S):
             with simulation.turn():
                 if simulation.has_due_steps or not pace.paused:
                     pace.keep(simulation.now())
                     simulation.pace(pace.due_s())
-                if (elapsed_s := time.monotonic() - counted_s) >= STEP_S:
+                if (elapsed_s := wall_clock.monotonic() - counted_s) >= STEP_S:
                     self._count(elapsed_s, elapsed_s - (pace.waited_s - waited_s))
                     counted_s, waited_s = counted_s + elapsed_s, pace.waited_s
                     self._is_full = not self.has_room()
@@ -164,14 +162,14 @@ class Pacer:
         """Make up for wall time. Time that others have let pass since ``from_s`` counts too."""
         simulation, speed = self._simulation, self.speed
         until_s = from_s + min(elapsed_s, LONGEST_STEP_S) * speed
-        give_up_s = time.monotonic() + LONGEST_STEP_S
+        give_up_s = wall_clock.monotonic() + LONGEST_STEP_S
         self._is_full = not self.has_room()
         while True:
             with simulation.turn():
                 stands = self.paused or self._is_full or bool(self._advances)
                 if simulation.has_due_steps or not stands:
                     simulation.pace(simulation.now() if stands else until_s)
-                if stands or simulation.now() >= until_s or time.monotonic() > give_up_s:
+                if stands or simulation.now() >= until_s or wall_clock.monotonic() > give_up_s:
                     self._count(elapsed_s, (simulation.now() - from_s) / speed)
                     self.ticked()
                     return

@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import socket
 from datetime import datetime
+from email.utils import formatdate
 from pathlib import Path
 
 import uvicorn
+from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
+from uvicorn.server import ServerState
 
 from cluster.api.served.entrance import LoopEntrance, SiteEntrance
 from cluster.api.worlds.outside_channel import OutsideNetwork
@@ -18,10 +22,21 @@ from cluster.live.servers.http_server import SETTINGS
 from cluster.live.servers.login import Login
 from cluster.live.servers.program import api_url
 from cluster.live.servers.server import rest_app
+from cluster.runtime import wall_clock
+from cluster.runtime.embedding import is_embedded
 from cluster.runtime.parties import VRM
 from fusion.errors import FusionError
 
-_STARTED_S = 0.001
+#: Outside the tree of loggers, which belongs to the user's program.
+_SILENT = logging.Logger("silent", logging.CRITICAL + 1)
+
+
+class _Protocol(HttpToolsProtocol):
+    def __init__(self, config: uvicorn.Config, state: ServerState) -> None:
+        super().__init__(config, state, {})
+        self.access_log = False
+        if is_embedded():
+            self.logger = _SILENT
 
 
 class _Config(uvicorn.Config):
@@ -45,12 +60,18 @@ class RestPort:
         datacenter, files = entrance.site.datacenter, certificate_of(folder, LOOPBACK)
         channel = OutsideNetwork(LoopEntrance(entrance)).channel(VRM)
         self._app = rest_app(
-            channel, datacenter.name, starts_at, login, audit, keeps_calls_open=False
+            channel,
+            datacenter.name,
+            starts_at,
+            login,
+            audit,
+            keeps_calls_open=False,
+            advanced_s=lambda: entrance.simulation.advanced_s,
         )
-        config = _Config(
+        self._config = _Config(
             self._app, ssl_certfile=files.certificate, ssl_keyfile=files.key, **SETTINGS
         )
-        self._server = uvicorn.Server(config)
+        self._config.load()
         self._socket = socket.socket(proto=socket.IPPROTO_TCP)  # else asyncio delays small writes
         self._socket.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         try:
@@ -66,19 +87,24 @@ class RestPort:
 
     async def start(self) -> None:
         """Return once it listens; it serves until the end of the loop."""
-        serving = asyncio.create_task(self._serve())
-        self._tasks = [serving, asyncio.create_task(self._app.state.recorder.run(asyncio.sleep))]
-        while not self._server.started:
-            await asyncio.wait([serving], timeout=_STARTED_S)
-            if serving.done():
-                serving.result()
+        # The server of uvicorn would write to the program's loggers, and call its mocks of time.
+        config, state = self._config, ServerState()
+        server = await asyncio.get_running_loop().create_server(
+            lambda: _Protocol(config, state),
+            sock=self._socket,
+            ssl=config.ssl,
+            backlog=config.backlog,
+        )
+        work = self._serve(server, state), self._app.state.recorder.run(asyncio.sleep)
+        self._tasks = [*map(asyncio.create_task, work)]
 
-    async def _serve(self) -> None:
+    async def _serve(self, server: asyncio.Server, state: ServerState) -> None:
         try:
-            await self._server.serve([self._socket])
+            while True:
+                date = formatdate(wall_clock.unix(), usegmt=True)
+                state.default_headers = [(b"date", date.encode())]
+                await asyncio.sleep(1.0)
         finally:
-            for listener in getattr(self._server, "servers", ()):
-                listener.close()
-            self._socket.close()
-            for connection in list(self._server.server_state.connections):
+            server.close()
+            for connection in list(state.connections):
                 connection.transport.abort()

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import logging
 import threading
 from collections.abc import Sequence
 from contextlib import ExitStack
@@ -15,15 +14,11 @@ from cluster.api.served.site import ServedSite
 from cluster.api.served.threads import Threads
 from cluster.api.worlds.loop_thread import LoopThread
 from cluster.api.worlds.simulation import Simulation
-from cluster.frontends.log import log
 from fusion.base.time_status import TimeStatus
 from fusion.programs.published import Published
 
 if TYPE_CHECKING:
     from cluster.simulated.world.programs import WorldPrograms
-
-#: Loggers of libraries that write from the event loop of the ports.
-_LOGGERS = ("asyncio", "uvicorn.access", "uvicorn.error")
 
 
 class Serving:
@@ -47,14 +42,13 @@ class Serving:
                 for site in simulation.world.sites
             ]
             simulation.serving = self
+            simulation.bind_to_process()
 
     def loop(self) -> LoopThread:
         """Return the event loop of the REST interface and of libvirt."""
         with self._lock:
             if self._loop is None:
-                self._loop = LoopThread()
-                if self._is_silent:
-                    self._silence(self._loop)
+                self._loop = LoopThread(is_embedded=self._is_silent)
             return self._loop
 
     def run_programs(self, run_folder: Path, published: Sequence[Published]) -> WorldPrograms:
@@ -78,12 +72,3 @@ class Serving:
             if self._loop is not None:
                 self._loop.close()
             self._threads.join()
-
-    def _silence(self, thread: LoopThread) -> None:
-        def is_of_another_thread(_: logging.LogRecord) -> bool:
-            return not log.is_silent
-
-        thread.loop.call_soon_threadsafe(setattr, log, "is_silent", True)
-        for logger in map(logging.getLogger, _LOGGERS):
-            logger.addFilter(is_of_another_thread)
-            self.held.callback(logger.removeFilter, is_of_another_thread)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from dataclasses import asdict
@@ -17,6 +16,7 @@ from cluster.live.timing.calendar import MarkWriter
 from cluster.live.timing.page import Cause, Grant, Report, TimePage
 from cluster.rpc.errors import details_of, status_of
 from cluster.rpc.v1 import time_pb2 as pb
+from cluster.runtime import wall_clock
 from fusion.errors import FusionError, InvalidInput
 
 
@@ -72,11 +72,13 @@ def _refusals(context: grpc.ServicerContext) -> Iterator[None]:
 
 def publish_time(simulation: Simulation, pacer: Pacer, page: TimePage) -> None:
     """Keep ``page`` at the instant of the world from now on; it never shows a later one."""
-    marks = MarkWriter(page.marks_file, time.time(), simulation.now())
+    marks = MarkWriter(page.marks_file, wall_clock.unix(), simulation.now())
 
     def write_instant() -> None:
         now_s, speed = simulation.world.loop.now_s, pacer.speed
-        page.grant = Grant(time.monotonic(), now_s, speed, now_s, STEP_S * speed, pacer.passed_s)
+        page.grant = Grant(
+            wall_clock.monotonic(), now_s, speed, now_s, STEP_S * speed, pacer.passed_s
+        )
 
     def write_all() -> None:
         status = pacer.status()
@@ -86,14 +88,14 @@ def publish_time(simulation: Simulation, pacer: Pacer, page: TimePage) -> None:
         write_instant()
         page.paused, page.speed = status.paused, status.speed
         page.report = Report(
-            time.monotonic(),
-            time.time(),
+            wall_clock.monotonic(),
+            wall_clock.unix(),
             status.now_s,
             cause,
             share=1.0 if status.is_held else status.reached_speed / status.speed,
             **{f"{why}_s": waited_s for why, waited_s in status.waited_s.items()},
         )
-        marks.add(time.time(), status.now_s, status.speed)
+        marks.add(wall_clock.unix(), status.now_s, status.speed)
 
     with simulation.turn():
         simulation.stepped.follow(write_instant)

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import ctypes
+import os
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Coroutine, Iterator
 from contextlib import AbstractAsyncContextManager, contextmanager
 from contextvars import ContextVar
 from pathlib import Path
 from typing import Any, TypeAlias, TypeVar
+from weakref import WeakSet
 
 from cluster.api.connection import Connection
 from cluster.api.errors import Closed
@@ -30,6 +33,11 @@ class Driver(ABC):
         self.run_folder: Path | None = None
         #: Drivers of other sites, by their names.
         self.site_drivers: dict[str, Driver] = {}
+        #: Called before a simulation shows itself to commands under a name.
+        self.wait_for_name: Callable[[str], None] = lambda _: None
+        #: Names by which handles are hashed, by their classes and identities.
+        self.first_names: dict[tuple[type, str], str] = {}
+        self._why_closed = "was closed"
 
     @abstractmethod
     def do(self, operation: Operation[T]) -> T:
@@ -66,9 +74,13 @@ class Driver(ABC):
         """Return a connection to another ``site``, for an operation that has got its ``own``."""
         return own.sites.connect(site)
 
+    def bind_to_process(self) -> None:
+        """Let it count as closed in forks, which lack its threads, and must not end its parts."""
+        _BOUND.add(self)
+
     def check_open(self) -> None:
         if self.closed:
-            raise Closed(f"datacenter {self.name} was closed")
+            raise Closed(f"datacenter {self.name} {self._why_closed}")
 
     @contextmanager
     def noting_reads(self) -> Iterator[dict[str, object]]:
@@ -83,3 +95,18 @@ class Driver(ABC):
     def note_read(self, what: str, value: object) -> None:
         if (seen := _READ.get()) is not None:
             seen[what] = value
+
+
+_BOUND = WeakSet[Driver]()
+
+
+def _close_in_fork() -> None:
+    for driver in _BOUND:
+        if not driver.closed:
+            driver.closed = True
+            driver._why_closed = "belongs to the parent process; use its ports, or start another"
+            # Its generators would clean up when they are collected, at the latest at the exit.
+            ctypes.pythonapi.Py_IncRef(ctypes.py_object(driver))
+
+
+os.register_at_fork(after_in_child=_close_in_fork)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import subprocess
-import sys
 import tempfile
 from collections.abc import AsyncIterator, Sequence
 from contextlib import suppress
@@ -14,6 +13,7 @@ from cluster.live.run import processes, run_state
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.live.run.run_state import LIVE, RunState
 from cluster.live.run.site_record import site_record
+from cluster.runtime.children import python_command
 from fusion.errors import FusionError, Refused
 
 LAUNCHER = "cluster.live.launch.launcher"
@@ -36,14 +36,7 @@ class LauncherProcess:
         """
         self._errors = tempfile.TemporaryFile()  # noqa: SIM115 - open as long as this object
         self._process = subprocess.Popen(
-            # -P: a package named cluster in the current folder must not take precedence.
-            [
-                sys.executable,
-                "-P",
-                "-m",
-                LAUNCHER if world == LIVE else SIMULATED_LAUNCHER,
-                *arguments,
-            ],
+            python_command(LAUNCHER if world == LIVE else SIMULATED_LAUNCHER, *arguments),
             stdin=subprocess.DEVNULL if detached else subprocess.PIPE,
             stdout=subprocess.PIPE,
             stderr=self._errors,

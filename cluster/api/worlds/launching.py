@@ -3,20 +3,19 @@
 from __future__ import annotations
 
 import json
-import tempfile
 import warnings
 from collections.abc import Sequence
 from contextlib import ExitStack, closing
 from dataclasses import replace
-from pathlib import Path
 
 from cluster.api.sources import Beginning
 from cluster.api.worlds.launcher_process import launcher_arguments, program_arguments
 from cluster.api.worlds.loop_thread import LoopThread
 from cluster.api.worlds.remote_driver import RemoteDriver
+from cluster.api.worlds.scratch_folder import scratch_folder
 from cluster.api.worlds.site_launcher import SiteLaunchers
 from cluster.files.datacenter.resolved import resolved_text
-from cluster.rpc.first_answers import SILENT
+from cluster.live.run.progress import UP_AFTER
 from fusion.errors import FusionError
 
 
@@ -44,7 +43,7 @@ def launched(
         held.callback(launcher.end)
         with closing(LoopThread()) as thread:
             message = thread.run(_until_up(launcher))
-        if SILENT in message:  # the warning points to the caller of ``Datacenter.launch``
+        if not message.startswith(UP_AFTER):  # it points to the caller of ``Datacenter.launch``
             warnings.warn(message, RuntimeWarning, stacklevel=3)
         if (run := launcher.run()) is None:
             raise FusionError("the datacenter was shut down at the end of its launch")
@@ -61,8 +60,7 @@ def _source(
     beginning.check_programs(datacenter if speed is None else replace(datacenter, speed=speed))
     if isinstance(beginning.source, str):
         return beginning.source, ["--replace", json.dumps(beginning.replaced)]
-    folder = held.enter_context(tempfile.TemporaryDirectory(prefix="fusion-"))
-    file = Path(folder) / f"{datacenter.name}.yaml"
+    file = held.enter_context(scratch_folder()) / f"{datacenter.name}.yaml"
     file.write_text(resolved_text(datacenter), encoding="utf-8")
     return str(file), []
 

@@ -8,15 +8,27 @@ from collections.abc import Coroutine
 from contextlib import suppress
 from typing import Any, TypeVar
 
+from cluster.runtime import wall_clock
+from cluster.runtime.embedding import embedded
+from cluster.runtime.log import drop
+
 T = TypeVar("T")
 
 
-class LoopThread:
-    """Runs coroutines until it is closed."""
+class _Loop(asyncio.SelectorEventLoop):
+    def time(self) -> float:
+        return wall_clock.monotonic()
 
-    def __init__(self) -> None:
-        self.loop = asyncio.new_event_loop()
-        self._thread = threading.Thread(target=self.loop.run_forever, name="fusion", daemon=True)
+
+class LoopThread:
+    """Runs coroutines until it is closed. It logs nothing if it ``is_embedded``."""
+
+    def __init__(self, *, is_embedded: bool = True) -> None:
+        self.loop = _Loop()
+        if is_embedded:
+            self.loop.set_exception_handler(drop)
+        run = embedded(is_embedded)(self.loop.run_forever)
+        self._thread = threading.Thread(target=run, name="fusion", daemon=True)
         self._thread.start()
 
     def run(self, work: Coroutine[Any, Any, T]) -> T:

@@ -38,6 +38,7 @@ class RemoteDriver(Driver):
 
     def __init__(self, run: RunState, end: Callable[[], None] = lambda: None) -> None:
         super().__init__(run.datacenter)
+        self.bind_to_process()
         self.state = run
         if run.folder and ProgramPlaces(Path(run.folder)).exist:
             self.run_folder = Path(run.folder)

@@ -14,6 +14,7 @@ from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.services.service import ServicesService
 from cluster.roles.vrm.sites.service import SitesService
 from cluster.rpc.first_answers import longest_wait_s, silent_services
+from cluster.runtime.embedding import embedded
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.hosts.states import HostState
 from fusion.programs.published import Published
@@ -41,34 +42,31 @@ _TEXTS = {
 def simulated(
     beginning: Beginning,
     speed: float | None,
-    run_programs: Callable[[Simulation, Sequence[Published]], None],
+    run_programs: Callable[[Simulation, Sequence[Published]], str],
 ) -> Simulation:
     """Return the driver of a new world once its VMs run. Raises ``FusionError``."""
-    if beginning.saved_state is not None:
-        world = resumed_world(beginning.saved_state)
-    else:
-        datacenter = replace(beginning.described(), faults=None)
-        world = SimulatedWorld(datacenter, datacenter.seed)
+    with embedded():
+        if beginning.saved_state is not None:
+            world = resumed_world(beginning.saved_state, beginning.seed)
+        else:
+            datacenter = replace(beginning.described(), faults=None)
+            world = SimulatedWorld(datacenter, datacenter.seed)
     driver = Simulation(world)
     driver.usual_speed = speed or driver.usual_speed
     try:
         described = world.datacenter
         published = beginning.check_programs(replace(described, speed=speed or described.speed))
-        for _ in launch_steps(driver, _warn):
-            pass
-        if described.programs is not None:
-            run_programs(driver, published)
+        *_, up = launch_steps(driver)
+        unready = "" if described.programs is None else run_programs(driver, published)
+        if message := "; ".join(filter(None, (up.text, unready))):
+            warnings.warn(message, RuntimeWarning, stacklevel=4)  # the caller of ``simulate``
     except BaseException:
         driver.close()
         raise
     return driver
 
 
-def _warn(sentence: str) -> None:
-    warnings.warn(sentence, RuntimeWarning, stacklevel=5)  # the caller of ``Datacenter.simulate``
-
-
-def resumed_world(folder: Path) -> SimulatedWorld:
+def resumed_world(folder: Path, seed: int | None = None) -> SimulatedWorld:
     """Return a world that continues the saved state in ``folder``. Raises ``FusionError``."""
     from cluster.live.resume.inputs import check_policies
     from cluster.simulated.world.saved_states import WorldState
@@ -76,16 +74,14 @@ def resumed_world(folder: Path) -> SimulatedWorld:
     state = WorldState.read(folder)
     check_policies(state.datacenter)
     datacenter = replace(state.datacenter, faults=None)
-    return replace(state, datacenter=datacenter).resume(datacenter.seed)
+    return replace(state, datacenter=datacenter).resume(datacenter.seed if seed is None else seed)
 
 
-def launch_steps(
-    simulation: Simulation, warn: Callable[[str], None] = lambda _: None
-) -> Iterator[LaunchProgress]:
+def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
     """Let time pass until all sites are up, and yield the progress after each look.
 
     The last one is ``UP``, with a message on VMs that have not started, on steps that have
-    reached their time limit, and on silent services. ``warn`` also gets the last two.
+    reached their time limit, and on silent services.
     """
     world = simulation.world
     began_s = simulation.now()
@@ -103,12 +99,9 @@ def launch_steps(
                     break
                 if simulation.now() >= until_s:
                     unfinished.append(_time_limit_text(site, step, done, of))
-                    warn(unfinished[-1])
                     break
                 simulation.run(_LOOK_S)
     silent = _wait_for_services(simulation) if world.datacenter.services else ""
-    if silent:
-        warn(silent)
     with simulation.turn():
         failures = [text for site in world.sites for text in _shortfalls(site, began_s)]
     yield LaunchProgress(

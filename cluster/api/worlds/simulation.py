@@ -16,13 +16,15 @@ from typing import Protocol, TypeVar
 
 from cluster.api.errors import SimulationFailed
 from cluster.api.worlds.driver import Driver, Operation
-from cluster.api.worlds.guest import TURN, taking_turn
 from cluster.api.worlds.outside_channel import OutsideNetwork
 from cluster.api.worlds.present_network import PresentNetwork
+from cluster.api.worlds.shield import Interrupted, shielded
 from cluster.api.worlds.simulated_deployment import connect_to
 from cluster.api.worlds.step_log import StepLog
+from cluster.api.worlds.turns import TURN, taking_turn
 from cluster.files.output_files import reported
 from cluster.programs.places import ProgramPlaces
+from cluster.runtime import wall_clock
 from cluster.runtime.hooks import Event
 from cluster.simulated.invariants import Violation, Watch
 from cluster.simulated.network.direct import at_once
@@ -82,8 +84,12 @@ class Simulation(Driver):
         self.serving: RealTime | None = None
         #: Reaches the parties that answer from their own records.
         self.present = PresentNetwork(world)
+        #: Emulated time by which calls have run it ahead of the wall clock.
+        self.advanced_s = 0.0
         self._slice_s = _SLICE_S
+        self._operations: list[asyncio.Task[object]] = []  # under way
         self._alone = alone
+        self._must_close_ports = False
         self._unraised: SimulationFailed | None = None
         self._due: deque[CallStep] = deque()
         self._listeners: dict[int, Callable[[Answer], None]] = {}
@@ -112,9 +118,33 @@ class Simulation(Driver):
     @contextmanager
     def turn(self) -> Iterator[None]:
         """Hold the world within the block, for reading it or for letting it run."""
-        with taking_turn(self.world.loop, self._loop, logs=self._alone):
+        with taking_turn(self.world.loop, self._loop, is_embedded=not self._alone):
             self.check_open()
             yield
+
+    def in_turn(self, work: Callable[[], T]) -> T:
+        """Return the result of short ``work`` on the world, which no signal interrupts."""
+
+        def holding(_: Interrupted) -> T:
+            with self.turn():
+                return work()
+
+        return self._shielded(holding)
+
+    def _shielded(self, work: Callable[[Interrupted], T]) -> T:
+        def keeping_failure(interrupted: Interrupted) -> T:
+            try:
+                return work(interrupted)
+            except SimulationFailed as failure:
+                self._keep_failure(failure)  # for the next call, if this one is interrupted
+                raise
+
+        try:
+            return work(bool) if self._alone else shielded(keeping_failure)
+        except SimulationFailed as failure:
+            if self._unraised is failure:
+                self._unraised = None
+            raise
 
     def now(self) -> float:
         self.check_open()
@@ -126,64 +156,85 @@ class Simulation(Driver):
         return TimeStatus(self.world.loop.now_s, self.usual_speed, self.usual_speed)
 
     def read(self, operation: Operation[T]) -> T:
-        with self.turn():
+        def answer() -> T:
             self._raise_failure()
             return at_once(operation(self._reader))
 
+        return self.in_turn(answer)
+
     def do(self, operation: Operation[T]) -> T:
+        """Return the result of ``operation``. After Ctrl-C, it goes on whenever time passes."""
+
         async def outcome() -> tuple[T] | Exception:
             try:
                 return (await operation(self._connection),)
             except Exception as error:  # one that leaves a task would fail the loop
                 return error
 
-        with self.turn():
-            self._raise_failure()
-            self._follow_time()
-            task = self._loop.create_task(outcome(), context=Context())
-            try:
-                self._serve_until(task)
-            finally:
-                if task.cancel():
-                    self._loop.finish_instant()
-        result = task.result()
+        def serve(interrupted: Interrupted) -> asyncio.Task[tuple[T] | Exception]:
+            with self.turn():
+                self._raise_failure()
+                self._follow_time()
+                task = self._loop.create_task(outcome(), context=Context())
+                self._operations.append(task)
+                self._follow_time()
+            while not interrupted():
+                with self.turn():
+                    try:
+                        self._raise_failure()
+                        if task.done() and not self._due:
+                            break
+                        self._advance(self.now() if task.done() else math.inf)
+                    except SimulationFailed:
+                        task.cancel()
+                        self._follow_time()
+                        raise
+            return task
+
+        result = self._shielded(serve).result()
         if isinstance(result, Exception):
             raise result
         return result[0]
 
     def run(self, duration_s: float) -> None:
-        until_s = self.now() + duration_s
-        self.run_slice(until_s)
-        while self.now() < until_s:
-            self.run_slice(until_s)
+        self.run_until(self.now() + duration_s)
+
+    def run_until(
+        self, until_s: float, quiet: QuietTime | None = None, within_s: float = math.inf
+    ) -> None:
+        """Run to an instant, for ``within_s`` of wall time at most. Raises ``SimulationFailed``."""
+
+        def run(interrupted: Interrupted) -> None:
+            give_up_s = wall_clock.monotonic() + within_s
+            self._run_slice(until_s, quiet)
+            while self.now() < until_s and wall_clock.monotonic() < give_up_s and not interrupted():
+                self._run_slice(until_s, quiet)
+
+        self._shielded(run)
 
     def run_skipping(self, duration_s: float) -> SkippedTime:
         if self.run_folder is not None:
             raise Refused("skip_quiet: real programs need real time; leave it out")
-        with self.turn():
-            until_s = self.now() + duration_s
-            quiet = QuietTime(self.world, until_s)
-        self.run_slice(until_s, quiet)
-        while self.now() < until_s:
-            self.run_slice(until_s, quiet)
+        until_s = self.now() + duration_s
+        quiet = self.in_turn(lambda: QuietTime(self.world, until_s))
+        self.run_until(until_s, quiet)
         return quiet.account()
 
-    def run_slice(self, until_s: float, quiet: QuietTime | None = None) -> None:
-        """Take due steps, let a slice of time pass, and skip the ``quiet`` time after it.
-
-        Raises ``SimulationFailed``.
-        """
+    def _run_slice(self, until_s: float, quiet: QuietTime | None) -> None:
+        """Take due steps, let a slice of time pass, and skip the ``quiet`` time after it."""
         with self.turn():
             self._raise_failure()
+            ahead_s = self.now() - wall_clock.monotonic()
             self._advance(until_s)
             if quiet is not None and not self._due and (skip := quiet.find()):
                 if not self._alone:
                     self.steps.append(skip)
                 with self._checking():
                     quiet.take(skip)
+            self.advanced_s += max(0.0, self.now() - wall_clock.monotonic() - ahead_s)
 
     def pace(self, until_s: float) -> None:
-        """Do as ``run_slice`` does, for callers that must not get a failure."""
+        """Let a slice of time pass, for callers that must not get a failure."""
         with self.turn():
             try:
                 self._advance(until_s)
@@ -191,34 +242,48 @@ class Simulation(Driver):
                 self.report_failure(failure)
 
     def close(self) -> None:
+        self._shielded(lambda _: self._close_world())
+        if self._must_close_ports and self.serving is not None:  # their threads need turns
+            self._must_close_ports = False
+            self.serving.close()
+
+    def _close_world(self) -> None:
         with TURN:
             if self.closed:
                 return
             with self.turn():
-                self.closed = True
+                self.closed = self._must_close_ports = True
+                for task in self._operations:
+                    task.cancel()
+                self._follow_time()
                 self._loop.close()
                 self.world.close()
                 self.steps.close()
-        if self.serving is not None:  # its threads may wait for their turn
-            self.serving.close()
 
     def write_run(self, folder: Path) -> None:
         from cluster.api.worlds.recording import write_record  # few need the tables and the history
 
-        with self.turn():
-            repeats = not self.has_failed and self.run_folder is None
-            write_record(self.request, folder, self.world.trace.digest if repeats else None)
+        def repeat(interrupted: Interrupted) -> None:
+            with self.turn():
+                repeats = not self.has_failed and self.run_folder is None
+                digest = self.world.trace.digest if repeats else None
+                write_record(self.request, folder, digest, interrupted)
+
+        self._shielded(repeat)
         if self.run_folder is not None:
             with reported(folder):
                 ProgramPlaces(self.run_folder).copy_logs(folder)
 
     def check_end(self) -> None:
         """Raise a failure that no call has raised, or else check the invariants of the end."""
-        with self.turn():
+
+        def check() -> None:
             self._raise_failure()
             if not self.has_failed:
                 with self._checking():
                     self._watch.finish(self.world.loop.now_s, interrupted=True)
+
+        self.in_turn(check)
 
     @property
     def request(self) -> RunRequest:
@@ -267,22 +332,16 @@ class Simulation(Driver):
 
     # --- time
 
-    def _serve_until(self, task: asyncio.Task[object]) -> None:
-        """Let operations and the world run in turn, until ``task`` is done."""
-        while True:
-            self._follow_time()
-            if task.done() and not self._due:
-                return
-            until_s = self.world.loop.now_s if task.done() else self._loop.next_instant_s
-            self._advance(until_s)
-
     def _follow_time(self) -> None:
         self._loop.now_s = self.world.loop.now_s  # timers that are due by then fire now
         self._loop.finish_instant()
+        self._operations = [task for task in self._operations if not task.done()]
 
     def _advance(self, until_s: float) -> None:
         """Take the due steps, and let a slice of time pass, up to ``until_s`` or an answer."""
         loop, self._was_answered = self.world.loop, False
+        if self._operations:
+            until_s = min(until_s, self._loop.next_instant_s)
         with self._checking():
             while self._due:
                 step = replace(self._due.popleft(), at_s=loop.now_s)
@@ -292,6 +351,8 @@ class Simulation(Driver):
             if not self._was_answered and loop.now_s < until_s:
                 loop.run_until(min(until_s, loop.now_s + self._slice_s))
             loop.finish_instant()
+        if self._operations:
+            self._follow_time()
 
     @contextmanager
     def _checking(self) -> Iterator[None]:

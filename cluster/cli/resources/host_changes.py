@@ -89,7 +89,7 @@ def add(
 
 @submits_tasks
 def remove(names: Names, options: SubmitOptions) -> None:
-    """Power off hosts that are in maintenance mode, and remove them from the datacenter.
+    """Remove hosts that are in maintenance mode, faulty or powered off from the datacenter.
 
     Example: fusion host remove cna-09
     """

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import math
 import re
-import warnings
 from collections.abc import Callable, Sequence
+from itertools import chain, islice
 from pathlib import Path
 
 import numpy as np
@@ -39,16 +39,16 @@ def plain_numbers(
     This takes a fifth of the time of ``rows``.
     """
     try:
-        with TextFile(path, header.encoding) as lines, warnings.catch_warnings():
-            warnings.simplefilter("ignore")  # for a table without rows
+        with TextFile(path, header.encoding) as file:
+            lines = islice(filter(str.strip, islice(file, header.line, None)), most)
+            if (first := next(lines, None)) is None:  # numpy would warn
+                return np.empty((0, len(columns)))
             table = np.loadtxt(
-                lines,
+                chain([first], lines),
                 delimiter=header.delimiter,
-                skiprows=header.line,
                 usecols=columns,
                 comments=None,
                 ndmin=2,
-                max_rows=most,
             )
     except (ValueError, OSError):
         return None

@@ -14,6 +14,7 @@ from cluster.files.tables.separators import (
     possible_separators,
 )
 from cluster.files.tables.text_file import TextFile, first_lines
+from cluster.runtime.embedding import is_embedded
 from fusion.errors import InvalidInput
 
 #: Lines in which a header is searched for: spreadsheets often have a title above it.
@@ -69,7 +70,8 @@ def normalised(name: str) -> str:
 
 def rows(path: Path, source: str, header: Header) -> Iterator[tuple[int, list[str]]]:
     """Yield the rows after ``header`` with their line numbers, without empty ones."""
-    csv.field_size_limit(_LONGEST_CELL)
+    if not is_embedded():  # the library reads only traces, whose cells are short
+        csv.field_size_limit(_LONGEST_CELL)
     with TextFile(path, header.encoding) as file:
         lines = islice(file, header.line, None)
         reader = csv.reader(lines, delimiter=header.delimiter, skipinitialspace=True)

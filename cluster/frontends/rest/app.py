@@ -24,7 +24,6 @@ from cluster.frontends.http.errors import (
     wrong_method,
 )
 from cluster.frontends.identities import Urns
-from cluster.frontends.log import log
 from cluster.frontends.rest.call import Call, Context, Json, header_text, is_cinder
 from cluster.frontends.rest.http_forms import HttpForms
 from cluster.frontends.rest.recorder import recorder_of
@@ -65,7 +64,10 @@ from cluster.frontends.rest.routing import Route
 from cluster.frontends.rest.sessions import Sessions
 from cluster.frontends.rest.settings import RestSettings
 from cluster.frontends.rest.tolerance import check_version
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError
+
+log = Logger(__name__)
 
 #: Each file in ``routes/`` adds its routes here.
 ROUTES = (
@@ -115,7 +117,7 @@ def build(channel: grpc.aio.Channel, settings: RestSettings) -> Starlette:
         settings=settings,
         urns=Urns(settings.datacenter),
         accounts=Accounts(settings.user, settings.password),
-        sessions=Sessions(settings.elapsed_s, settings.new_token),
+        sessions=Sessions(lambda: settings.elapsed_s() + settings.advanced_s(), settings.new_token),
     )
     app = Starlette(
         routes=_starlette_routes(context, [route for routes in ROUTES for route in routes.all]),

@@ -8,11 +8,13 @@ from collections.abc import Awaitable, Callable
 import grpc
 from starlette.datastructures import Headers, QueryParams
 
-from cluster.frontends.log import log
 from cluster.frontends.rest.call import Call, Context
 from cluster.frontends.rest.history import MetricHistory
 from cluster.frontends.rest.measurements import read_all
 from cluster.rpc.v1 import vrm_pb2
+from cluster.runtime.log import Logger
+
+log = Logger(__name__)
 
 #: Emulated seconds between samples.
 EVERY_S = 60.0

@@ -21,8 +21,8 @@ def _discard(_: dict[str, Any]) -> None:
 class RestSettings:
     """Settings of one server.
 
-    ``elapsed_s`` is a clock that never goes back; sessions end by it. ``new_token`` returns text
-    that nobody can guess.
+    ``elapsed_s`` is a clock that never goes back; sessions end by it, and by ``advanced_s``, the
+    time by which a simulation was advanced. ``new_token`` returns text that nobody can guess.
     """
 
     datacenter: str
@@ -30,6 +30,7 @@ class RestSettings:
     password: str
     elapsed_s: Callable[[], float]
     new_token: Callable[[], str]
+    advanced_s: Callable[[], float] = float
     address: str = "127.0.0.1"
     starts_at: datetime = DEFAULT_START  # date of emulated second 0
     audit: Audit = _discard

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import re
 
-from cluster.frontends.log import log
 from cluster.frontends.rest.call import Context
+from cluster.runtime.log import Logger
+
+log = Logger(__name__)
 
 #: Versions that clients choose from; some take the last. The answers are the same in all of them.
 VERSIONS = ("v6.0", "v6.1", "v6.3", "v6.5", "v8.0", "v8.1")

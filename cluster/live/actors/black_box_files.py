@@ -10,17 +10,16 @@ import glob
 from contextlib import closing, suppress
 from pathlib import Path
 
-import structlog
-
 from cluster.live.timing.clock import LiveClock
 from cluster.runtime.black_box_files import Recording
 from cluster.runtime.clock import Timer
+from cluster.runtime.log import Logger
 from cluster.telemetry.black_boxes.journal import INCARNATIONS
 from cluster.telemetry.black_boxes.mapped_file import MappedFile, read_journal
 from cluster.telemetry.black_boxes.run_folder import ENDING, FOLDER
 from fusion.errors import InvalidInput
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Time between two writes: the last row is less than a second old also if one is late. At high
 #: speeds it is at least the second figure, in seconds of wall time.

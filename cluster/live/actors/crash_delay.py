@@ -7,15 +7,14 @@ from __future__ import annotations
 
 import time
 
-import structlog
-
 from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.timing.clock import POLL_S
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from fusion.chaos.faults.kinds import ROLE_CRASHES
 from fusion.errors import FusionError
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 def wait_for_crash_faults(book: FaultRegistry, name: str, clock: Clock) -> None:

@@ -5,14 +5,14 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable, Sequence
 
-import structlog
 from prometheus_client.registry import Collector
 
 from cluster.live.actors.exporter import Exporter
 from cluster.live.network.tls import Tls
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Interval between two attempts to use a port that is taken, in wall seconds.
 RETRY_S = 5.0

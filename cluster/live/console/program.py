@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterable
 from pathlib import Path
 
 from cluster.live.console.place import LOCAL, Place
 from cluster.live.run.ports import LOOPBACK, choose, is_free
+from cluster.runtime.children import python_command
 from cluster.telemetry.observe.programs import Program
 
 NAME = "console"
@@ -18,9 +18,8 @@ LATER = ("nice", "-n", "5")
 
 
 def console_program(run_file: Path, port: int, place: Place) -> Program:
-    module = ("-P", "-m", "cluster.tools.console.server")
-    arguments = (str(run_file), str(port), place.address, place.name)
-    command = (*LATER, sys.executable, *module, *arguments)
+    arguments = (run_file, port, place.address, place.name)
+    command = (*LATER, *python_command("cluster.tools.console.server", *arguments))
     return Program(NAME, command, port, address=place.address)
 
 

@@ -8,7 +8,6 @@ import subprocess
 from contextlib import suppress
 from pathlib import Path
 
-from cluster.frontends.log import log
 from cluster.live.launch import ray_token
 from cluster.live.run.observer_record import other_running_site, present_run
 from cluster.live.run.permissions import write_private
@@ -16,10 +15,13 @@ from cluster.live.run.processes import alive, identify
 from cluster.live.run.run_state import RecordedProcess, RunState
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.timing.stopwatch import ProcessStopwatch
+from cluster.runtime.log import Logger
 from cluster.telemetry.observe.folder import write_rules
 from cluster.telemetry.observe.places import PROMETHEUS_DATA
 from cluster.telemetry.observe.programs import Program
 from cluster.telemetry.observe.prometheus import joined_yml
+
+log = Logger(__name__)
 
 #: Grafana first creates its database. Waits for a processor do not count.
 _ANSWERS_WITHIN_S = 60.0
@@ -41,8 +43,15 @@ def start_program(program: Program, output: Path) -> RecordedProcess:
 
 
 def environment_of(program: Program) -> dict[str, str]:
-    """Return the settings of ``program`` and of this process, without the token of its Ray."""
-    inherited = {name: value for name, value in os.environ.items() if name != ray_token.TOKEN}
+    """Return the settings of ``program`` and of this process, without the token of its Ray.
+
+    The user's settings of Grafana are left out too: they could select a real database.
+    """
+    inherited = {
+        name: value
+        for name, value in os.environ.items()
+        if name != ray_token.TOKEN and not name.startswith("GF_")
+    }
     return {**inherited, **program.environment}
 
 

@@ -9,7 +9,6 @@ from dataclasses import dataclass, field
 from typing import Any, Protocol
 
 import grpc
-import structlog
 
 from cluster.live.actors.power import LivePower
 from cluster.live.run.layout import ChassisLayout
@@ -18,12 +17,13 @@ from cluster.rpc.services import add_services
 from cluster.rpc.v1 import power_pb2 as pb
 from cluster.rpc.v1 import power_pb2_grpc
 from cluster.runtime.incarnations import Incarnations
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Network
 from cluster.runtime.power import CUT_BY_OPERATOR, PowerLosses
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.spec import HostSpec
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 _FORWARDED_S = 10.0  # time limit for a request to a running process
 

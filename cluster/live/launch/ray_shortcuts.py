@@ -15,14 +15,13 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
-import structlog
-
 from cluster.live.launch import idle_agent
 from cluster.live.launch.fork_server.process import ForkServer
 from cluster.live.run import process_table
 from cluster.live.run.run_state import RecordedProcess
+from cluster.runtime.log import Logger
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Variable that switches the shortcuts off.
 PLAIN_RAY = "FUSION_PLAIN_RAY"

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Sequence
 from contextlib import suppress
 from functools import partial
 
@@ -12,6 +11,7 @@ import grpc
 
 from cluster.live.actors.network_faults import RecordedLinks
 from cluster.live.launch.first_failure import first_failure
+from cluster.live.launch.preparation import PreparedLaunch
 from cluster.live.launch.run_record import RunRecord
 from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.run.saved_datacenter import load_datacenter
@@ -26,7 +26,6 @@ from fusion.errors import FusionError
 from fusion.hosts.chassis import chassis_of
 from fusion.programs.facts import ListedVm
 from fusion.programs.lanes import Lane, lanes_under
-from fusion.programs.published import Published
 from fusion.spec import Datacenter
 from fusion.vms.states import vm_number
 
@@ -38,10 +37,10 @@ _ANSWER_S = 5.0
 class RealPrograms:
     """Starts before the hosts, which then send it their facts. Raises ``Refused``."""
 
-    def __init__(
-        self, datacenter: Datacenter, record: RunRecord, published: Sequence[Published]
-    ) -> None:
-        self.supervisor = SupervisorProcess(datacenter, record.folder, published)
+    def __init__(self, datacenter: Datacenter, record: RunRecord, prepared: PreparedLaunch) -> None:
+        self.supervisor = SupervisorProcess(
+            datacenter, record.folder, prepared.published, prepared.variables
+        )
         self._record = record
         processes = ([host.name for host in each.hosts] for each in chassis_of(datacenter))
         self._sharing = {host: hosts for hosts in processes for host in hosts}

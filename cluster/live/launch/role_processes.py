@@ -9,8 +9,6 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-import structlog
-
 from cluster.live.actors.active_standby import ArrayNodeActor, VrmNodeActor
 from cluster.live.actors.actors import ArrayActor, ChassisActor, GatewayActor, VrmActor
 from cluster.live.actors.crash_delay import is_kept_down
@@ -25,12 +23,13 @@ from cluster.live.run.process_table import alive, parent
 from cluster.live.timing.members import member_name
 from cluster.live.timing.patience import Patience
 from cluster.roles.agent.host.surroundings import Surroundings
+from cluster.runtime.log import Logger
 from cluster.runtime.parties import GATEWAY, LAUNCHER
 from cluster.telemetry.metrics.discovery import Target
 from fusion.errors import FusionError
 from fusion.spec import Datacenter, HostSpec
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 _START_S = 120.0  # time limit for the start of a process that all others need
 _AGAIN_S = 1.0  # pause before a lost one is started again

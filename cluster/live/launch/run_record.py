@@ -8,16 +8,15 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-import structlog
-
 from cluster.live.actors.actors import ActorStart
 from cluster.live.run.machine import process_space
 from cluster.live.run.run_state import RecordedProcess, RunState
 from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.shared_clock import clock_at
 from cluster.runtime.hooks import Event
+from cluster.runtime.log import Logger
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 _AGAIN_S = 1.0
 

@@ -7,8 +7,6 @@ import signal
 from dataclasses import dataclass
 from urllib.parse import urljoin
 
-import structlog
-
 from cluster.live.console import token as console_token
 from cluster.live.console.place import Place
 from cluster.live.console.program import console_program, console_url
@@ -22,6 +20,7 @@ from cluster.live.run.run_state import RecordedProcess
 from cluster.live.run.site_record import other_site
 from cluster.live.servers.alarm_forwarder import forwarder_program
 from cluster.live.servers.program import api_program, api_url
+from cluster.runtime.log import Logger
 from cluster.runtime.parties import VRM
 from cluster.telemetry.observe import folder as observe_folder
 from cluster.telemetry.observe import programs
@@ -31,7 +30,7 @@ from cluster.telemetry.observe.prometheus import prometheus_yml
 from fusion.errors import FusionError
 from fusion.spec import Datacenter, LaunchedDatacenter
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 _WATCH_S = 1.0
 

@@ -8,8 +8,6 @@ from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from pathlib import Path
 
-import structlog
-
 from cluster.live.launch.preparation import PreparedLaunch
 from cluster.live.launch.ray_connection import Node, RayConnection
 from cluster.live.launch.run_record import RunRecord
@@ -21,10 +19,11 @@ from cluster.live.timing.keeper import keep_time
 from cluster.live.timing.members import member_name
 from cluster.live.timing.page import TimePage
 from cluster.live.timing.shared_clock import SharedClock, clock_at
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.spec import Datacenter
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 _TOO_FAST = "this machine may not reach speed {speed:g}; 'fusion time' shows the actual speed"
 

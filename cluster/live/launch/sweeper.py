@@ -15,6 +15,7 @@ from typing import NoReturn
 from cluster.live.run import run_state
 from cluster.live.run.processes import remove_leftovers
 from cluster.live.run.progress import LaunchProgress, LaunchStep
+from cluster.runtime.children import python_command
 from fusion.errors import FusionError
 
 
@@ -24,8 +25,7 @@ def become_sweeper(run_file: Path, exit_code: int, last_line: str) -> NoReturn:
     for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
         signal.signal(number, signal.SIG_IGN)
     sys.stdout.flush()
-    # -P: a package named cluster in the current folder must not take precedence.
-    command = [sys.executable, "-P", "-m", "cluster.live.launch.sweeper"]
+    command = python_command("cluster.live.launch.sweeper")
     os.execv(sys.executable, [*command, str(run_file), str(exit_code), last_line])
 
 

@@ -19,8 +19,10 @@ from cluster.frontends.libvirt.protocol.procedures import (
     Procedure,
 )
 from cluster.frontends.libvirt.protocol.xdr import XdrError
-from cluster.frontends.log import log
 from cluster.live.libvirt.frames import BODY, ERROR, OK, QEMU, REMOTE, Head, framed
+from cluster.runtime.log import Logger
+
+log = Logger(__name__)
 
 #: Calls that clients make before ``ConnectOpen``, and that one.
 _BEFORE_OPEN = frozenset({1, 2, 60, 66})

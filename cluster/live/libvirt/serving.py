@@ -10,14 +10,16 @@ from pathlib import Path
 from cluster.frontends.libvirt.emulated.host import EmulatedHost
 from cluster.frontends.libvirt.emulated.hosts import EmulatedHosts
 from cluster.frontends.libvirt.emulated.manager import Manager
-from cluster.frontends.log import log
 from cluster.live.libvirt.sockets import HostSockets
 from cluster.live.libvirt.thread import SocketThread
 from cluster.live.run.libvirt_places import LibvirtPlaces
 from cluster.roles.agent.agent import Agent
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Network
 from fusion.spec import HostSpec
+
+log = Logger(__name__)
 
 _RETRY_S = 1.0
 

@@ -5,16 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from ipaddress import ip_address, ip_network
 
-import structlog
-
 from cluster.live.run import netns
 from cluster.live.run.cabling import Cabling
 from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.layout import ProcessLayout
+from cluster.runtime.log import Logger
 from cluster.runtime.parties import ARBITER, BMC
 from fusion.errors import FusionError, InvalidInput
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Used inside the namespaces only, so that several datacenters can have the same addresses.
 _NETWORK = ip_network("10.77.0.0/16")

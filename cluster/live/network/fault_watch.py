@@ -9,13 +9,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 
-import structlog
-
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.timing.clock import LiveClock
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Applies the active faults that affect this process, and returns them.
 FaultHandler = Callable[[Sequence[WrittenFault]], Sequence[WrittenFault]]

@@ -11,7 +11,6 @@ import json
 import os
 import shutil
 import tempfile
-import time
 from collections import defaultdict
 from collections.abc import AsyncIterator, Callable, Iterable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
@@ -31,6 +30,7 @@ from cluster.live.run.run_state import RunState
 from cluster.rpc.errors import streaming
 from cluster.rpc.v1.machines_pb2 import CopyFilesRequest, FilePart
 from cluster.rpc.v1.machines_pb2_grpc import RunFilesServicer, RunFilesStub
+from cluster.runtime import wall_clock
 from cluster.runtime.parties import BMC, LAUNCHER, VRM
 from fusion.errors import FusionError, Refused
 
@@ -197,7 +197,7 @@ def _parts_of(run: Path, patterns: Iterable[str]) -> Iterator[FilePart]:
 
 
 def _parts_of_file(file: Path, path: str) -> Iterator[FilePart]:
-    age_s = time.time() - file.stat().st_mtime  # noqa: TID251 - dates of files
+    age_s = wall_clock.unix() - file.stat().st_mtime
     with tempfile.TemporaryDirectory() as drafts:
         if file.suffix == ".sqlite":
             copy_store(file, file := Path(drafts, file.name))
@@ -221,7 +221,7 @@ def _write(parts: Iterable[FilePart], folder: Path) -> str:
         create_private(file)
         with file.open("ab") as opened:
             opened.write(part.content)
-        changed_s = time.time() - part.age_s  # noqa: TID251 - dates of files
+        changed_s = wall_clock.unix() - part.age_s
         os.utime(file, (changed_s, changed_s))
     return "; ".join(failures)
 

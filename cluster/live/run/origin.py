@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import time
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 
 from cluster.live.run.machine import clock_space
+from cluster.runtime import wall_clock
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,7 +24,7 @@ class Origin:
 
     @staticmethod
     def now() -> Origin:
-        return Origin(clock_space(), time.monotonic(), time.time())
+        return Origin(clock_space(), wall_clock.monotonic(), wall_clock.unix())
 
     @staticmethod
     def ago(elapsed_s: float) -> Origin:
@@ -36,13 +36,13 @@ class Origin:
 
     def elapsed_s(self) -> float:
         """Return the wall time since the instant."""
-        return time.monotonic() - self.here()
+        return wall_clock.monotonic() - self.here()
 
     def here(self) -> float:
         """Return the instant on the monotonic clock of this process."""
         if self.clock == clock_space():
             return self.monotonic_s
-        return time.monotonic() - (time.time() - self.unix_s)
+        return wall_clock.monotonic() - (wall_clock.unix() - self.unix_s)
 
     def date(self) -> datetime:
         """Return the date of the instant, in UTC."""
@@ -50,4 +50,4 @@ class Origin:
 
     def refreshed(self) -> Origin:
         """Return the origin with a calendar time corrected by the sleep of the machine."""
-        return replace(self, unix_s=time.time() - (time.monotonic() - self.here()))
+        return replace(self, unix_s=wall_clock.unix() - (wall_clock.monotonic() - self.here()))

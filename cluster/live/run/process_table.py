@@ -6,13 +6,13 @@ import math
 import os
 import signal
 import subprocess
-import time
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
 
 from cluster.live.run.run_state import RecordedProcess
+from cluster.runtime import wall_clock
 
 PROC = Path("/proc")
 _POLL_S = 0.05
@@ -140,7 +140,7 @@ def _start_by_ps(pid: int) -> str | None:
         return None
     except PermissionError:
         pass  # runs, but belongs to another user
-    now = time.monotonic()
+    now = wall_clock.monotonic()
     seen_at, started = _seen_by_ps.get(pid, (-math.inf, ""))
     if now - seen_at < _PS_TRUSTED_S:
         return started
@@ -180,12 +180,12 @@ def send(process: RecordedProcess, number: signal.Signals) -> None:
 
 def gone(processes: Iterable[RecordedProcess], within_s: float) -> bool:
     """Wait until all ``processes`` have ended; return False after ``within_s``."""
-    deadline = time.monotonic() + within_s
+    deadline = wall_clock.monotonic() + within_s
     left = list(processes)
     while left := [process for process in left if alive(process)]:
-        if time.monotonic() > deadline:
+        if wall_clock.monotonic() > deadline:
             return False
-        time.sleep(_POLL_S)
+        wall_clock.sleep(_POLL_S)
     return True
 
 
@@ -205,14 +205,14 @@ def stop_all(find: Callable[[], list[RecordedProcess]], grace_s: float) -> None:
     """
     for process in find():
         send(process, signal.SIGTERM)
-    ask_until = time.monotonic() + grace_s
+    ask_until = wall_clock.monotonic() + grace_s
     deadline = ask_until + 10.0
     while left := find():
-        now = time.monotonic()
+        now = wall_clock.monotonic()
         if now > deadline:
             names = ", ".join(f"{process.what} ({process.pid})" for process in left)
             raise TimeoutError(f"cannot end {names}")
         if now > ask_until:
             for process in left:
                 send(process, signal.SIGKILL)
-        time.sleep(_POLL_S)
+        wall_clock.sleep(_POLL_S)

@@ -9,7 +9,6 @@ from __future__ import annotations
 import shutil
 import signal
 import subprocess
-import sys
 from contextlib import suppress
 from dataclasses import replace
 from enum import IntEnum
@@ -22,6 +21,7 @@ from cluster.live.run.process_table import send as _send
 from cluster.live.run.process_table import stop_all as _stop_all
 from cluster.live.run.role_records import recorded_roles
 from cluster.live.run.run_state import LAST_STATE, RecordedProcess, RunState, read
+from cluster.runtime.children import python_command
 from fusion.errors import FusionError, Refused
 
 __all__ = [
@@ -164,7 +164,7 @@ def _shut_down_everywhere(state: RunState, grace_s: float) -> None:
 
 def shut_down_by_ray(address: str, *options: str) -> tuple[RayShutdown, str]:
     """End a datacenter with a supervisor; return the outcome, with its name or with the reason."""
-    program = (sys.executable, "-P", "-m", "cluster.live.launch.detached.shutdown")
+    program = python_command("cluster.live.launch.detached.shutdown")
     done = subprocess.run(
         [*program, *options, "--", address],
         stdin=subprocess.DEVNULL,

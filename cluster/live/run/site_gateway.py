@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import subprocess
-import sys
 from contextlib import suppress
 from dataclasses import asdict
 from pathlib import Path
@@ -14,6 +13,7 @@ from cluster.live.run.process_table import alive, myself
 from cluster.live.run.run_folder import runs_of
 from cluster.live.run.run_state import LIVE, RecordedProcess, RunState, find, home
 from cluster.live.run.site_record import other_site
+from cluster.runtime.children import python_command
 from cluster.runtime.parties import GATEWAY
 from fusion.errors import NothingRuns
 
@@ -43,7 +43,7 @@ def start_gateway(run: RunState) -> subprocess.Popen[bytes] | None:
     create_private(log)
     with log.open("ab") as errors:
         return subprocess.Popen(
-            [sys.executable, "-P", "-m", _PROGRAM, str(folders[-1]), run.datacenter],
+            python_command(_PROGRAM, str(folders[-1]), run.datacenter),
             stdin=subprocess.DEVNULL,
             stdout=errors,
             stderr=errors,

@@ -16,7 +16,6 @@ from dataclasses import asdict
 from pathlib import Path
 
 import grpc
-import structlog
 
 from cluster.live.actors import logs
 from cluster.live.network.network import LiveNetwork
@@ -25,6 +24,8 @@ from cluster.live.run.launch_record import launch_record
 from cluster.live.run.run_state import RunState
 from cluster.rpc.alarms import LEVELS
 from cluster.rpc.v1 import alarms_pb2 as pb
+from cluster.runtime.children import python_command
+from cluster.runtime.log import Logger
 from cluster.runtime.parties import VRM
 from cluster.telemetry.notifications.changes import alarm_changes
 from cluster.telemetry.notifications.forwarding import forward
@@ -34,7 +35,7 @@ from cluster.telemetry.notifications.webhook import Webhook
 from cluster.telemetry.observe.programs import Program
 from fusion.availability.alarm_rules.receivers import AlarmReceivers
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 NAME = "alarms"
 _RECEIVERS = "FUSION_ALARM_RECEIVERS"
@@ -42,7 +43,7 @@ _RECEIVERS = "FUSION_ALARM_RECEIVERS"
 
 def forwarder_program(run_file: Path, receivers: AlarmReceivers) -> Program:
     """Return the command that starts this process."""
-    command = (sys.executable, "-P", "-m", "cluster.live.servers.alarm_forwarder", str(run_file))
+    command = python_command("cluster.live.servers.alarm_forwarder", str(run_file))
     return Program(NAME, command, environment={_RECEIVERS: json.dumps(asdict(receivers))})
 
 

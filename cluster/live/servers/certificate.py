@@ -15,6 +15,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from cluster.live.servers import private_files
 from cluster.live.servers.login import CERTIFICATE, FOLDER
+from cluster.runtime import wall_clock
 
 #: The longest validity that all clients accept: macOS takes 825 days, with the first and the last
 #: second.
@@ -48,7 +49,12 @@ def _is_accepted(file: Path) -> bool:
     except (OSError, ValueError, x509.ExtensionNotFound):
         return False
     begin, end = certificate.not_valid_before_utc, certificate.not_valid_after_utc
-    return purpose == _PURPOSE and begin <= datetime.now(UTC) < end and end - begin <= _VALID
+    return purpose == _PURPOSE and begin <= _now() < end and end - begin <= _VALID
+
+
+def _now() -> datetime:
+    """Return the date by which OpenSSL checks, also in a test that has frozen Python's."""
+    return datetime.fromtimestamp(wall_clock.unix(), UTC)
 
 
 def _name(text: str) -> x509.GeneralName:
@@ -61,7 +67,7 @@ def _name(text: str) -> x509.GeneralName:
 def _create(files: CertificateFiles, names: Iterable[str]) -> None:
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "fusion datacenter")])
-    begin = datetime.now(UTC) - _LATE_CLOCKS
+    begin = _now() - _LATE_CLOCKS
     valid_for = [x509.DNSName("localhost"), *map(_name, names)]
     certificate = (
         x509.CertificateBuilder()

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterable
 from datetime import datetime
 from pathlib import Path
 
 from cluster.live.run.ports import LOOPBACK, choose, is_free
+from cluster.runtime.children import python_command
 from cluster.telemetry.observe.programs import Program
 
 NAME = "api"
@@ -15,10 +15,8 @@ PRODUCT_PORT = 7443  # clients of FusionCompute use it unless told otherwise
 
 
 def api_program(run_file: Path, port: int, starts_at: datetime) -> Program:
-    module = ("-P", "-m", "cluster.live.servers.server")
-    return Program(
-        NAME, (sys.executable, *module, str(run_file), str(port), starts_at.isoformat()), port
-    )
+    command = python_command("cluster.live.servers.server", run_file, port, starts_at.isoformat())
+    return Program(NAME, command, port)
 
 
 def api_url(port: int) -> str:

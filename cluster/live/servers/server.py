@@ -8,7 +8,7 @@ from __future__ import annotations
 import asyncio
 import secrets
 import sys
-import time
+from collections.abc import Callable
 from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
@@ -28,6 +28,7 @@ from cluster.live.servers import login
 from cluster.live.servers.audit import AuditFile
 from cluster.live.servers.certificate import certificate_of
 from cluster.live.servers.http_server import SETTINGS
+from cluster.runtime import wall_clock
 from cluster.runtime.parties import VRM
 
 
@@ -67,13 +68,15 @@ def rest_app(
     audit: AuditFile | None,
     *,
     keeps_calls_open: bool = True,
+    advanced_s: Callable[[], float] = float,
 ) -> Starlette:
     """Return the REST interface of the VRM at the other end of ``channel``."""
     settings = RestSettings(
         datacenter=datacenter,
         user=first.user,
         password=first.password,
-        elapsed_s=time.monotonic,  # noqa: TID251 - logins expire also in a pause
+        elapsed_s=wall_clock.monotonic,  # logins expire also in a pause
+        advanced_s=advanced_s,
         new_token=lambda: secrets.token_hex(24),
         address=LOOPBACK,
         starts_at=starts_at,

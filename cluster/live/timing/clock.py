@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import math
-import time
 from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager, ExitStack
 
 from cluster.live.run.origin import Origin
 from cluster.live.timing.delays import DelayWatch
 from cluster.live.timing.members import MemberKind
+from cluster.runtime import wall_clock
 from cluster.runtime.clock import Timer
 
 #: Wall time between two checks for changes of which there is no notification.
@@ -22,7 +22,7 @@ def until_multiple_s(interval_s: float) -> float:
 
     Periodic work that is aligned like this wakes a process once for all of it.
     """
-    return interval_s - time.monotonic() % interval_s
+    return interval_s - wall_clock.monotonic() % interval_s
 
 
 class LiveClock:
@@ -37,7 +37,7 @@ class LiveClock:
 
     def __init__(self, launched_at: float, speed: float) -> None:
         self._speed = speed
-        self._origin = time.monotonic() - (time.time() - launched_at)
+        self._origin = wall_clock.monotonic() - (wall_clock.unix() - launched_at)
 
     @staticmethod
     def since(origin: Origin, speed: float) -> LiveClock:
@@ -56,7 +56,7 @@ class LiveClock:
         return 0.0
 
     def now(self) -> float:
-        return (time.monotonic() - self._origin) * self._speed
+        return (wall_clock.monotonic() - self._origin) * self._speed
 
     async def sleep(self, duration_s: float) -> None:
         await asyncio.sleep(max(0.0, duration_s / self._speed))
@@ -69,7 +69,7 @@ class LiveClock:
 
     def unhindered_s(self) -> float:
         """Return wall seconds without those in which time has waited for the machine."""
-        return time.monotonic() - self._origin
+        return wall_clock.monotonic() - self._origin
 
     def until_poll_s(self) -> float:
         """Return the wall time until the next check for changes."""

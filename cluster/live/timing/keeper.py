@@ -9,8 +9,6 @@ import time
 from collections import deque
 from collections.abc import Callable
 
-import structlog
-
 from cluster.live.run.disk import has_room
 from cluster.live.timing.calendar import MarkWriter
 from cluster.live.timing.clock import until_multiple_s
@@ -24,8 +22,9 @@ from cluster.live.timing.page import (
     TimePage,
 )
 from cluster.live.timing.slowest import MemberWatch, Slowest
+from cluster.runtime.log import Logger
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Time may be ahead of the slowest process by a window: this share of the shortest silence that
 #: counts as a failure, and at most this wall time.

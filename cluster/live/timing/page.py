@@ -9,13 +9,13 @@ from __future__ import annotations
 import mmap
 import os
 import struct
-import time
 import zlib
 from enum import IntEnum
 from pathlib import Path
 from typing import NamedTuple
 
 from cluster.live.timing.members import TABLE_BYTES, MemberTable
+from cluster.runtime import wall_clock
 
 _FOLDER = "time"
 _PAGE, _MARKS, _ORIGIN = "page", "marks", "origin"
@@ -179,9 +179,9 @@ class TimePage:
         (folder / _MARKS).write_bytes(b"")
         first = TimePage.__new__(TimePage)
         first._map(folder / _PAGE)
-        wall_s = time.monotonic()
+        wall_s = wall_clock.monotonic()
         first.grant = Grant(wall_s, from_s, speed, from_s, 0.1 * speed)
-        first.report = Report(wall_s, time.time(), from_s, Cause.STARTING)
+        first.report = Report(wall_s, wall_clock.unix(), from_s, Cause.STARTING)
         first.speed = speed
         return _with_origin(run, 0.0)
 
@@ -194,7 +194,7 @@ class TimePage:
         folder.mkdir(mode=0o700, exist_ok=True)
         os.link(self.file, folder / _PAGE)
         os.link(self.marks_file, folder / _MARKS)
-        return _with_origin(run, self.grant.instant_at(time.monotonic()))
+        return _with_origin(run, self.grant.instant_at(wall_clock.monotonic()))
 
     @property
     def grant(self) -> Grant:
@@ -234,7 +234,7 @@ class TimePage:
 
     def keep_date(self) -> None:
         """Have time make up for its waits from now on, until a pause or a new speed."""
-        wall_s = time.monotonic()
+        wall_s = wall_clock.monotonic()
         self._request[3] = wall_s - self.grant.instant_at(wall_s)
         self._request[2] = 1.0
 
@@ -246,7 +246,7 @@ class TimePage:
 
     def stands_still(self) -> bool:
         """Return whether the grant is used up."""
-        return time.monotonic() >= self.grant.until_wall_s
+        return wall_clock.monotonic() >= self.grant.until_wall_s
 
     @property
     def granted_s(self) -> float:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager, ExitStack
 from functools import cache
@@ -17,6 +16,7 @@ from cluster.live.timing.clock import POLL_S, LiveClock, until_multiple_s
 from cluster.live.timing.members import MemberKind
 from cluster.live.timing.membership import LoopMembership, StartMembership
 from cluster.live.timing.page import Grant, TimePage
+from cluster.runtime import wall_clock
 from cluster.runtime.clock import Timer
 
 #: Longest sleep of a timer in wall time, since the speed may change meanwhile.
@@ -93,10 +93,10 @@ class SharedClock(LiveClock):
     def _grant(self) -> tuple[float, Grant]:
         """Return the monotonic instant with its grant. A grant is valid until its end."""
         until_wall_s, grant = self._known
-        wall_s = time.monotonic()
+        wall_s = wall_clock.monotonic()
         if wall_s >= until_wall_s:
             grant = self.page.grant
-            wall_s = time.monotonic()
+            wall_s = wall_clock.monotonic()
             if wall_s > grant.until_wall_s + _ENDED_AFTER_S and self._has_ended():
                 passed_s = grant.passed_at(wall_s)
                 grant = Grant(wall_s, grant.until_s, grant.speed, math.inf, grant.step_s, passed_s)

@@ -5,13 +5,12 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-import structlog
-
 from cluster.live.run.process_table import look_up
 from cluster.live.timing.members import Member, MemberKind, MemberTable
 from cluster.live.timing.stopwatch import ProcessStopwatch
+from cluster.runtime.log import Logger
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Wall time after which time goes on without a member. Waits for a processor do not
 #: count. For a start, it begins anew whenever any process joins.

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import time
-
 from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.page import OF_THE_MACHINE, RECENT_S, STALL_S, Cause
 from cluster.live.timing.shared_clock import SharedClock
+from cluster.runtime import wall_clock
 from fusion.base.time_status import TimeStatus
 from fusion.errors import Refused
 
@@ -32,7 +31,7 @@ def status_of(clock: LiveClock) -> TimeStatus:
     if not isinstance(clock, SharedClock):
         return TimeStatus(max(0.0, clock.now()), clock.speed, clock.speed, follows_wall_clock=True)
     page = clock.page
-    report, grant, wall_s = page.report, page.grant, time.monotonic()
+    report, grant, wall_s = page.report, page.grant, wall_clock.monotonic()
     cause, share = report.cause_at(wall_s), report.share
     stands_still = wall_s >= grant.until_wall_s
     if stands_still:  # the keeper has not counted this yet, and may not run at all

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import time
-
 from cluster.live.run.process_table import thread_activity
+from cluster.runtime import wall_clock
 
 #: A longer time between two readings was a stall of the machine.
 _LONGEST_STEP_S = 0.3
@@ -18,12 +17,12 @@ class ProcessStopwatch:
 
     def __init__(self, pid: int, thread: int | None = None) -> None:
         self._ids = pid, thread or pid
-        self._wall_s = time.monotonic()
+        self._wall_s = wall_clock.monotonic()
         self._used_s = thread_activity(*self._ids).used_s
         self._own_s = 0.0
 
     def read_s(self) -> float:
-        wall_s, activity = time.monotonic(), thread_activity(*self._ids)
+        wall_s, activity = wall_clock.monotonic(), thread_activity(*self._ids)
         if activity.is_runnable:
             self._own_s += activity.used_s - self._used_s
         else:

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import os
 import subprocess
-import sys
 from collections.abc import Collection, Iterable
 from functools import cache
 
 from cluster.programs.network.queues import queue_commands
 from cluster.programs.network.rules import copy_rules
 from cluster.programs.tools import find_tool
+from cluster.runtime.children import python_command
 from fusion.chaos.faults.parameters import PLANES, LinkImpairment, Parameters
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import Refused
@@ -65,7 +65,7 @@ def has_netem() -> bool:
 
 @cache
 def _works(tool: str, *arguments: str, text: str) -> bool:
-    command = [sys.executable, "-P", "-m", "cluster.programs.trial", find_tool(tool) or tool]
+    command = python_command("cluster.programs.trial", find_tool(tool) or tool)
     command += arguments
     trial = subprocess.run(command, input=text, capture_output=True, text=True, check=False)
     return trial.returncode == os.EX_OK

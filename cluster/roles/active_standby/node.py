@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from typing import Protocol, runtime_checkable
 
 import grpc
-import structlog
 from prometheus_client.registry import Collector
 
 from cluster.roles.active_standby.gate import Gate, Waits
@@ -23,6 +22,7 @@ from cluster.rpc.v1 import replicas_pb2 as pb
 from cluster.rpc.v1.replicas_pb2_grpc import VrmNodeStub
 from cluster.runtime.clock import Clock, calendar_s
 from cluster.runtime.disks import disk_error
+from cluster.runtime.log import Logger
 from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.role import Role
@@ -32,7 +32,7 @@ from fusion.policy import active_standby
 from fusion.policy.active_standby import ACTIVE, Change, NodeState, PairRole, Switchover
 from fusion.spec import Datacenter
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Lease of the pair, in heartbeat intervals.
 LEASE = 6.0

@@ -7,7 +7,6 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 
 import grpc
-import structlog
 from prometheus_client.registry import Collector
 
 from cluster.roles.agent import vm_network
@@ -45,6 +44,7 @@ from cluster.rpc.services import add_services
 from cluster.rpc.v1 import images_pb2_grpc
 from cluster.runtime.black_box_files import BlackBoxFiles
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Network, Plane, Stubs
 from cluster.runtime.quiet import Outlook, Skip
 from cluster.runtime.role import Endpoint
@@ -61,7 +61,7 @@ from fusion.spec import HostSpec, VmSpec
 from fusion.vms.guest_faults.faults import GuestFault
 from fusion.vms.states import VmState, vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 NOTHING_AROUND = Surroundings()
 

@@ -4,20 +4,19 @@ from __future__ import annotations
 
 import math
 
-import structlog
-
 from cluster.roles.gateway.guest_client import GuestClient, GuestUnavailable
 from cluster.roles.gateway.log import ClientLog
 from cluster.roles.gateway.member_calls import MemberCalls
 from cluster.roles.vm_locations import VmLocation
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from cluster.telemetry.metrics.gateway import ClientCounters
 from fusion.errors import InvalidInput
 from fusion.spec import SERVICE_PORT, ClientSpec, Durability
 from fusion.vms.guest.client_log import Outcome
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 DURABILITIES: dict[Durability, pb.Durability.ValueType] = {
     Durability.RAM: pb.DURABILITY_RAM,

@@ -8,7 +8,6 @@ from operator import attrgetter
 from typing import Any, Protocol, TypeVar
 
 import grpc
-import structlog
 
 from cluster.roles.gateway.pending_calls import PendingCalls
 from cluster.roles.gateway.wakes import Wakes
@@ -19,13 +18,14 @@ from cluster.rpc.v1.service_pb2_grpc import GuestStub
 from cluster.rpc.v1.snapshots_pb2 import ListRestoresRequest
 from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Network, Plane, Stubs
 from cluster.runtime.parties import VRM
 from fusion.errors import FusionError, Refused
 from fusion.vms.guest.client_log import Outcome, Restore
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 _OUTCOMES = {
     grpc.StatusCode.UNAVAILABLE: Outcome.UNAVAILABLE,

@@ -9,7 +9,6 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 import grpc
-import structlog
 
 from cluster.roles.gateway.client_groups import ClientGroups
 from cluster.roles.gateway.clients import LedgerClient, port_of
@@ -19,12 +18,13 @@ from cluster.rpc.v1 import recoveries_pb2 as pb
 from cluster.rpc.v1 import service_pb2
 from cluster.rpc.v1.recoveries_pb2_grpc import RecoveriesStub
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Network, Plane, Registration, Server
 from cluster.runtime.parties import VRM, at_site
 from fusion.policy import sites as rules
 from fusion.vms.guest.client_log import Restore
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Heartbeats for which a VM that was taken over may take to answer: it reads its ledger first.
 PROBE = 10

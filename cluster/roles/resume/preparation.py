@@ -12,7 +12,7 @@ from google.protobuf.message import DecodeError
 
 from cluster.roles.gateway.log import ClientLog
 from cluster.roles.resume.catalog import STEPS, NodeStores, pairs_of, schema_of, stores_of
-from cluster.roles.resume.pairs import resume_pair
+from cluster.roles.resume.pairs import resume_pair, roles_without_data
 from cluster.roles.resume.repair import Findings, Repair
 from cluster.roles.storage import logged_store
 from cluster.roles.storage.logged_store import LoggedArrayStore
@@ -71,6 +71,9 @@ def prepare_resume(
     check_single_site(datacenter)
     try:
         _migrate(datacenter, stores)
+        # After a power failure, a young store can be empty; ``Repair`` then names what is missing.
+        if complete and (empty := roles_without_data(datacenter, stores)):
+            raise DamagedStore(f"the store of {', '.join(empty)} is missing or empty")
         pairs = pairs_of(datacenter)
         heirs = {role: resume_pair(stores, nodes, boot) for role, nodes in pairs.items()}
         with ExitStack() as stack:

@@ -8,7 +8,6 @@ from typing import NamedTuple
 
 import grpc
 import numpy as np
-import structlog
 from prometheus_client.registry import Collector
 
 from cluster.roles.storage.audit_service import AuditService
@@ -32,6 +31,7 @@ from cluster.roles.storage.volume_service import VolumeService
 from cluster.roles.storage.vrm_generation import VrmGeneration
 from cluster.rpc.services import add_services
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network, Plane
 from cluster.runtime.role import Endpoint
@@ -43,7 +43,7 @@ from fusion.storage.growth import capacity_at, datastore_of
 from fusion.storage.queue import ServiceQueue
 from fusion.storage.swap_files import SwapFile
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class Pairing(NamedTuple):

@@ -7,7 +7,6 @@ from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import islice
 
 import numpy as np
-import structlog
 
 from cluster.roles.storage.block_store import Piece
 from cluster.roles.storage.layer_store import stored_at
@@ -17,6 +16,7 @@ from cluster.roles.storage.snapshot_controller import SnapshotController
 from cluster.roles.storage.store import ArrayStore, Write
 from cluster.roles.storage.write_order import Sender, WriteOrder
 from cluster.runtime.hooks import Event
+from cluster.runtime.log import Logger
 from fusion.arrays import Ints
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.spec import ArraySpec
@@ -31,7 +31,7 @@ from fusion.units import MAX_SIZE_BYTES
 from fusion.vms.guest.block_ranges import StoredBlock
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class Controller:

@@ -2,20 +2,19 @@
 
 from __future__ import annotations
 
-import structlog
-
 from cluster.roles.storage.controller import Controller
 from cluster.roles.storage.store import ArrayStore
 from cluster.rpc.errors import unary
 from cluster.rpc.layouts import change_from_message, layout_to_message
 from cluster.rpc.v1 import datastores_pb2 as pb
 from cluster.rpc.v1.datastores_pb2_grpc import ArrayLayoutsServicer
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError, Refused
 from fusion.spec import ArraySpec
 from fusion.storage.growth import ChangeKind, LayoutChange, changed
 from fusion.units import format_size
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class LayoutService(ArrayLayoutsServicer):

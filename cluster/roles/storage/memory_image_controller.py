@@ -5,10 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-import structlog
-
 from cluster.roles.storage.memory_image_store import StoredPart
 from cluster.roles.storage.store import ArrayStore
+from cluster.runtime.log import Logger
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.storage.locks import Locks
 from fusion.storage.memory_images import Dropped, MemoryImage, MemoryImageKey, MemoryImages
@@ -16,7 +15,7 @@ from fusion.storage.snapshots import Snapshots
 from fusion.storage.volumes import Volumes
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class MemoryWrite(NamedTuple):

@@ -6,21 +6,20 @@ from collections.abc import AsyncIterator
 from functools import partial
 from typing import Any
 
-import structlog
-
 from cluster.roles.storage.channels import Channels
 from cluster.roles.storage.memory_image_controller import MemoryImageController, MemoryWrite
 from cluster.roles.storage.memory_image_store import StoredPart
 from cluster.rpc.errors import streaming, unary
 from cluster.rpc.v1 import images_pb2 as pb
 from cluster.rpc.v1 import images_pb2_grpc
+from cluster.runtime.log import Logger
 from cluster.telemetry.metrics.storage import Operation, OperationCounts
 from fusion.errors import DatastoreFull, InvalidInput
 from fusion.storage.memory_images import MemoryImageKey
 from fusion.units import MAX_SIZE_BYTES
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class MemoryImageService(images_pb2_grpc.ImagesServicer):

@@ -8,7 +8,6 @@ from functools import partial
 from typing import Any
 
 import numpy as np
-import structlog
 
 from cluster.roles.storage.black_boxes import ArrayBlackBoxes
 from cluster.roles.storage.block_store import Piece
@@ -22,6 +21,7 @@ from cluster.rpc.errors import streaming, unary
 from cluster.rpc.v1 import storage_pb2 as pb
 from cluster.rpc.v1 import storage_pb2_grpc
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from cluster.telemetry.metrics.storage import Operation, OperationCounts
 from fusion.arrays import Ints
 from fusion.errors import InvalidInput, Refused
@@ -31,7 +31,7 @@ from fusion.storage.volumes import Disk
 from fusion.vms.guest.block_ranges import BlockRange, StoredBlock
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Blocks in one message of a Read; each message is one operation of the array.
 BLOCKS_PER_READ = 256

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from functools import partial
 
-import structlog
-
 from cluster.roles.storage.channels import Channels
 from cluster.roles.storage.controller import Controller
 from cluster.roles.storage.service import BLOCKS_PER_READ, piece_to_message
@@ -16,6 +14,7 @@ from cluster.rpc.reservations import command_from_message, reservation_to_messag
 from cluster.rpc.v1 import shared_volumes_pb2 as pb
 from cluster.rpc.v1 import shared_volumes_pb2_grpc, volumes_pb2
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from cluster.telemetry.metrics.storage import Operation, OperationCounts
 from fusion.storage.attachments import Attachment, Attachments
 from fusion.storage.reservations import ReservationCommand
@@ -24,7 +23,7 @@ from fusion.storage.volume_id import VolumeId
 from fusion.units import MAX_SIZE_BYTES
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class SharedService(shared_volumes_pb2_grpc.ArraySharedVolumesServicer):

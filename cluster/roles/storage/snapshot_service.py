@@ -4,20 +4,19 @@ from __future__ import annotations
 
 from functools import partial
 
-import structlog
-
 from cluster.roles.storage.channels import Channels
 from cluster.roles.storage.snapshot_controller import CloneOrder, SnapshotController
 from cluster.rpc.columns import check_lengths
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import images_pb2 as pb
 from cluster.rpc.v1 import images_pb2_grpc
+from cluster.runtime.log import Logger
 from cluster.telemetry.metrics.storage import Operation, OperationCounts
 from fusion.errors import InvalidInput
 from fusion.units import MAX_SIZE_BYTES
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Data that a copy transfers at once; other operations get their turns in between.
 PIECE_BYTES = 256 << 20

@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-import structlog
-
 from cluster.roles.storage.channels import Channels
 from cluster.roles.storage.volume_controller import VolumeController
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import storage_pb2, volumes_pb2_grpc
 from cluster.rpc.v1 import volumes_pb2 as pb
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from cluster.telemetry.metrics.storage import Operation, OperationCounts
 from fusion.storage.attachments import Attachment
 from fusion.storage.volume_id import VolumeId
@@ -21,7 +20,7 @@ from fusion.units import MAX_SIZE_BYTES
 from fusion.vms.guest.block_ranges import StoredBlock
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 _DONE = pb.ArrayVolumeReply()
 

@@ -14,12 +14,13 @@ import hashlib
 import sys
 import traceback
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import redirect_stdout
+from contextlib import AbstractContextManager, nullcontext, redirect_stdout
 from dataclasses import dataclass, replace
 from pathlib import Path
 from types import CodeType, ModuleType
 from typing import cast
 
+from cluster.runtime.embedding import is_embedded
 from cluster.runtime.policies.files import exists, expanded, located, models_of, text_of
 from cluster.runtime.policies.time_limit import Patience
 from fusion.agents.policies import ConsolidationAgent, PlacementAgent, PowerManagementAgent
@@ -120,7 +121,7 @@ class PolicySource:
         module.__file__ = str(located(self.path))
         sys.modules[module.__name__] = module  # dataclasses look up their module there
         try:
-            with redirect_stdout(sys.stderr):  # standard output may be a JSON document
+            with _printing_aside():
                 exec(self.code, module.__dict__)
                 found = getattr(module, self.name)
                 return found() if isinstance(found, type) else found
@@ -136,7 +137,7 @@ class _Adapted:
     patience: Patience
 
     def place(self, request: PlacementRequest, hosts: HostsSnapshot) -> Decision:
-        with redirect_stdout(sys.stderr), self.patience.limited():
+        with _printing_aside(), self.patience.limited():
             return self.function(request, hosts)
 
 
@@ -152,8 +153,13 @@ class _AdaptedPlanner:
         return bool(getattr(self.agent, "only_switches", False))
 
     def changes(self, state: ClusterState) -> tuple[Mapping[int, int], Mapping[int, bool]]:
-        with redirect_stdout(sys.stderr), self.patience.limited():
+        with _printing_aside(), self.patience.limited():
             return self.agent.changes(state)
+
+
+def _printing_aside() -> AbstractContextManager[object]:
+    """Keep what a policy prints out of the output of a command, which may be a JSON document."""
+    return nullcontext() if is_embedded() else redirect_stdout(sys.stderr)
 
 
 def resolve(written: str, places: Sequence[Path]) -> str:

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import os
 import signal
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from types import FrameType
+
+from cluster.runtime.embedding import is_embedded
 
 #: Processor time for one decision. It does not depend on what else runs on the machine, and is so
 #: long that only policies that hang exceed it.
@@ -26,23 +29,60 @@ class Patience:
     def limited(self) -> Iterator[None]:
         """Raise ``TimeoutError`` in the block once it has used up its time.
 
-        Python can be interrupted in its main thread only, and not within a function in C.
+        A function in C cannot be interrupted. Where the timer signal is not ours to use, the limit
+        holds while another thread calls ``interrupt_overdue_policies``.
         """
         if self._is_over:
             _interrupt()
-        if threading.current_thread() is not threading.main_thread():
-            yield
-            return
-        before = signal.signal(signal.SIGVTALRM, _interrupt)
-        signal.setitimer(signal.ITIMER_VIRTUAL, PATIENCE_S, _AGAIN_S)
+        has_timer = threading.get_ident() == threading.main_thread().ident and not is_embedded()
         try:
-            yield
+            with _timer() if has_timer else _watched():
+                yield
         except TimeoutError:
             self._is_over = True
             raise
+
+
+#: Processor time at which the present decision of a thread has to end.
+_DEADLINES: dict[int, float] = {}
+
+
+def interrupt_overdue_policies() -> None:
+    """Raise ``TimeoutError`` in each thread whose policy has used up its time."""
+    for thread, deadline_s in _DEADLINES.copy().items():
+        if os.times().user > deadline_s and thread in _DEADLINES:
+            import ctypes  # seldom needed
+
+            error = ctypes.py_object(_Overdue)
+            ctypes.pythonapi.PyThreadState_SetAsyncExc(ctypes.c_ulong(thread), error)
+
+
+class _Overdue(BaseException):
+    """Interruption by another thread, which can only name a class."""
+
+
+@contextmanager
+def _watched() -> Iterator[None]:
+    thread = threading.get_ident()
+    try:
+        try:
+            _DEADLINES[thread] = os.times().user + PATIENCE_S
+            yield
         finally:
-            signal.setitimer(signal.ITIMER_VIRTUAL, 0)
-            signal.signal(signal.SIGVTALRM, before)
+            _DEADLINES.pop(thread, None)
+    except _Overdue:
+        _interrupt()
+
+
+@contextmanager
+def _timer() -> Iterator[None]:
+    before = signal.signal(signal.SIGVTALRM, _interrupt)
+    signal.setitimer(signal.ITIMER_VIRTUAL, PATIENCE_S, _AGAIN_S)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
+        signal.signal(signal.SIGVTALRM, before)
 
 
 def _interrupt(number: int = 0, frame: FrameType | None = None) -> None:

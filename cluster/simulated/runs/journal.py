@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-import logging
 from collections import deque
 from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from typing import Any, NoReturn
-
-import structlog
+from typing import Any
 
 from cluster.runtime.hooks import Event
+from cluster.runtime.log import diverted, drop
 from cluster.simulated.time.party import PARTY
 from cluster.simulated.world.world import SimulatedWorld
 
@@ -61,12 +59,12 @@ class Journal:
     def of(self, world: SimulatedWorld) -> Iterator[None]:
         """Record the log lines of ``world`` within the block."""
 
-        def take(_: Any, level: str, event: dict[str, Any]) -> NoReturn:
-            what = str(event.pop("event", ""))
-            party = PARTY.get()
-            name = party.name if party is not None else WORLD
-            self._add(JournalEntry(world.loop.now_s, name, level, what, event))
-            raise structlog.DropEvent
+        def take(level: str, what: str, facts: dict[str, Any]) -> None:
+            if level != "debug":
+                party = PARTY.get()
+                name = party.name if party is not None else WORLD
+                level = "error" if level == "exception" else level
+                self._add(JournalEntry(world.loop.now_s, name, level, str(what), facts))
 
         def read(line: str) -> None:
             instant, _, what = line.partition(" ")
@@ -74,7 +72,7 @@ class Journal:
                 self._add(JournalEntry(float(instant), what.partition("<")[0], "info", what))
 
         world.trace.noted.follow(read)
-        with _logging(structlog.make_filtering_bound_logger(logging.INFO), [take]):
+        with diverted(take):
             try:
                 yield
             finally:
@@ -98,42 +96,8 @@ class Journal:
 @contextmanager
 def silence() -> Iterator[None]:
     """Suppress all log lines of roles within the block."""
-    with _logging(NullLogger, []):
+    with diverted(drop):
         yield
-
-
-class NullLogger:
-    """A logger without output. It has to be cheap: roles make one for every line."""
-
-    def __init__(self, *_: object, **__: object) -> None:
-        """Accept the arguments of every logger."""
-
-    def bind(self, **_: object) -> NullLogger:
-        return self
-
-    def _drop(self, *_: object, **__: object) -> None:
-        """Drop the line."""
-
-    debug = info = warning = error = exception = critical = _drop
-
-
-@contextmanager
-def _logging(wrapper: type[Any], processors: list[Any]) -> Iterator[None]:
-    before = structlog.get_config()
-    structlog.configure(
-        processors=processors,
-        wrapper_class=wrapper,
-        logger_factory=_no_logger,  # never called, since no line reaches a logger underneath
-        cache_logger_on_first_use=False,
-    )
-    try:
-        yield
-    finally:
-        structlog.configure(**before)
-
-
-def _no_logger(*_: object) -> None:
-    """Return no logger."""
 
 
 def _is_failed_call(what: str) -> bool:

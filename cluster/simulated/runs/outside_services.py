@@ -7,7 +7,6 @@ from contextvars import Context
 from typing import cast
 
 import grpc
-import structlog
 
 from cluster.roles.faults.server import FaultServer
 from cluster.roles.faults.service import FaultService
@@ -15,6 +14,7 @@ from cluster.rpc.errors import unary
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import power_pb2 as pb
 from cluster.rpc.v1.power_pb2_grpc import PowerLogServicer, PowerServicer
+from cluster.runtime.log import Logger
 from cluster.runtime.parties import BMC
 from cluster.runtime.power import CUT_BY_OPERATOR
 from cluster.simulated.chaos.by_hand import SimulatedFaults
@@ -22,7 +22,7 @@ from cluster.simulated.network.serving import Handlers, ServedMethods
 from cluster.simulated.world.power import SimulatedPower
 from cluster.simulated.world.world import SimulatedWorld
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Sender of questions to the VRM. It is no party, so that no fault of links affects it.
 _SENDER = "faults"

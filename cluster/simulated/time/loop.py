@@ -4,6 +4,9 @@ Runs are repeatable for these reasons: timers of one instant fire in the order i
 set; there are no sockets, signals, threads or executors, and real clocks are refused (``guard``);
 garbage is collected at fixed steps; an exception that a callback or an abandoned task raised fails
 the run instead of being logged.
+
+Within a user's program, the loop leaves clocks and the collector alone, so a collection may come at
+any time. ``gc.is_finalized`` tells its finalizers from others: only the collector sets that first.
 """
 
 from __future__ import annotations
@@ -19,6 +22,7 @@ from contextvars import Context, copy_context
 from heapq import heappop, heappush
 from typing import Any, NoReturn, TypeVar, final
 
+from cluster.runtime.embedding import is_embedded
 from cluster.runtime.hooks import Event
 from cluster.simulated.time.guard import Guard
 from cluster.simulated.time.party import IMMEDIATE, NO_PARTY, PARTY, Party
@@ -275,7 +279,8 @@ class VirtualLoop(asyncio.AbstractEventLoop):
     def _run(self) -> None:
         if self._running:
             raise RuntimeError("the loop is running already")
-        if gc.isenabled():  # until the loop is closed, since garbage may hold tasks of the run
+        owns_process = not is_embedded()
+        if owns_process and gc.isenabled():  # until the loop is closed; garbage may hold its tasks
             self._resume_gc = True
             gc.disable()
         hooks = sys.get_asyncgen_hooks()
@@ -283,7 +288,7 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         sys.set_asyncgen_hooks(finalizer=self._finalise)
         asyncio._set_running_loop(self)
         try:
-            with self._guard if self._guarded else nullcontext():
+            with self._guard if self._guarded and owns_process else nullcontext():
                 self._turn()
         finally:
             asyncio._set_running_loop(None)
@@ -339,7 +344,7 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         gc.collect(1 if ran % COLLECT_ALL_EVERY else 2)
         self._collecting = False
         while self._dropped:
-            self._finalise(self._dropped.pop(0))
+            self.create_task(self._dropped.pop(0).aclose())
         if self.now_s > self._checked_s:
             self._checked_s, self._instant_began = self.now_s, ran
         elif ran - self._instant_began >= LIVELOCK:
@@ -399,7 +404,7 @@ class VirtualLoop(asyncio.AbstractEventLoop):
     # --- failures
 
     def call_exception_handler(self, context: dict[str, Any]) -> None:
-        if self._from_dead_party():
+        if self._from_dead_party(gc.is_finalized(context.get("future") or context.get("task"))):
             return
         error = context.get("exception")
         failure = RunFailed(f"at {self.now_s:.3f} s: {context.get('message')}: {error!r}")
@@ -410,8 +415,8 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         message = f"Exception in callback {_described(step)}"
         step[2].run(self.call_exception_handler, {"message": message, "exception": error})
 
-    def _from_dead_party(self) -> bool:
-        if self._collecting and self._ended_parties:
+    def _from_dead_party(self, is_garbage: bool) -> bool:
+        if (is_garbage or self._collecting) and self._ended_parties:
             return True  # the owner of the garbage can no longer be determined
         party = PARTY.get()
         return party is not None and party.dead
@@ -423,9 +428,10 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         self._stopping = True
 
     def _finalise(self, generator: AsyncGenerator[Any, Any]) -> None:
-        if asyncio._get_running_loop() is self:
+        is_untimely = gc.is_finalized(generator) and not self._collecting
+        if asyncio._get_running_loop() is self and not is_untimely:
             self.create_task(generator.aclose())
-        else:  # a collection between two steps must not decide when its end happens
+        else:  # a collection at any other step must not decide when its end happens
             self._dropped.append(generator)
 
     # --- the rest of the interface of an event loop

@@ -43,7 +43,7 @@ def dashboards_yaml(folder: Path) -> str:
         "folder": "Fusion",
         "type": "file",
         "allowUiUpdates": True,
-        "options": {"path": str(folder)},
+        "options": {"path": str(folder).replace("$", "$$")},  # Grafana expands $NAME
     }
     return yaml.safe_dump({"apiVersion": 1, "providers": [provider]}, sort_keys=False)
 

@@ -12,10 +12,10 @@ from typing import Any
 
 import grpc
 import numpy as np
-import structlog
 
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.runtime.log import Logger
 from cluster.telemetry.state_history.frames import NO_HOST, Frame
 from cluster.telemetry.state_history.sampler import FrameSampler
 from cluster.telemetry.state_history.sections.alarms import Alarms
@@ -35,7 +35,7 @@ from cluster.telemetry.state_history.sections.tasks import Tasks
 from cluster.telemetry.state_history.states import NOT_ON_HOST, HostDisplayState
 from fusion.spec import Datacenter
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Seconds until an answer of the VRM comes too late for a sample.
 PATIENCE_S = 5.0

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping
 from typing import Protocol
 
-import structlog
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
 from cluster.api.connection import Connection
 from cluster.frontends.accounts.rights import Right
 from cluster.frontends.http.bodies import read_body
+from cluster.runtime.log import Logger
 from cluster.tools.console.access import Visitor
 from cluster.tools.console.documents import Key, read_document, text, values_of
 from cluster.tools.console.offers import look_at_host, look_at_vm
@@ -19,7 +19,7 @@ from cluster.tools.console.orders import ORDERS, Json
 from cluster.tools.console.page_connection import Away, PageConnection
 from fusion.errors import InvalidInput
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 Question = Callable[[Json], Awaitable[Json]]
 

@@ -8,11 +8,10 @@ from contextlib import suppress
 from glob import escape
 from typing import Any
 
-import structlog
-
 from cluster.api.operations.faults import wanted_fault
 from cluster.runtime.clock import Clock
 from cluster.runtime.faults import FaultControl, StartedFault
+from cluster.runtime.log import Logger
 from cluster.telemetry.state_history.sections.faults import Faults as FaultTable
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.tools.console.documents import Key, one_of, request_of, several, text, values_of
@@ -23,7 +22,7 @@ from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError, InvalidInput
 from fusion.units import parse_duration
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Names that an answer has at most, and requests whose repetitions are recognised.
 MOST_NAMES = 20

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 
 import grpc
-import structlog
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
 from cluster.frontends.accounts.rights import Right
 from cluster.frontends.http.errors import HttpError
 from cluster.rpc.errors import error_of
+from cluster.runtime.log import Logger
 from cluster.tools.console.access import Access, Forbidden, Visitor
 from cluster.tools.console.users import WrongLogin
 from fusion.errors import FusionError, InvalidInput, NotFound
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Only files of the page itself: no content of other addresses, and no scripts within texts.
 HEADERS = {

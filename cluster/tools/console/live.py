@@ -8,8 +8,7 @@ from collections.abc import Awaitable, Callable, Collection
 from contextlib import suppress
 from typing import Any
 
-import structlog
-
+from cluster.runtime.log import Logger
 from cluster.telemetry.state_history.health.source import Source
 from cluster.telemetry.state_history.health.tables import HealthTables
 from cluster.telemetry.state_history.history import CurrentTables, History
@@ -27,7 +26,7 @@ from cluster.tools.console.broadcast import (
 )
 from fusion.errors import FusionError
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: What pages can go back to: an hour, in at most 64 MB.
 KEPT_S = 3600.0

@@ -233,7 +233,8 @@ def test_one_that_stays_open_is_closed_silently_at_the_exit():
 
 def test_the_package_and_the_plugin_import_nothing():
     code = (
-        "import sys, pytest; before = set(sys.modules); import cluster.api.pytest_plugin;"
+        "import sys, pytest; before = set(sys.modules); import pytest_fusion;"
+        "print(*set(sys.modules) - before); before = set(sys.modules);"
         "from cluster import api; print(*sorted(set(sys.modules) - before))"
     )
-    assert python(code) == (0, "cluster cluster.api cluster.api.pytest_plugin\n", "")
+    assert python(code) == (0, "pytest_fusion\ncluster cluster.api\n", "")

@@ -64,7 +64,7 @@ def output(tmp_path_factory):
 
 
 def test_it_is_installed_with_the_package():
-    assert entry_points(group="pytest11")["fusion"].value == "cluster.api.pytest_plugin"
+    assert entry_points(group="pytest11")["fusion"].value == "pytest_fusion"
 
 
 def test_each_seed_is_a_test(output):

@@ -160,7 +160,7 @@ class LibraryRun:
 
     def _skip(self, duration_s: float) -> None:
         driver, loop = self.dc._driver, self.truth.world.loop
-        run_slice, until_s = driver.run_slice, loop.now_s - loop.skipped_s + _MOST_EXACT_S
+        run_slice, until_s = driver._run_slice, loop.now_s - loop.skipped_s + _MOST_EXACT_S
 
         def run_limited_slice(*arguments: Any) -> None:
             if loop.now_s - loop.skipped_s > until_s:
@@ -168,7 +168,7 @@ class LibraryRun:
             run_slice(*arguments)
 
         try:
-            with mock.patch.object(driver, "run_slice", run_limited_slice):
+            with mock.patch.object(driver, "_run_slice", run_limited_slice):
                 skipped_s = self.dc.run(duration_s, skip_quiet=True).skipped_s
         except _NotQuiet:
             self.findings.refused["skip"] = "the datacenter does not become quiet"

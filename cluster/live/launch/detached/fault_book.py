@@ -7,8 +7,6 @@ from collections.abc import Awaitable, Callable, Iterable, Set
 from pathlib import Path
 from typing import Any
 
-import structlog
-
 from cluster.live.chaos.shared_book import ANSWER_S
 from cluster.live.launch.detached.messages import Orders, Report
 from cluster.live.launch.detached.presence import Presence
@@ -28,9 +26,10 @@ from cluster.live.timing.clock import LiveClock
 from cluster.rpc.errors import unary_with_context
 from cluster.rpc.v1 import machines_pb2 as pb
 from cluster.rpc.v1.machines_pb2_grpc import FaultBookServicer
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError, InvalidInput, Refused
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Folder of the book, separate from the relay's copy on the same machine.
 _FOLDER = "book"

@@ -9,15 +9,14 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 
-import structlog
-
 from cluster.live.launch.detached.placement import SpreadPlacement
 from cluster.live.run.layout import NodeLayout, PinnedProcess, ProcessLayout
 from cluster.roles.active_standby.switchover import PairClient
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from fusion.errors import Refused
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 _EVERY_S = 5.0
 

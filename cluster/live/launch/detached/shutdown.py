@@ -15,17 +15,16 @@ import re
 import sys
 from pathlib import Path
 
-import structlog
-
 from cluster.live.launch import ray_address
 from cluster.live.launch.ray_connection import LiveActor, RayConnection, error_summary
 from cluster.live.launch.steps import leave
 from cluster.live.run.machines import RELAY, SUPERVISOR
 from cluster.live.run.process_table import listed
 from cluster.live.run.processes import RayShutdown
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError, InvalidInput, NothingRuns, Refused
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Time limits for each step of a relay, whose machine may be lost, and for all steps.
 _RELAY_S, _ALL_S = 7.0, 28.0

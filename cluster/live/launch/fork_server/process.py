@@ -5,11 +5,11 @@ from __future__ import annotations
 import os
 import socket
 import subprocess
-import sys
 from contextlib import suppress
 from pathlib import Path
 
 from cluster.live.launch.fork_server import client
+from cluster.runtime.children import python_command
 
 SERVER = "cluster.live.launch.fork_server.server"
 
@@ -32,7 +32,7 @@ class ForkServer:
             listener.listen(socket.SOMAXCONN)
             self._process = subprocess.Popen(
                 # The folder marks it as a process of the run.
-                [sys.executable, "-P", "-m", module, str(listener.fileno()), str(folder)],
+                python_command(module, str(listener.fileno()), str(folder)),
                 pass_fds=[listener.fileno()],
                 stdin=subprocess.PIPE,
                 bufsize=0,

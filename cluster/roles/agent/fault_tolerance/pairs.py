@@ -8,7 +8,6 @@ from dataclasses import replace
 from typing import Any, TypeVar
 
 import grpc
-import structlog
 
 from cluster.roles.agent.fault_tolerance.context import PHASES, PairState
 from cluster.roles.agent.fault_tolerance.heartbeats import PairHeartbeats
@@ -24,12 +23,13 @@ from cluster.rpc.services import add_services
 from cluster.rpc.v1 import agent_pb2 as pb
 from cluster.rpc.v1 import migration_pb2
 from cluster.runtime.clock import ROUNDING_S
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Network, Stubs
 from fusion.availability.fault_tolerance.primary import Phase
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.vms.states import VmState, vm_number
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 Pair = TypeVar("Pair", Primary, Standby)
 

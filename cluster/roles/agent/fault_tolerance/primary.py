@@ -6,8 +6,6 @@ import asyncio
 import math
 from contextlib import suppress
 
-import structlog
-
 from cluster.roles.agent.fault_tolerance.context import CHECKS, PairState, reaches_arrays
 from cluster.roles.agent.fault_tolerance.figures import Figures
 from cluster.roles.agent.fault_tolerance.pauses import GuestPauses
@@ -36,6 +34,7 @@ from cluster.rpc.v1 import agent_pb2, storage_pb2
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.runtime.clock import rest_of_interval_s
 from cluster.runtime.interruption import Interruption
+from cluster.runtime.log import Logger
 from fusion.availability.fault_tolerance.overhead import PRESENT
 from fusion.availability.fault_tolerance.primary import Change, Phase, PrimaryStateMachine
 from fusion.availability.fault_tolerance.silence import Silence
@@ -46,7 +45,7 @@ from fusion.migration.precopy import SendRound
 from fusion.migration.wire import DEVICE_STATE_BYTES
 from fusion.vms.states import VmState, vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Rounds of the first copy. The next one follows only if a round left less than this share of what
 #: it sent; the first checkpoint has the rest.

@@ -8,7 +8,6 @@ from dataclasses import replace
 from typing import Any
 
 import grpc
-import structlog
 
 from cluster.roles.agent.fault_tolerance.context import (
     ACTIVATION_S,
@@ -28,13 +27,14 @@ from cluster.roles.agent.vms.volume_opening import WantedVm
 from cluster.rpc.v1 import agent_pb2
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.runtime.interruption import Interruption
+from cluster.runtime.log import Logger
 from fusion.availability.fault_tolerance.primary import Phase
 from fusion.availability.fault_tolerance.silence import Silence
 from fusion.availability.fault_tolerance.standby import StandbyStateMachine
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.hosts.memory.ram import ReceivedRam
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class Standby:

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-import structlog
-
 from cluster.roles.agent.hibernation.memory_image import image_name, size_bytes
 from cluster.roles.agent.hibernation.progress import OrderProgress
 from cluster.roles.agent.hibernation.writing import MemoryImageWriter
@@ -18,11 +16,12 @@ from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.rpc.v1 import storage_pb2
 from cluster.rpc.v1.images_pb2_grpc import ImagesStub
 from cluster.runtime.interruption import Interruption
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Stubs
 from fusion.errors import FusionError, Refused
 from fusion.hosts.memory.ram import GuestRam
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)

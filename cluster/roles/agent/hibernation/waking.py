@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import grpc
-import structlog
 
 from cluster.roles.agent.hibernation.memory_image import MemoryImageReader, image_name
 from cluster.roles.agent.hibernation.progress import OrderProgress
@@ -18,11 +17,12 @@ from cluster.roles.agent.vms.volume_opening import WantedVm
 from cluster.rpc.v1 import agent_pb2, images_pb2, storage_pb2
 from cluster.rpc.v1.images_pb2_grpc import ImagesStub
 from cluster.runtime.interruption import Interruption
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Stubs
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class Wake:

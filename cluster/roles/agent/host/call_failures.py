@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import structlog
-
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class CallFailures:

@@ -7,8 +7,6 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import NamedTuple
 
-import structlog
-
 from cluster.roles.agent.host.boots import HostBoots
 from cluster.roles.agent.host.schedule import IntervalSchedule, Signal
 from cluster.roles.agent.host.timer import InstantTimer
@@ -16,6 +14,7 @@ from cluster.roles.agent.host.view_diff import changed_vms
 from cluster.rpc.errors import Silent
 from cluster.runtime.clock import Clock
 from cluster.runtime.hooks import Event
+from cluster.runtime.log import Logger
 from cluster.runtime.quiet import Outlook, Skip
 from fusion.arrays import Codes, places
 from fusion.errors import NotFound
@@ -33,7 +32,7 @@ from fusion.hosts.memory.sharing import MemoryOrigin
 from fusion.spec import HostSpec, VmSpec
 from fusion.vms.states import VmState, vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Between two ticks the model also stops for boots that end and loads that change. The gap between
 #: two such stops is at least this share of a tick, and need not be longer than the limit below.
@@ -80,7 +79,6 @@ class HostGroup:
         self._change_s = -math.inf  # next change in the model; in the past: compute it again
         self._instant_s = -math.inf  # instant for which the timer is set
         self._timer = InstantTimer(clock, next_s=self._next_instant, fire=self._advance)
-        self._log = log.bind()  # without it, every line would create a logger
         self._fleet = Fleet(self.specs, clock.now())
         if clock.skipped_s:
             self._fleet.skip_to(clock.skipped_s)
@@ -410,7 +408,7 @@ class HostGroup:
             self.vms_changed.set()
         vms, hosts = after.vms, after.hosts
         for row in changed.tolist():
-            self._log.info(
+            log.info(
                 "VM state",
                 host=hosts.names[vms.host_row[row]],
                 vm=vm_id(int(vms.number[row])),

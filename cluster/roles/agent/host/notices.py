@@ -6,13 +6,12 @@ from collections import Counter, deque
 from collections.abc import Collection
 from typing import Protocol
 
-import structlog
-
 from cluster.roles.agent.host.host_clocks import HostClocks
 from cluster.rpc.v1 import registry_pb2
 from cluster.runtime.hooks import Event
+from cluster.runtime.log import Logger
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: The oldest notices are dropped beyond this number, so that a long absence of the VRM does not
 #: fill the memory.

@@ -6,18 +6,17 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Any, Protocol, TypeVar
 
-import structlog
-
 from cluster.roles.agent.host.commands import CommandKey, Commands
 from cluster.roles.agent.host.host_group import HostGroup, PoweredOff
 from cluster.roles.agent.host.membership import Membership
 from cluster.rpc.errors import unary
 from cluster.rpc.numbered_replies import Reply
 from cluster.rpc.v1 import agent_pb2 as pb
+from cluster.runtime.log import Logger
 from cluster.telemetry.metrics.agent import AgentCounters, CallOutcome
 from fusion.errors import FusionError, InvalidInput, Refused
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class _Command(Protocol):

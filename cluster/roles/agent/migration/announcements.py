@@ -3,18 +3,18 @@
 from __future__ import annotations
 
 import grpc
-import structlog
 
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import VmCopy
 from cluster.rpc.v1 import service_pb2
 from cluster.rpc.v1.service_pb2_grpc import GatewayStub
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Network, Plane, Stubs
 from cluster.runtime.parties import GATEWAY
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Number of calls to a gateway that does not answer. Once it is back, it asks the VRM anyway.
 ATTEMPTS = 3

@@ -6,17 +6,17 @@ import struct
 from dataclasses import astuple, dataclass
 
 import grpc
-import structlog
 
 from cluster.roles.agent.host.array_client import ArrayStubs
 from cluster.rpc.v1 import migration_pb2, storage_pb2
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from fusion.errors import InvalidInput
 from fusion.fleet.vm_counters import VmCounters
 from fusion.hosts.memory.sharing import MemoryOrigin
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: The pause before the array is called again, as a share of the time limit of a call.
 RETRY_GAP = 0.125

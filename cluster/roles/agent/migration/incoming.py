@@ -7,7 +7,6 @@ import math
 from typing import Any
 
 import grpc
-import structlog
 
 from cluster.roles.agent.migration.arrival import Arrival, request_offered, resume
 from cluster.roles.agent.migration.context import MigrationContext
@@ -20,10 +19,11 @@ from cluster.roles.agent.vms.starter import parse_vm_number, parse_vm_spec
 from cluster.roles.agent.vms.volume_opening import WantedVm
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.runtime.interruption import Interruption
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class IncomingMigration:

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import math
 
-import structlog
-
 from cluster.roles.agent.migration.context import MigrationContext
 from cluster.roles.agent.migration.handover import GuestState, origin_to_message, request_hand_over
 from cluster.roles.agent.migration.memory_digest import MemoryDigest
@@ -20,13 +18,14 @@ from cluster.rpc.convert import vm_to_message
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.rpc.v1 import storage_pb2
 from cluster.runtime.interruption import Interruption
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.hosts.memory.ram import GuestRam
 from fusion.migration.precopy import GiveUp, SendRound
 from fusion.migration.wire import DEVICE_STATE_BYTES, Cost
 from fusion.vms.states import VmState, vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class Abandoned(FusionError):

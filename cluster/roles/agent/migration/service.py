@@ -8,7 +8,6 @@ from collections.abc import AsyncIterator, Sequence
 from typing import Any, NamedTuple
 
 import grpc
-import structlog
 
 from cluster.roles.agent.host.host_group import PoweredOff
 from cluster.roles.agent.migration.arrival import read_offer
@@ -22,10 +21,11 @@ from cluster.rpc.errors import status_of
 from cluster.rpc.v1 import agent_pb2
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.runtime.hooks import Event
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.vms.states import VmState, vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Number of outcomes that are kept.
 KEPT = 1024

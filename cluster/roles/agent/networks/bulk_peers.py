@@ -8,17 +8,17 @@ from typing import Any, NamedTuple
 
 import grpc
 import numpy as np
-import structlog
 
 from cluster.roles.agent.host.schedule import Signal
 from cluster.roles.agent.networks.parts import NetworkContext
 from cluster.rpc.v1 import flows_pb2 as pb
 from cluster.rpc.v1 import flows_pb2_grpc
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Plane, Stubs
 from fusion.networks.shaping.ports import Offers
 from fusion.networks.shaping.published import OfferChanges, PeerOffers, PublishedOffers
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class PeerOffer(NamedTuple):

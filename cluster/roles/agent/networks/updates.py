@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import grpc
-import structlog
 
 from cluster.roles.agent.networks.host_switches import HostSwitches
 from cluster.rpc.v1.network_pb2_grpc import NetworkUpdatesStub
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.parties import VRM
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class NetworkUpdates:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 
 import grpc
-import structlog
 
 from cluster.roles.agent.host.call_failures import CallFailures
 from cluster.roles.agent.host.connectivity import Connectivity
@@ -20,13 +19,14 @@ from cluster.roles.agent.vms.disk_loads import DiskLoads
 from cluster.roles.agent.vms.host_volumes import HostVolumes
 from cluster.rpc.v1.registry_pb2_grpc import RegistryStub
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.parties import VRM
 from cluster.runtime.role import Endpoint
 from cluster.telemetry.metrics.agent import AgentCounters, CallOutcome
 from fusion.errors import Refused
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Shares of a heartbeat interval: the pause between two prompt reports, and between one and the
 #: next heartbeat (so that many boots at once do not cause as many reports), and the first retry.

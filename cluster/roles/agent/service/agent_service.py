@@ -7,7 +7,6 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
-import structlog
 from google.protobuf.field_mask_pb2 import FieldMask
 
 from cluster.roles.agent.fault_tolerance.pairs import AgentPairs
@@ -31,13 +30,14 @@ from cluster.rpc.errors import streaming, unary
 from cluster.rpc.field_mask import merge
 from cluster.rpc.v1 import agent_pb2 as pb
 from cluster.rpc.v1 import agent_pb2_grpc, common_pb2
+from cluster.runtime.log import Logger
 from fusion.arrays import Floats
 from fusion.errors import FusionError
 from fusion.fleet.fleet import Fleet
 from fusion.vms.rules import check, migrating, violations
 from fusion.vms.states import VmState, vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class AgentService(agent_pb2_grpc.AgentServicer):

@@ -7,15 +7,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from functools import partial
 
-import structlog
-
 from cluster.roles.agent.migration.context import MigrationContext
 from cluster.roles.agent.snapshots.taking import PAUSE_S, SnapshotOrder, SnapshotTaker, too_long
 from cluster.roles.agent.vms.vm_copy import VmCopy
 from cluster.runtime.clock import Timer
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 @dataclass(eq=False)

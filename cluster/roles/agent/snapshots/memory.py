@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from contextlib import suppress
 
-import structlog
-
 from cluster.roles.agent.hibernation.memory_image import size_bytes
 from cluster.roles.agent.hibernation.progress import OrderProgress
 from cluster.roles.agent.hibernation.writing import MemoryImageWriter
@@ -17,12 +15,13 @@ from cluster.roles.agent.vms.vm_copy import VmCopy
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.rpc.v1.images_pb2_grpc import ImagesStub
 from cluster.runtime.interruption import Interruption
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Stubs
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.hosts.memory.saving import COPY_S, FAULT_S, SavedMemory
 from fusion.vms.states import VmState
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Shortest time between two changes of the speed of a guest, since each change is reported.
 INTERVAL_S = 1.0

@@ -7,7 +7,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 import grpc
-import structlog
 
 from cluster.roles.agent.hibernation.orders import ImageOrders
 from cluster.roles.agent.migration.context import MigrationContext
@@ -16,11 +15,12 @@ from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
 from cluster.rpc.errors import TOO_LATE
 from cluster.rpc.v1 import images_pb2
 from cluster.rpc.v1.images_pb2_grpc import ImagesStub, SnapshotsStub
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Stubs
 from fusion.errors import NotFound, Refused
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Longest pause of a guest.
 PAUSE_S = 0.15

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import grpc
-import structlog
 from google.protobuf.message import DecodeError
 
 from cluster.roles.agent.host.schedule import Signal
@@ -12,11 +11,12 @@ from cluster.rpc.request_results import results_from_message, results_to_message
 from cluster.rpc.v1 import traffic_pb2 as pb
 from cluster.rpc.v1.traffic_pb2_grpc import HostTrafficStub
 from cluster.runtime.clock import calendar_s
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Plane, Stubs
 from fusion.errors import FusionError
 from fusion.networks.traffic.results import RequestResults
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Number of calls to a process that does not answer. Later, its VMs get no answer and ask the VRM.
 ATTEMPTS = 3

@@ -5,8 +5,6 @@ from __future__ import annotations
 from collections import defaultdict
 from dataclasses import replace
 
-import structlog
-
 from cluster.roles.agent.host.host_group import HostGroup, PoweredOff
 from cluster.roles.agent.host.requests import Requests, once
 from cluster.roles.agent.vms.starter import parse_vm_number
@@ -19,12 +17,13 @@ from cluster.rpc.errors import unary
 from cluster.rpc.v1 import agent_pb2, registry_pb2
 from cluster.rpc.v1 import volume_audit_pb2 as pb
 from cluster.rpc.v1.volume_audit_pb2_grpc import HostVolumesServicer
+from cluster.runtime.log import Logger
 from fusion.errors import Refused
 from fusion.spec import VolumeSpec
 from fusion.storage.load_spec import NO_QOS
 from fusion.storage.volume_audit import digest
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class HostVolumes(HostVolumesServicer):

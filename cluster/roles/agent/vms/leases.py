@@ -9,7 +9,6 @@ from copy import deepcopy
 from operator import is_
 
 import grpc
-import structlog
 
 from cluster.roles.agent.host.array_client import ArrayStubs
 from cluster.roles.agent.host.call_failures import CallFailures
@@ -30,10 +29,11 @@ from cluster.roles.agent.vms.vm_copy import (
 from cluster.rpc.v1 import storage_pb2
 from cluster.runtime.clock import ROUNDING_S, Clock
 from cluster.runtime.hooks import Event
+from cluster.runtime.log import Logger
 from cluster.telemetry.metrics.agent import AgentCounters, CallOutcome
 from fusion.storage.pairs import ANSWER_SHARE
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Sources of a renewal; each is a new object when it changes.
 _Sources = tuple[Sequence[VmCopy], Mapping[str, int], Mapping[str, int]]

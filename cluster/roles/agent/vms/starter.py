@@ -6,8 +6,6 @@ import math
 from collections.abc import Sequence
 from typing import NamedTuple
 
-import structlog
-
 from cluster.roles.agent.host.host_group import HostGroup
 from cluster.roles.agent.host.membership import Membership
 from cluster.roles.agent.networks.host_switches import HostSwitches
@@ -19,13 +17,14 @@ from cluster.rpc.convert import vm_from_message
 from cluster.rpc.v1 import agent_pb2 as pb
 from cluster.rpc.v1 import common_pb2
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.fleet.fleet import Fleet
 from fusion.spec import VmSpec
 from fusion.vms.rules import check, violations
 from fusion.vms.states import vm_number
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 class _Start(NamedTuple):

@@ -6,8 +6,6 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-import structlog
-
 from cluster.roles.agent.host.host_group import HostGroup
 from cluster.roles.agent.host.membership import Membership
 from cluster.roles.agent.vms.leases import LeaseRenewals
@@ -19,11 +17,12 @@ from cluster.roles.agent.vms.volume_opening import VolumeOpener, WantedVm
 from cluster.rpc.convert import volume_from_message
 from cluster.rpc.v1 import agent_pb2 as pb
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.spec import VolumeSpec, indexed
 from fusion.vms.states import VmState
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Longest time that a guest may take to write what it has for a volume, as a share of a lease.
 CLOSING_SHARE = 0.25

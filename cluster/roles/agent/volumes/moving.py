@@ -7,7 +7,6 @@ from contextlib import suppress
 from dataclasses import replace
 
 import grpc
-import structlog
 
 from cluster.roles.agent.hibernation.progress import OrderProgress
 from cluster.roles.agent.migration.context import MigrationContext
@@ -20,12 +19,13 @@ from cluster.rpc.v1 import storage_pb2
 from cluster.rpc.v1 import volume_moves_pb2 as pb
 from cluster.rpc.v1.volume_moves_pb2_grpc import ArrayMovesStub
 from cluster.runtime.interruption import Interruption
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Stubs
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.spec import VolumeSpec, indexed
 from fusion.vms.states import VmState
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Share of a pause in which the rest has to be copied. The other is for the hand-over, and for the
 #: interval of clients.

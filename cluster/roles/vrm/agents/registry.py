@@ -6,8 +6,6 @@ from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass
 from itertools import repeat
 
-import structlog
-
 from cluster.roles.vrm.agents.host_notices import HostNotices
 from cluster.roles.vrm.agents.reports import Reports, check_columns, check_report
 from cluster.roles.vrm.agents.stale_copies import StaleCopies
@@ -18,12 +16,13 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc.columns import check_numbers
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import registry_pb2, registry_pb2_grpc
+from cluster.runtime.log import Logger
 from cluster.telemetry.metrics.vrm import Lateness
 from fusion.hosts.message_order import Order, Position, order
 from fusion.hosts.states import HostEvent, HostState
 from fusion.policy.availability.detector import Detector
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: States of a host that does not report.
 _LOST = (HostState.DISCONNECTED, HostState.ISOLATED, HostState.FAULTY)

@@ -6,12 +6,12 @@ from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass
 
 import numpy as np
-import structlog
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc.enumerations import HOST_STATES
+from cluster.runtime.log import Logger
 from cluster.runtime.quiet import Skip
 from fusion.arrays import Bools, places, some
 from fusion.hosts.states import HostEvent, HostState
@@ -19,7 +19,7 @@ from fusion.policy.availability.detector import Detector
 from fusion.units import format_count
 from fusion.vms.states import VmState
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 def among(*states: HostState) -> Bools:

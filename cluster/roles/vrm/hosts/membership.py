@@ -4,22 +4,22 @@ from __future__ import annotations
 
 from dataclasses import KW_ONLY, dataclass, replace
 
-import structlog
-
 from cluster.roles.vrm.availability.admission_control import AdmissionControl
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host
 from cluster.roles.vrm.placement.rule_store import RuleStore
+from cluster.runtime.log import Logger
 from cluster.runtime.power import Power
 from fusion.base.names import some_of
 from fusion.errors import FusionError, Refused
 from fusion.hosts.additions import completed
 from fusion.hosts.changes import HostChange, changes_of
+from fusion.hosts.states import HostState
 from fusion.policy.rule_checks import rule_violations
 from fusion.policy.rule_contradictions import contradictions
 from fusion.policy.rules import sentence
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 @dataclass(eq=False)
@@ -44,18 +44,22 @@ class HostMembership:
         return completed(self.core.inventory.datacenter, replace(wanted, removed=False))
 
     def check_removal(self, host: Host) -> None:
-        """Raise ``Refused`` unless ``host`` is in maintenance, and nothing depends on it."""
+        """Raise ``Refused`` unless ``host`` is out of use, and nothing depends on it."""
         inventory, name = self.core.inventory, host.name
         cluster = inventory.cluster(host.spec.cluster)
         others = len(inventory.hosts_of(cluster.name)) - 1
         if not others:
             raise Refused(f"{name} is the last host of cluster {cluster.name}; add another first")
-        if not host.maintenance:
-            first = "" if host.reachable else "power it on, and "
-            raise Refused(
-                f"host {name} is not in maintenance; {first}take it out of use with 'fusion host "
-                f"maintenance enter {name}'"
+        is_dead = host.state in (HostState.FAULTY, HostState.POWERED_OFF) and not host.standby
+        if not (host.maintenance or is_dead):
+            remedy = (
+                f"take it out of use with 'fusion host maintenance enter {name}'"
+                if host.reachable
+                else "power it on, and put it in maintenance"
+                if host.standby
+                else f"cut its power with 'fusion host off {name} --force'"
             )
+            raise Refused(f"host {name} is not in maintenance; {remedy}")
         if others < cluster.power.least_hosts:
             raise Refused(
                 f"power management keeps {cluster.power.least_hosts} hosts of cluster "

@@ -113,7 +113,7 @@ class HostOperations:
         return task
 
     def remove(self, name: str, request_id: str) -> Task:
-        """Begin to remove a host that is in maintenance. Raises ``NotFound`` and ``Refused``."""
+        """Begin to remove a host that is out of use. Raises ``NotFound`` and ``Refused``."""
         host = self.core.inventory.host(name)
         self._check_idle(name)
         self.membership.check_removal(host)

@@ -11,7 +11,6 @@ from datetime import datetime
 from typing import Any, NamedTuple
 
 import grpc
-import structlog
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import name_of
@@ -24,13 +23,14 @@ from cluster.rpc.errors import streaming, unary
 from cluster.rpc.port_counters import counters_to_message
 from cluster.rpc.v1 import capture_pb2 as pb
 from cluster.rpc.v1 import capture_pb2_grpc
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Network, Stubs
 from fusion.errors import NotFound
 from fusion.networks.switching.config import ToPort, ToTunnel, ToVlan
 from fusion.networks.switching.ports import Port
 from fusion.networks.switching.tagging import tagging_of
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Share of a heartbeat interval after which a capture looks for its port again. A VM that migrates
 #: takes longer, so that the next host captures from its arrival on.

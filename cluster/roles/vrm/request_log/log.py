@@ -10,17 +10,17 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import AbstractContextManager
 from typing import Any, NamedTuple, Protocol
 
-import structlog
 from google.protobuf.message import Message
 
 from cluster.roles.vrm.request_log.methods import CHANGES
 from cluster.rpc.v1 import balancing_pb2, vrm_pb2
 from cluster.rpc.wrapped_server import Behaviour, WrappedServer
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from cluster.runtime.network import Registration
 from cluster.runtime.stores import Stores, opening
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 NAME = "requests"
 

@@ -7,16 +7,15 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any, NamedTuple, Protocol
 
-import structlog
-
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.runtime import hooks
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from fusion.base.retention import KEPT_EVENTS
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Number of events that are kept; numbers continue after older ones are deleted.
 KEPT = KEPT_EVENTS
@@ -76,8 +75,6 @@ class Events:
         self._store = store
         self._clock = clock
         self._added = Broadcast()
-        bound = log.bind()  # otherwise structlog binds again for every event
-        self._log = {severity: getattr(bound, severity) for severity in Severity}
         ((self._last,),) = store.read("SELECT ifnull(max(number), 0) FROM events")
         self.totals = dict.fromkeys(Severity, 0)
         self._emitted: dict[str, hooks.Event[[Event]]] = {}  # by kind
@@ -142,7 +139,7 @@ class Events:
             self._store.write("DELETE FROM events WHERE number <= ?", (self._last - KEPT,))
         self.totals[severity] += 1
         names = {"cluster": cluster, "host": host, "vm": vm, "task": task}
-        self._log[severity](
+        getattr(log, severity)(
             message, kind=kind, **{each: names[each] for each in names if names[each]}
         )
         self._added.notify()

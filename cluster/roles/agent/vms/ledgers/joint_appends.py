@@ -7,7 +7,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 import grpc
-import structlog
 
 from cluster.roles.agent.host.array_client import ArrayStubs
 from cluster.roles.agent.host.background import Background
@@ -24,10 +23,11 @@ from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import NOT_FROZEN
 from cluster.rpc.v1 import storage_pb2
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError, Refused
 from fusion.vms.guest.ledger import LedgerEntry
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Longest time for which entries that arrived together wait for each other's writes: single arrays
 #: may hang.

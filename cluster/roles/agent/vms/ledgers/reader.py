@@ -7,19 +7,19 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 import grpc
-import structlog
 
 from cluster.roles.agent.host.array_client import ArrayStubs
 from cluster.roles.agent.host.background import Background
 from cluster.roles.agent.vms.ledgers.memory import GuestSilent, LedgerMemory
 from cluster.roles.agent.vms.ledgers.refusals import ArrayRefusals
 from cluster.rpc.v1 import storage_pb2
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError
 from fusion.vms.guest.block_ranges import BlockRange
 from fusion.vms.guest.ledger import Ledger, Runs
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 #: Time limit for reading a whole ledger back.
 READ_LIMIT_S = 30.0

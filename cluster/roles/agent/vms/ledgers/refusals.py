@@ -5,16 +5,16 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 import grpc
-import structlog
 
 from cluster.roles.agent.vms.ledgers.memories import LedgerMemories
 from cluster.roles.agent.vms.ledgers.memory import LedgerMemory
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import NOT_FROZEN, FreezeCause, VmCopy
+from cluster.runtime.log import Logger
 from fusion.vms.guest.ledger import Ledger
 from fusion.vms.states import vm_id
 
-log = structlog.get_logger()
+log = Logger(__name__)
 
 
 @dataclass(eq=False, kw_only=True)

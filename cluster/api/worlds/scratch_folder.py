@@ -1,0 +1,37 @@
+"""Temporary folder that is removed however this process ends, without a signal handler."""
+
+from __future__ import annotations
+
+import shutil
+import subprocess
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+#: Its input closes when this process dies. Programs may write for a moment longer.
+_CLEANER = """
+trap '' TERM HUP; read -r _
+for pause in 0 1 1; do sleep $pause; chmod -R u+rwX "$1"; rm -rf "$1"; done
+"""
+
+
+@contextmanager
+def scratch_folder() -> Iterator[Path]:
+    """Yield a new folder. Unlike with ``TemporaryDirectory``, the exit of a fork leaves it."""
+    folder = tempfile.mkdtemp(prefix="fusion-")
+    cleaner = subprocess.Popen(
+        ["/bin/sh", "-c", _CLEANER, "fusion-cleaner", folder],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+        cwd="/",
+        start_new_session=True,
+    )
+    try:
+        yield Path(folder)
+    finally:
+        shutil.rmtree(folder, ignore_errors=True)
+        if not Path(folder).exists():  # else a program has left folders without write access
+            cleaner.kill()
+        cleaner.communicate(b"\n")
