@@ -223,7 +223,7 @@ class Datacenter(
         self._driver.check_open()
         if (folder := self._driver.run_folder) is None:
             return {}
-        return dict(SupervisorClient(folder).ask("status")["published"])
+        return dict(SupervisorClient(folder).status()["published"])
 
     @property
     def closed(self) -> bool:

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import json
+import math
 import socket
 from collections.abc import Iterator, Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
 
+from cluster.programs.messages import SupervisorStatus
 from cluster.programs.places import ProgramPlaces
 from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 
@@ -67,6 +69,8 @@ class Call:
             yield from self.read()
 
     def close(self) -> None:
+        with suppress(OSError):  # a fork of this process may hold the connection too
+            self.connection.shutdown(socket.SHUT_RDWR)
         self.connection.close()
 
 
@@ -82,6 +86,15 @@ class SupervisorClient:
             for _ in call:
                 pass
             return call.result
+
+    def status(self) -> SupervisorStatus:
+        status: SupervisorStatus = self.ask("status")
+        return status
+
+    def settle(self, since_s: float = -math.inf) -> None:
+        """Return once programs follow their guests, and the faults up to a monotonic instant."""
+        with suppress(SupervisorGone, InvalidInput):  # it has ended, or is of an older version
+            self.ask("settle", since_s=since_s)
 
     def open(self, request: str, /, *, streams: Sequence[int] = (), **arguments: object) -> Call:
         """Begin a request, and pass it the descriptors ``streams``. Raises ``SupervisorGone``."""

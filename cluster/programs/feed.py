@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import asdict
+from functools import partial
 from typing import TYPE_CHECKING
 
 from cluster.programs.client import Call, SupervisorGone
+from cluster.programs.messages import FromHost, ToHost
 from cluster.programs.network.messages import SwitchChanges
 from fusion.programs.facts import GuestFact
 
@@ -52,13 +54,16 @@ class FactFeed:
     def receive(self) -> None:
         """Carry out what the supervisor has sent, if anything."""
         try:
-            items = self.call.read(wait=False) if self.is_open else []
+            items: list[ToHost] = self.call.read(wait=False) if self.is_open else []
         except SupervisorGone:
             self.is_open = False
             return
         for item in items:
             if "event" in item:
                 self._facts.report(**item["event"])
+            elif "write" in item:
+                write, host, vm = item["write"]
+                self._facts.disks.write(host, vm, partial(self._send_written, write))
             else:
                 self.publish(everything=True)
 
@@ -66,7 +71,9 @@ class FactFeed:
         self.is_open = False
         self.call.close()
 
-    def _send(self, message: dict[str, object]) -> None:
+    def _send_written(self, write: int, took_s: float | None) -> None:
+        self._send({"written": (write, took_s)})
+
+    def _send(self, message: FromHost) -> None:
         with suppress(SupervisorGone):  # its owner reports that
-            instants = {"at_s": self._facts.now_s(), "due_wall_s": self._due_wall_s()}
-            self.call.send(instants | message)
+            self.call.send({**message, "due_wall_s": self._due_wall_s()})

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-import signal
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
+from cluster.programs.init import DATA
 from cluster.programs.links import Link
 from cluster.programs.machine import Machine
+from cluster.programs.messages import GuestRow, VmSettings
 from cluster.programs.output import Output
 from cluster.programs.program import Program
-from fusion.errors import Refused
+from cluster.programs.system_files import needed_below_run
+from fusion.errors import FusionError, Refused
 from fusion.programs.facts import GuestState, GuestStatus, MergedFacts
 from fusion.programs.spec import ProgramSpec
 
@@ -29,7 +31,8 @@ class Guest:
         self.link = link
         #: Number of its VM, or 0 while that is unknown.
         self.number = 0
-        self.data = supervisor.places.data(spec.vm)
+        #: Its folder as seen from outside, and the lock for copying or removing that.
+        self.data, self.data_lock = supervisor.places.data(spec.vm), asyncio.Lock()
         self.output = Output(supervisor.places.log(spec.vm), supervisor.clock.now)
         self.facts = MergedFacts()
         #: State of the guest as its host has it.
@@ -64,7 +67,7 @@ class Guest:
             raise Refused(f"VM {self.name} is paused, because {self._pause_cause()}")
         return self.machine
 
-    def describe(self) -> dict[str, Any]:
+    def describe(self) -> GuestRow:
         """Return its state as JSON."""
         return {
             "vm": self.name,
@@ -76,7 +79,9 @@ class Guest:
             "address": self.address,
             "data": str(self.data),
             "run": [*self.spec.run],
-            **self.program.describe(),
+            "state": self.program.state,
+            "starts": self.program.starts,
+            "exit_code": self.program.exit_code,
         }
 
     async def until(self, condition: Callable[[], object]) -> None:
@@ -84,16 +89,20 @@ class Guest:
         while not condition():
             await self._changed.wait()
 
+    async def settle(self) -> None:
+        """Return once all its processes have got the last change."""
+        if self.machine is not None:
+            await self.machine.settle()
+        elif self._last_machine is not None:
+            await self._last_machine.gone.wait()
+
     @asynccontextmanager
     async def held(self, cause: str) -> AsyncIterator[None]:
         """Keep all its processes stopped or gone within the block, whatever its guest does."""
         self._holds.append(cause)
         try:
             self.follow()
-            if self.machine is not None:
-                await self.machine.settle()
-            elif self._last_machine is not None:
-                await self._last_machine.gone.wait()
+            await self.settle()
             yield
         finally:
             self._holds.remove(cause)
@@ -173,27 +182,34 @@ class Guest:
             return
         self.is_paused = paused
         if paused:
-            machine.signal(signal.SIGSTOP)
+            machine.set_paused(True)
             self.link.connect(False)  # its kernel would go on answering
             self.note("paused", f"is paused, because {self._pause_cause()}")
         else:
             self.link.connect(True)
-            machine.signal(signal.SIGCONT)
+            machine.set_paused(False)
             self.note("continued", "goes on")
 
     async def _boot(self) -> None:
         supervisor, life = self._supervisor, self.status.life
         if self._last_machine is not None:
             await self._last_machine.gone.wait()
-        self.data.mkdir(mode=0o700, parents=True, exist_ok=True)
-        values = {"VM": self.name, "DATA": str(self.data), "ADDRESS": self.address}
+        values = {"VM": self.name, "DATA": DATA, "ADDRESS": self.address}
         values["FOLDER"] = supervisor.programs.folder
         machine = Machine(self.name, values, self.spec.environment)
-        await machine.start(supervisor.files)
-        async with self._working:
-            await self.link.move_to(machine, values["ADDRESS"])
-        for prepare in supervisor.before_start:
-            await prepare(self, machine)
+        settings = VmSettings(
+            data=str(self.data),
+            mount_point=str(supervisor.places.mount_point),
+            kept=needed_below_run(supervisor.programs.folder),
+            is_root=self.spec.root,
+            delays_syncs=supervisor.delays_syncs,
+        )
+        async with self.data_lock:  # a restore must not replace the folder that is being mounted
+            self.data.mkdir(mode=0o700, parents=True, exist_ok=True)
+            await machine.start(supervisor.files.settings(self.name, settings))
+            async with self._working:
+                for prepare in supervisor.before_start:
+                    await prepare(self, machine)
         self._is_booting, self._last_machine = False, machine
         if self.status.life == life and self._may_boot():
             self.machine, self._life = machine, life
@@ -215,5 +231,11 @@ class Guest:
         async with self._working:
             if self.machine is not None and (address := self.address) != self.link.address:
                 self.machine.values["ADDRESS"] = address
-                await self.link.change_address(address)
-                self.note("address", f"has the address {address}")
+                try:
+                    await self.link.change_address(address)
+                except FusionError as error:
+                    if not self.spec.root:  # else it may have renamed or deleted its card
+                        raise
+                    self.note("address", f"gets the address {address} at its next boot: {error}")
+                else:
+                    self.note("address", f"has the address {address}")

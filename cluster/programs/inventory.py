@@ -45,6 +45,6 @@ class Inventory:
     async def _delete(self, guest: Guest) -> None:
         await guest.until(lambda: not guest.status.host)
         guest.facts.abandon(guest.status.epoch, "its VM was deleted")
-        async with guest.held("its VM was deleted"):
+        async with guest.data_lock, guest.held("its VM was deleted"):
             await asyncio.to_thread(shutil.rmtree, guest.data, ignore_errors=True)
-        guest.note("deleted", "was deleted with its DATA")
+            guest.note("deleted", "was deleted with its DATA")

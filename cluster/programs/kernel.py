@@ -1,8 +1,9 @@
-"""Calls of Linux for namespaces, which Python lacks before 3.12."""
+"""Calls of Linux for namespaces, capabilities and seccomp, which Python lacks."""
 
 from __future__ import annotations
 
 import ctypes
+import errno
 import os
 import signal
 
@@ -10,10 +11,27 @@ MOUNTS, HOST_NAME, IPC = 0x00020000, 0x04000000, 0x08000000
 USERS, PROCESSES, NETWORK = 0x10000000, 0x20000000, 0x40000000
 
 #: Flags of ``mount``.
-NO_SETUID, NO_DEVICES, NO_EXECUTION = 2, 4, 8
-BIND, RECURSIVE, SLAVE = 1 << 12, 1 << 14, 1 << 19
+READ_ONLY, NO_SETUID, NO_DEVICES, NO_EXECUTION = 1, 2, 4, 8
+BIND, MOVE, RECURSIVE, UNBINDABLE, SLAVE = 1 << 12, 1 << 13, 1 << 14, 1 << 17, 1 << 19
 
-_SIGNAL_AT_PARENT_DEATH = 1
+#: NET_BIND_SERVICE, NET_BROADCAST, NET_ADMIN and NET_RAW.
+_NETWORK_CAPABILITIES = range(10, 14)
+
+#: Architectures as seccomp names them, and numbers of system calls in the same order.
+_ARCHITECTURES = {"x86_64": 0xC000003E, "aarch64": 0xC00000B7}
+_CALLS = {
+    "fsync": (74, 82),
+    "fdatasync": (75, 83),
+    "msync": (26, 227),
+    "seccomp": (317, 277),
+    "sync": (162, 81),
+    "sync_file_range": (277, 84),
+    "syncfs": (306, 267),
+    "tgkill": (234, 131),
+}
+
+_SIGNAL_AT_PARENT_DEATH, _DROP_CAPABILITY = 1, 24
+_MACHINE = os.uname().machine
 _LIBC = ctypes.CDLL(None, use_errno=True)
 
 
@@ -35,8 +53,39 @@ def become_user(user: int, group: int) -> None:
     write("/proc/self/gid_map", f"{group} {outer_group} 1")
 
 
-def mount(source: str, target: str, kind: str, flags: int) -> None:
-    _call("mount", os.fsencode(source), os.fsencode(target), kind.encode(), flags, None)
+def keep_only_network_rights() -> None:
+    """Take all other capabilities from the programs that this process executes as root."""
+    for capability in range(64):
+        try:
+            if capability not in _NETWORK_CAPABILITIES:
+                _call("prctl", _DROP_CAPABILITY, capability, 0, 0, 0)
+        except OSError as error:
+            if error.errno != errno.EINVAL:  # the kernel has fewer
+                raise
+
+
+def mount(source: str, target: str, kind: str, flags: int, options: str = "") -> None:
+    paths = os.fsencode(source), os.fsencode(target)
+    _call("mount", *paths, kind.encode(), flags, options.encode() or None)
+
+
+def architecture() -> int:
+    return _ARCHITECTURES[_MACHINE]
+
+
+def call_number(name: str) -> int:
+    """Return the number of a system call. Raises ``OSError`` on other architectures."""
+    if _MACHINE not in _ARCHITECTURES:
+        raise OSError(errno.ENOSYS, f"{name}: its number on {_MACHINE} is not known")
+    return _CALLS[name][[*_ARCHITECTURES].index(_MACHINE)]
+
+
+def system_call(name: str, *arguments: int | bytes) -> int:
+    return _call("syscall", call_number(name), *arguments)
+
+
+def signal_thread(pid: int, thread: int, number: int) -> None:
+    system_call("tgkill", pid, thread, number)
 
 
 def end_with_parent() -> None:
@@ -51,8 +100,9 @@ def write(path: str, text: str) -> None:
         os.close(descriptor)
 
 
-def _call(name: str, *arguments: int | bytes | None) -> None:
+def _call(name: str, *arguments: int | bytes | None) -> int:
     passed = (ctypes.c_ulong(each) if isinstance(each, int) else each for each in arguments)
-    if getattr(_LIBC, name)(*passed) != 0:
+    if (result := int(getattr(_LIBC, name)(*passed))) < 0:
         number = ctypes.get_errno()
         raise OSError(number, f"{name}: {os.strerror(number)}")
+    return result

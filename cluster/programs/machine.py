@@ -12,13 +12,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from itertools import count
-from pathlib import Path
 from typing import Any
 
 from cluster.programs import kernel
 from cluster.programs.init import MOST_BYTES
-from cluster.programs.system_files import SystemFiles
-from cluster.runtime.children import python_command
+from cluster.programs.messages import FromMachine, MachineSettings, SpawnOrder, ToMachine
+from cluster.runtime.children import python_command, users_variables
+from cluster.runtime.hooks import Event
 from fusion.errors import Refused
 from fusion.programs import words
 
@@ -84,6 +84,8 @@ class Machine:
         self.network = -1
         #: Set once all its processes are gone.
         self.gone = asyncio.Event()
+        #: Whether its syncs wait for a write, until ``end_write``; and the call when they begin to.
+        self.wants_write, self.write_wanted = False, Event[[]]()
         self._environment = environment
         self._loop = asyncio.get_running_loop()
         self._numbers = count(1)
@@ -103,9 +105,9 @@ class Machine:
     def is_on(self) -> bool:
         return self._channel.fileno() >= 0
 
-    async def start(self, files: SystemFiles) -> None:
+    async def start(self, settings: MachineSettings) -> None:
         """Make the namespaces, whose network has no links yet. Raises ``Refused``."""
-        await self._ask({"name": self.name, **files.settings()})
+        await self._ask(settings)
         self.network = os.open(f"/proc/{self._parent.pid}/ns/net", os.O_RDONLY)
 
     def expand(self, text: str) -> str:
@@ -134,14 +136,18 @@ class Machine:
         ``Refused`` if it cannot start.
         """
         inherited = {
-            name: value for name, value in os.environ.items() if not name.lower().endswith("_proxy")
+            name: value
+            for name, value in users_variables().items()
+            if not name.lower().endswith("_proxy")
         }
         folder = folder or self.values["DATA"]
         own = {name: self.expand(value) for name, value in self._environment}
         variables = inherited | self.values | {"PWD": folder} | own | dict(environment or {})
-        order = {"run": [*command], "environment": variables, "folder": folder}
+        order = SpawnOrder(
+            kind="spawn", run=[*command], environment=variables, folder=folder, terminal=terminal
+        )
         try:
-            process: Process = await self._ask({**order, "terminal": terminal}, streams)
+            process: Process = await self._ask(order, streams)
         except Refused as error:
             raise Refused(f"{command[0]!r} cannot start in {self.name}: {error}") from None
         return process
@@ -202,20 +208,30 @@ class Machine:
 
     def signal(self, number: int, pid: int = -1) -> None:
         """Send a signal as kill(2) does; by default to all processes. No effect if it is off."""
-        with suppress(OSError):
-            self._channel.send(json.dumps({"id": 0, "signal": number, "pid": pid}).encode())
+        self._tell({"kind": "signal", "signal": number, "pid": pid})
+
+    def set_paused(self, paused: bool) -> None:
+        self._tell({"kind": "pause" if paused else "continue"})
+
+    def measure_disk(self) -> None:
+        """Let each sync wait for a write, until one shows that the disk is healthy."""
+        self._tell({"kind": "measure-disk"})
+
+    def end_write(self, took_s: float, *, is_healthy: bool) -> None:
+        self.wants_write = False
+        self._tell({"kind": "written", "took_s": took_s, "is_healthy": is_healthy})
 
     async def settle(self) -> None:
-        """Return once all earlier signals are sent, or the machine is off."""
+        """Return once all earlier orders are carried out, or the machine is off."""
         with suppress(Refused):
-            await self._ask({"signal": 0, "pid": -1})
+            await self._ask({"kind": "nothing"})
 
     async def wait_until_stopped(self) -> None:
         """Return once SIGSTOP has reached all threads, which may take a while on a busy machine."""
-        processes = Path(f"/proc/{self._parent.pid}/root/proc")
         until_s = self._loop.time() + _STOP_S  # the parent in a vfork never stops
-        while self.is_on and _any_executes(processes) and self._loop.time() < until_s:  # noqa: ASYNC110
-            await asyncio.sleep(0.001)
+        with suppress(Refused):
+            while await self._ask({"kind": "is-executing"}) and self._loop.time() < until_s:  # noqa: ASYNC110
+                await asyncio.sleep(0.001)
 
     def kill(self) -> None:
         """Kill all processes; ``gone`` is set afterwards."""
@@ -231,9 +247,14 @@ class Machine:
             os.close(self.network)
             self.network = -1
 
-    async def _ask(self, order: Mapping[str, object], streams: Sequence[int] = ()) -> Any:
+    def _tell(self, order: ToMachine) -> None:
+        """Send an order that has no answer. No effect if the machine is off."""
+        with suppress(OSError):
+            self._channel.send(json.dumps([0, order]).encode())
+
+    async def _ask(self, order: ToMachine, streams: Sequence[int] = ()) -> Any:
         number = next(self._numbers)
-        packet = json.dumps({"id": number, **order}).encode()
+        packet = json.dumps([number, order]).encode()
         if len(packet) > MOST_BYTES:
             raise Refused(f"command and environment have more than {MOST_BYTES:,} bytes")
         try:
@@ -245,13 +266,18 @@ class Machine:
 
     def _receive(self) -> None:
         try:
-            message = json.loads(self._channel.recv(MOST_BYTES))
+            message: FromMachine = json.loads(self._channel.recv(MOST_BYTES))
         except (OSError, ValueError):
             self.kill()
             return
         if "ended" in message:
-            if (ended := self._processes.pop(message["ended"], None)) is not None:
-                ended.end(message["code"])
+            pid, code = message["ended"]
+            if (ended := self._processes.pop(pid, None)) is not None:
+                ended.end(code)
+            return
+        if "wants_write" in message:
+            self.wants_write = True
+            self.write_wanted()
             return
         answer, process = self._answers.pop(message["id"], None), None
         if "pid" in message:
@@ -262,7 +288,7 @@ class Machine:
         elif "error" in message:
             answer.set_exception(Refused(message["error"]))
         else:
-            answer.set_result(process)
+            answer.set_result(message.get("executes", process))
 
     def _note_end(self) -> None:
         while self.is_on:
@@ -276,14 +302,3 @@ class Machine:
         for process in self._processes.values():
             process.end(KILLED)
         self.gone.set()
-
-
-def _any_executes(processes: Path) -> bool:
-    """Return whether a /proc has a thread that is neither stopped nor dead, beside process 1."""
-    with suppress(OSError):
-        for status in processes.glob("[0-9]*/task/*/stat"):
-            with suppress(OSError):
-                state = status.read_bytes().rpartition(b") ")[2][:1]
-                if status.parent.name != "1" and state not in b"TtZX":
-                    return True
-    return False

@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from cluster.programs import kernel
+from cluster.programs.init.sync_calls import can_hold_syncs
 from cluster.programs.places import ProgramPlaces
 from cluster.programs.system_files import SystemFiles
 from fusion.errors import FusionError, InvalidInput
@@ -43,10 +44,12 @@ def main() -> None:
     files = SystemFiles(places, os.geteuid(), os.getegid())
     kernel.become_user(0, 0)  # before numpy is imported, which starts threads
     kernel.unshare(kernel.NETWORK)
-    asyncio.run(_run(places, files, parent))
+    asyncio.run(_run(places, files, parent, delays_syncs=can_hold_syncs()))
 
 
-async def _run(places: ProgramPlaces, files: SystemFiles, parent: int) -> None:
+async def _run(
+    places: ProgramPlaces, files: SystemFiles, parent: int, *, delays_syncs: bool
+) -> None:
     from cluster.files.datacenter_json import from_json
     from cluster.programs.publishing import forward
     from cluster.programs.requests import PARTS, REQUESTS
@@ -59,7 +62,8 @@ async def _run(places: ProgramPlaces, files: SystemFiles, parent: int) -> None:
             raise InvalidInput(f"the program supervisor has no request {request.name!r}")
         return await REQUESTS[request.name](supervisor, request)
 
-    supervisor = Supervisor(from_json(json.loads(places.datacenter.read_bytes())), places, files)
+    datacenter = from_json(json.loads(places.datacenter.read_bytes()))
+    supervisor = Supervisor(datacenter, places, files, delays_syncs=delays_syncs)
     try:
         await supervisor.start()
         for part in map(supervisor.part, PARTS):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 import time
+import tty
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
@@ -13,6 +14,9 @@ from cluster.runtime.hooks import Event
 
 #: Longer lines are split.
 LONGEST_LINE = 8192
+
+#: Silence after which a line without an end is logged.
+_UNFINISHED_S = 1.0
 
 #: Lines that are kept of each second. More would make the supervisor late with pauses.
 MOST_LINES_S = 5000
@@ -29,17 +33,34 @@ class Output:
         self._second = self._count = 0
 
     def open(self) -> int:
-        """Return a descriptor for processes, whose lines are logged. The caller closes it."""
-        reading, writing = os.pipe()
+        """Return a descriptor for processes, whose lines are logged. The caller closes it.
+
+        It is a terminal, since most programs hold back what they write to a pipe.
+        """
+        reading, writing = os.openpty()
+        tty.setraw(writing)
         loop, rest = asyncio.get_running_loop(), b""
+        unfinished: asyncio.TimerHandle | None = None
+
+        def add_rest() -> None:
+            nonlocal rest
+            self.add([rest] if rest else [])
+            rest = b""
 
         def read() -> None:
-            nonlocal rest
-            chunk = os.read(reading, 1 << 16)
+            nonlocal rest, unfinished
+            try:
+                chunk = os.read(reading, 1 << 16)
+            except OSError:  # all writers have closed it
+                chunk = b""
             *lines, rest = (rest + chunk).split(b"\n")
-            if rest and (not chunk or len(rest) >= LONGEST_LINE):
-                lines, rest = [*lines, rest], b""
-            self._add(lines)
+            self.add(lines)
+            if unfinished is not None:
+                unfinished.cancel()
+            if not chunk or len(rest) > LONGEST_LINE:
+                add_rest()
+            elif rest:
+                unfinished = loop.call_later(_UNFINISHED_S, add_rest)
             if not chunk:
                 loop.remove_reader(reading)
                 os.close(reading)
@@ -47,7 +68,7 @@ class Output:
         loop.add_reader(reading, read)
         return writing
 
-    def _add(self, lines: Sequence[bytes]) -> None:
+    def add(self, lines: Sequence[bytes]) -> None:
         if (second := int(time.monotonic())) != self._second:
             self._second, self._count = second, 0
         room, self._count = MOST_LINES_S - self._count, self._count + len(lines)

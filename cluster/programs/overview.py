@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from cluster.programs.client import SupervisorClient, SupervisorGone
+from cluster.programs.messages import GuestRow
 from fusion.health.verdict import ProgramTroubles
 from fusion.vms.states import vm_id
 
@@ -82,7 +83,7 @@ def _ask(client: SupervisorClient, request: str) -> Any:
         return call.result
 
 
-def _program_row(guest: Mapping[str, Any]) -> Row:
+def _program_row(guest: GuestRow) -> Row:
     is_stopped = guest["state"] == "ended" and guest["guest"] == "stopping"
     state = "stopping" if is_stopped else guest["state"]
     return {

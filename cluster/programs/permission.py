@@ -68,6 +68,8 @@ def command_lines(programs: Programs) -> Iterator[str]:
     for spec in programs.vms:
         variables = [f"{name}={value}" for name, value in spec.environment]
         lines = [quoted([*variables, *spec.run])]
+        if spec.root:
+            lines.append("(root) with rights over the network of its own VM")
         if spec.ready is not None and spec.ready.run:
             lines.append(f"(ready) {quoted(spec.ready.run)}")
         lines += [f"(writes) {quoted([name])}" for name, _ in spec.files]

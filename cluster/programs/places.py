@@ -54,6 +54,11 @@ class ProgramPlaces:
         return self.folder / "etc"
 
     @property
+    def mount_point(self) -> Path:
+        """Empty folder at which each VM assembles its root."""
+        return self.folder / "root"
+
+    @property
     def owners(self) -> Path:
         """Record of the VMs that have programs."""
         return self.folder / "owners.json"

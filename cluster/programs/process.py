@@ -1,4 +1,4 @@
-"""Supervisor as its owner has it: a launcher, a simulation of the library, or an experiment."""
+"""Handle of the supervisor's process, for the launcher, simulation or experiment that owns it."""
 
 from __future__ import annotations
 
@@ -12,15 +12,17 @@ from pathlib import Path
 
 from cluster.files.datacenter_json import to_text
 from cluster.programs.client import SupervisorClient, SupervisorGone
+from cluster.programs.messages import FromOwner, TimeMessage
 from cluster.programs.publishing import listen_at
 from cluster.runtime import wall_clock
 from cluster.runtime.children import python_command
-from fusion.base.names import some_of
+from fusion.chaos.faults.schedule import Fault
 from fusion.errors import Refused
+from fusion.programs.disk_faults import impaired_paths
 from fusion.programs.facts import ListedVm
 from fusion.programs.lanes import Lane
 from fusion.programs.published import Published
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, PresentDatacenter
 
 #: Time for which a launch waits until its programs are ready.
 READY_WITHIN_S = 60.0
@@ -29,7 +31,9 @@ _END_S, _LOOK_S = 10.0, 0.25
 
 
 class SupervisorProcess:
-    """Child process, which ends with this one. ``check_programs`` comes first.
+    """Child process that ends when its parent does, whose pipe to its input then closes.
+
+    Call ``check_programs`` first. ``variables`` replace those of this process.
 
     Raises ``Refused`` if it cannot start.
     """
@@ -73,8 +77,11 @@ class SupervisorProcess:
         self, at_s: float, *, paused: bool, waited_s: float, until_s: float = math.inf
     ) -> None:
         """Send the present instant; see ``EmulatedClock``."""
-        now = {"at_s": at_s, "wall_s": wall_clock.monotonic(), "until_s": until_s}
-        self._send({"time": now | {"paused": paused, "waited_s": waited_s}})
+        wall_s = wall_clock.monotonic()
+        now = TimeMessage(
+            at_s=at_s, wall_s=wall_s, until_s=until_s, paused=paused, waited_s=waited_s
+        )
+        self._send({"time": now})
 
     def set_inventory(self, vms: Iterable[ListedVm]) -> None:
         """Send all VMs that the VRM has."""
@@ -82,15 +89,23 @@ class SupervisorProcess:
 
     def set_lanes(self, lanes: Iterable[Lane], due_wall_s: float) -> None:
         """Send all faults of the service plane, as they are since a monotonic instant."""
-        self._send({"lanes": [asdict(lane) for lane in lanes], "due_wall_s": due_wall_s})
+        self._send({"lanes": ([asdict(lane) for lane in lanes], due_wall_s)})
+
+    def set_storage_faults(self, active: Sequence[Fault], datacenter: PresentDatacenter) -> None:
+        """Send the hosts whose storage the ``active`` faults stall or delay."""
+        hosts = {host for each in active for host, _ in impaired_paths(each, datacenter, active)}
+        self._send({"impaired_hosts": [*hosts]})
+
+    def confirm_faults(self, wall_s: float) -> None:
+        """Send that it has all faults from before a monotonic instant."""
+        self._send({"faults_sent_s": wall_s})
 
     def wait_until_ready(self) -> str:
         """Wait for the programs of VMs that are on; return a message on those that are not ready.
 
         Raises ``SupervisorGone``, also when another thread closes it.
         """
-        unready = self.client.ask("wait-until-ready", timeout_s=READY_WITHIN_S)
-        return f"the programs of {some_of(unready)} are not ready" if unready else ""
+        return str(self.client.ask("wait-until-ready", timeout_s=READY_WITHIN_S))
 
     async def watch(self) -> None:
         """Raise ``SupervisorGone`` once it has ended."""
@@ -98,7 +113,7 @@ class SupervisorProcess:
             self.check()
             await asyncio.sleep(_LOOK_S)
 
-    def _send(self, message: dict[str, object]) -> None:
+    def _send(self, message: FromOwner) -> None:
         with suppress(SupervisorGone):  # ``check`` reports that
             self._feed.send(message)
 

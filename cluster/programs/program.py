@@ -7,7 +7,7 @@ import os
 import signal
 from contextlib import suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from cluster.programs.contacts import attempt
 from cluster.programs.machine import Machine, Process
@@ -27,6 +27,9 @@ _READY_EVERY_S, _READY_TIMEOUT_S = 0.1, 5.0
 #: Starts after which a launch no longer waits for a program that keeps ending.
 _TRIES = 3
 
+#: Its output is a terminal, but nobody is there to see colours or to turn pages.
+_PLAIN_OUTPUT = {"TERM": "dumb", "NO_COLOR": "1", "PAGER": "cat"}
+
 #: Least time between two starts.
 _LEAST_DELAY_S = 0.1
 
@@ -36,7 +39,7 @@ class Program:
 
     def __init__(self, supervisor: Supervisor, guest: Guest) -> None:
         self.starts = 0
-        self.is_ready = False
+        self.is_ready = self.was_ready = False
         #: Exit code of its last end; negative: the signal that ended it.
         self.exit_code: int | None = None
         self._supervisor = supervisor
@@ -61,9 +64,6 @@ class Program:
         """Whether it has ended for good, or again and again."""
         again = self._guest.spec.restart.follows(self.exit_code or 0)
         return self._has_ended and (self.starts >= _TRIES or not again)
-
-    def describe(self) -> dict[str, Any]:
-        return {"state": self.state, "starts": self.starts, "exit_code": self.exit_code}
 
     def start(self, machine: Machine) -> None:
         self._tasks.append(self._supervisor.spawn(self._keep_running(machine)))
@@ -110,6 +110,7 @@ class Program:
             process = self._process = await self._spawn(machine)
         except (Refused, OSError) as error:
             guest.note("failed", f"cannot start its program: {error}")
+            guest.output.add([f"[{error}]".encode(errors="replace")])
             return CANNOT_START, "cannot start"
         guest.note("started", "has started its program")
         self._supervisor.report(guest, "program.started", "has started its program")
@@ -129,7 +130,9 @@ class Program:
         output = guest.output.open()
         with open(os.devnull) as nothing, open(output, "wb"):  # noqa: ASYNC230, PTH123
             streams = nothing.fileno(), output, output
-            return await machine.spawn(machine.command(guest.spec.run), streams)
+            own = dict(guest.spec.environment)
+            plain = {name: value for name, value in _PLAIN_OUTPUT.items() if name not in own}
+            return await machine.spawn(machine.command(guest.spec.run), streams, environment=plain)
 
     async def _wait_until_ready(self, machine: Machine) -> None:
         guest, addresses = self._guest, self._supervisor.addresses.by_vm
@@ -138,7 +141,7 @@ class Program:
             while await attempt(contact, machine, addresses, _READY_TIMEOUT_S):
                 await self._execute_for(_READY_EVERY_S)
         if not self._stops:
-            self.is_ready = True
+            self.is_ready = self.was_ready = True
             guest.note("ready", "has a program that is ready")
             if contact is not None:
                 self._supervisor.report(guest, "program.ready", "has a program that is ready")
@@ -168,7 +171,7 @@ class Program:
 
 
 def _write_if_missing(file: Path, text: str) -> None:
-    if not file.exists():
+    if not (file.is_symlink() or file.exists()):  # a link may lead somewhere only in its VM
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(text, encoding="utf-8")
 

@@ -7,9 +7,9 @@ import time
 from dataclasses import dataclass
 from itertools import count
 from pathlib import Path
-from typing import Any
 
 from cluster.programs.guest import Guest
+from cluster.programs.messages import FromHost, GuestEvent, ToHost
 from cluster.programs.server import Request
 from cluster.programs.supervisor import Supervisor
 from cluster.runtime.hooks import Event
@@ -37,7 +37,7 @@ class Sources:
     def __init__(self, supervisor: Supervisor) -> None:
         self._supervisor = supervisor
         #: Called with each message and its source, before guests follow it.
-        self.received = Event[[str, dict[str, Any]]]()
+        self.received = Event[[str, FromHost]]()
         self._numbers = count(1)
         self._feeds: dict[str, Request] = {}  # the last one of each host
         self._watched: dict[str, _Watched] = {}  # by source
@@ -48,9 +48,13 @@ class Sources:
     def _report(self, guest: Guest, kind: str, text: str, severe: bool) -> None:
         """Have the host of ``guest`` send an event to the VRM."""
         host = guest.status.host
-        if (feed := self._feeds.get(host)) is not None:
-            event = {"host": host, "number": guest.number, "kind": kind, "predicate": text}
-            feed.send({"event": event | {"severe": severe}})
+        event = GuestEvent(host=host, number=guest.number, kind=kind, predicate=text, severe=severe)
+        self.send(guest, {"event": event})
+
+    def send(self, guest: Guest, message: ToHost) -> None:
+        """Send a message to the host of ``guest``, if it has one."""
+        if (feed := self._feeds.get(guest.status.host)) is not None:
+            feed.send(message)
 
     async def follow(self, feed: Request) -> None:
         """Take the messages of a ``FactFeed`` until its process ends."""
@@ -60,12 +64,15 @@ class Sources:
             self._watching = self._watching or self._supervisor.spawn(self._watch())
         try:
             while (message := await feed.receive()) is not None:
-                self._take(source, message, feed)
-                self._follow_facts(message["due_wall_s"])
+                if "written" in message:  # these are frequent, and change no guest
+                    self.received(source, message)
+                else:
+                    self._take(source, message, feed)
+                    self._follow_facts(message["due_wall_s"])
         finally:
             self._lose(source)
 
-    def _take(self, source: str, message: dict[str, Any], feed: Request) -> None:
+    def _take(self, source: str, message: FromHost, feed: Request) -> None:
         supervisor = self._supervisor
         self.received(source, message)
         moved = False
@@ -124,7 +131,7 @@ class Sources:
                     self._take(source, {"hangs": True}, watched.feed)
                     self._follow_facts(looked_s)
                 elif watched.is_stopped:  # its leases may have ended, so its last facts are void
-                    watched.feed.send({"repeat": True})
+                    watched.feed.send(ToHost(repeat=True))
                 watched.is_stopped = state in "Tt"
 
 

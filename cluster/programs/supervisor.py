@@ -35,11 +35,20 @@ LATE_S = 0.1
 class Supervisor:
     """Lives in one event loop. ``datacenter`` is that of the launch."""
 
-    def __init__(self, datacenter: Datacenter, places: ProgramPlaces, files: SystemFiles) -> None:
+    def __init__(
+        self,
+        datacenter: Datacenter,
+        places: ProgramPlaces,
+        files: SystemFiles,
+        *,
+        delays_syncs: bool,
+    ) -> None:
         self.datacenter = LaunchedDatacenter(datacenter)
         self.programs = datacenter.programs or Programs()
         self.places = places
         self.files = files
+        #: Whether the kernel lets syncs of programs wait for the model's disks.
+        self.delays_syncs = delays_syncs
         self.clock = EmulatedClock()
         self.addresses = Addresses(datacenter)
         #: VMs with a program, by the names that they had at first.
@@ -79,7 +88,7 @@ class Supervisor:
         """Make the bridge, the clients' machine and all links. Raises ``FusionError``."""
         self.places.clients.mkdir(exist_ok=True)
         self.publish_addresses()
-        await self.clients.start(self.files)
+        await self.clients.start(self.files.settings(CLIENTS))
         await make_bridge()
         await self.clients_link.create()
         await self.clients_link.move_to(self.clients, CLIENT_ADDRESS)

@@ -7,8 +7,8 @@ import pwd
 import re
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Any
 
+from cluster.programs.messages import MachineSettings, VmSettings
 from cluster.programs.places import ProgramPlaces
 
 #: User and group of programs that root has launched; some refuse to run as root.
@@ -28,6 +28,7 @@ class SystemFiles:
         self._places = places
         self._user, self._group = user or _NOT_ROOT, group or _NOT_ROOT
         places.etc.mkdir(exist_ok=True)
+        places.mount_point.mkdir(exist_ok=True)
         texts = {"hosts": "", "resolv.conf": ""}
         texts["nsswitch.conf"] = re.sub(r"(?m)^hosts:.*", "hosts: files", _text("nsswitch.conf"))
         try:
@@ -49,15 +50,28 @@ class SystemFiles:
         with (self._places.etc / "hosts").open("r+b") as file:
             file.write(text.ljust(os.fstat(file.fileno()).st_size, b"\n"))
 
-    def settings(self) -> dict[str, Any]:
+    def settings(self, machine: str, vm: VmSettings | None = None) -> MachineSettings:
         """Return the settings of the first process of a machine."""
         run = self._places.run_folder.resolve()
         return {
+            "kind": "start",
+            "name": machine,
+            "vm": vm,
             "user": self._user,
             "group": self._group,
             "files": [(str(self._places.etc / name), f"/etc/{name}") for name in self._names],
             "empty": [it for it in _EMPTY if Path(it).is_dir() and not run.is_relative_to(it)],
         }
+
+
+def needed_below_run(folder: str) -> list[str]:
+    """Return the folders below /run that VMs keep: that of the file, and those of the user.
+
+    Some systems have their programs or removable disks there.
+    """
+    named = (folder, *os.get_exec_path(), *(os.environ.get(it, "") for it in ("HOME", "TMPDIR")))
+    paths = {each for path in map(Path, filter(None, named)) for each in (path, path.resolve())}
+    return sorted(str(it) for it in paths if Path("/run") in it.parents and os.access(it, os.X_OK))
 
 
 def _text(name: str) -> str:

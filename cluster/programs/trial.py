@@ -15,7 +15,8 @@ from cluster.programs import kernel
 
 def main() -> int:
     try:
-        kernel.become_user(0, 0)
+        kernel.become_user(0, 0)  # as the supervisor does
+        kernel.become_user(0, 0)  # and the first process of a machine
         kernel.unshare(kernel.NETWORK | kernel.PROCESSES | kernel.MOUNTS | kernel.HOST_NAME)
         if sys.argv[1:]:
             os.execv(sys.argv[1], sys.argv[1:])

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ipaddress import IPv4Network
+from ipaddress import IPv4Address, IPv4Network
 
 from fusion.networks.vm_cards import cards_of, group_of
 from fusion.spec import Datacenter
@@ -10,6 +10,11 @@ from fusion.spec import Datacenter
 #: Private ranges, those for benchmarks, and that of the clients.
 _USUAL = ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "198.18.0.0/15", "203.0.113.0/24")
 _SPARE = ("10.76.0.0/14", "172.28.0.0/14", "198.18.0.0/15")
+
+
+def mac_of(address: str) -> str:
+    """Return the MAC address for an IPv4 address. So no table of neighbours is ever wrong."""
+    return f"02:4d:{IPv4Address(address).packed.hex(':')}"
 
 
 class Addresses:

@@ -1,4 +1,4 @@
-"""Faults that stall or delay the disks of VMs. Real programs go on writing to theirs."""
+"""Faults that stall or delay the disks of VMs."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from fusion.chaos.faults.shared_planes import plane_cuts
 from fusion.chaos.faults.uplinks import link_state, uplinks_of
 from fusion.spec import Datacenter, PresentDatacenter
 
-KEEP_WRITING = "real programs keep writing to their disks until their VM is frozen"
+KEEP_WRITING = "this kernel cannot hold syncs, so real programs keep writing until they are frozen"
 
 _OF_STORES = (PartyRole.ARRAY, PartyRole.ARRAY_NODE, PartyRole.DATASTORE)
 

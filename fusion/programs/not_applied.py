@@ -26,7 +26,7 @@ _OF_FAULTS = {
 MODEL_ONLY = frozenset(_OF_FAULTS) - {FaultKind.GUEST_MEMORY_HOG}
 
 
-def not_applied(datacenter: Datacenter, faults: Iterable[str]) -> Iterator[str]:
+def not_applied(datacenter: Datacenter, faults: Iterable[str], delays_syncs: bool) -> Iterator[str]:
     """Yield a clause for each effect of ``datacenter`` and of the kinds ``faults``."""
     programs, kinds = datacenter.programs, set(faults)
     ours = [vm.spec for vm in datacenter.vms if programs and programs.of(vm.spec.name)]
@@ -35,7 +35,12 @@ def not_applied(datacenter: Datacenter, faults: Iterable[str]) -> Iterator[str]:
     yield "the speed of vCPUs and their steal time"
     if limited := [spec.name for spec in ours if spec.cpu.limit_mhz < math.inf]:
         yield f"the processor limit of {format_names(limited, _NAMED)}"
-    yield "the sizes and speeds of memory and disks"
+    yield "the sizes of memory and disks, and the speed of memory"
+    if delays_syncs:
+        yield "delays of reads, and of writes without a call to sync (O_DSYNC, O_SYNC, io_uring)"
+    else:
+        yield "all delays of disks, since this kernel cannot hold syncs"
+    yield "the loss of unsynced writes, which survive a power cut"
     yield from (clause for kind, clause in _OF_FAULTS.items() if kind in kinds)
 
 
@@ -49,4 +54,8 @@ def spared_vms(
 
 def why_spared(kind: FaultKind) -> str:
     """Return the reason why a fault of ``kind`` does not reach real programs."""
+    if kind is FaultKind.FULL_DATASTORE:
+        return (
+            "real programs keep writing until their VM is frozen, since DATA takes no space there"
+        )
     return f"real programs do not get {_OF_FAULTS[kind]}" if kind in MODEL_ONLY else KEEP_WRITING

@@ -52,6 +52,7 @@ class ProgramSpec:
     stop_timeout_s: float = 5.0  # from SIGTERM to SIGKILL
     environment: tuple[tuple[str, str], ...] = ()
     files: tuple[tuple[str, str], ...] = ()
+    root: bool = False  # whether it may configure the network of its VM
 
 
 @dataclass(frozen=True, slots=True)

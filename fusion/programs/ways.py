@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import permutations
 
 from fusion.chaos.faults.uplinks import Uplink
-from fusion.networks.gateway import GATEWAY, GATEWAY_PORT
+from fusion.networks.gateway import CLIENT_ADDRESS, GATEWAY, GATEWAY_PORT
 from fusion.networks.shaping.settings import UNSHAPED, PortShaping
 from fusion.networks.switching.ports import Port
 from fusion.programs.lanes import Lane
@@ -25,10 +25,22 @@ class End:
     host: str
     port: Port | None = None
     view: SwitchView | None = None
+    address: str = field(default="", kw_only=True)
 
     @staticmethod
     def of_clients(link: str) -> End:
-        return End(link, GATEWAY, GATEWAY_PORT)
+        return End(link, GATEWAY, GATEWAY_PORT, address=CLIENT_ADDRESS)
+
+    @property
+    def bound_addresses(self) -> tuple[str, ...]:
+        """Addresses from which it may send under IP-MAC binding; empty without that."""
+        if self.view is None or self.port is None or not self.view.knows(self.port):
+            return ()
+        is_bound = self.port.ip_mac_binding
+        if is_bound is None:
+            is_bound = self.view.config.port_groups[self.port.group].ip_mac_binding
+        own = filter(None, (self.address, *self.port.addresses))
+        return tuple(dict.fromkeys(own)) if is_bound else ()
 
     @property
     def shaping(self) -> PortShaping:
@@ -39,7 +51,7 @@ class End:
 
 
 @dataclass(frozen=True, slots=True)
-class Narrows:
+class Bottleneck:
     """Lane or slow uplink, whose bandwidth all ways through it share."""
 
     name: str
@@ -54,7 +66,7 @@ class Way:
     receiver: str
     passage: Passage | None
     lane: Lane
-    narrows: tuple[Narrows, ...] = ()
+    bottlenecks: tuple[Bottleneck, ...] = ()
 
 
 def ways_between(
@@ -69,13 +81,13 @@ def ways_between(
     for one, other in permutations(ends, 2):
         lane = by_hosts.get((one.host, other.host)) or Lane(one.host, other.host)
         passage = None if lane.is_cut else Passage() if cards_bps is None else _passage(one, other)
-        narrows = [Narrows(f"{lane.source} {lane.target}", lane.bandwidth_bps)]
+        bottlenecks = [Bottleneck(f"{lane.source} {lane.target}", lane.bandwidth_bps)]
         for host, nic, direction in passage.crossings if passage else ():
             view = one.view if host == one.host else other.view
             share = view.links.shares.get(Uplink(host, nic), 0.0) if view else 0.0
             bandwidth_bps = share * (cards_bps or {}).get(Uplink(host, nic), 0.0)
-            narrows.append(Narrows(f"{host} {nic} {direction}", bandwidth_bps))
-        limited = tuple(each for each in narrows if each.bandwidth_bps)
+            bottlenecks.append(Bottleneck(f"{host} {nic} {direction}", bandwidth_bps))
+        limited = tuple(each for each in bottlenecks if each.bandwidth_bps)
         ways.append(Way(one.link, other.link, passage, lane, limited))
     return ways
 

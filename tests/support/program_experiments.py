@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import shutil
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from cluster.programs.permission import check_machine
+from cluster.programs.tools import find_tool
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.simulated_experiment import carry_out
 from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, Judgement
@@ -18,6 +18,7 @@ from fusion.errors import Refused
 _NEEDED = {
     "etcd": ("etcd", "etcdctl"),
     "redis": ("redis-server", "redis-cli"),
+    "keepalived": ("keepalived", "haproxy"),
     "patroni": ("etcd", "patroni", "psql"),
 }
 
@@ -36,7 +37,7 @@ def allowed(loaded: Loaded) -> Loaded:
         return loaded
     need_namespaces()
     name = loaded.datacenter.name
-    missing = [program for program in _NEEDED.get(name, ()) if shutil.which(program) is None]
+    missing = [program for program in _NEEDED.get(name, ()) if find_tool(program) is None]
     if name == "patroni" and not any(Path("/usr/lib/postgresql").glob("*/bin/postgres")):
         missing.append("postgres")
     if missing:

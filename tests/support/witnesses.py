@@ -14,6 +14,7 @@ import pytest
 
 from cluster import Datacenter
 from cluster.programs.client import SupervisorClient
+from cluster.programs.init import DATA
 from cluster.programs.logs import read_log
 from cluster.programs.permission import check_machine
 from fusion.errors import Refused
@@ -115,7 +116,14 @@ class Witness:
         return [it for it in entries if it["vm"] == self.name and it["kind"] in kinds]
 
     def processes(self) -> dict[int, str]:
-        return processes_with(str(self.data))
+        """Return the states of the processes that have its folder mounted."""
+        found = {}
+        for pid, state in processes_with(DATA).items():
+            with suppress(OSError):
+                mounts = Path(f"/proc/{pid}/mountinfo").read_text().replace("//deleted", "")
+                if f"/{Path(*self.data.parts[-4:])} {DATA} " in mounts:
+                    found[pid] = state
+        return found
 
     def wait_until_stopped(self) -> None:
         """Wait until the kernel has stopped the program and its child."""

@@ -15,6 +15,7 @@ from cluster.api.values import Duration
 from cluster.api.worlds.driver import Driver
 from cluster.programs.client import SupervisorClient, SupervisorGone
 from cluster.programs.commands import Command, capture
+from cluster.programs.init import DATA
 from cluster.programs.tail import printable
 from fusion.errors import InvalidInput, NotFound
 from fusion.units import format_duration
@@ -51,7 +52,7 @@ def execute(
     if not isinstance(given, str | bytes):
         raise InvalidInput(f"input: {given!r} is neither a string nor bytes")
     folder = "" if cwd is None else values.path(cwd, "cwd").absolute()
-    if isinstance(folder, Path) and not folder.is_dir():
+    if isinstance(folder, Path) and not (folder.is_dir() or (vm and folder.is_relative_to(DATA))):
         raise InvalidInput(f"cwd: {folder} is not a folder")
     wanted = Command(words, vm, _variables({} if env is None else env), str(folder))
     client = SupervisorClient(programs_folder(driver))

@@ -11,6 +11,7 @@ import grpc
 from cluster.api.connection import Connection, only
 from cluster.api.errors import Unreachable
 from cluster.api.operations.rows import Row
+from cluster.programs.client import SupervisorClient
 from cluster.rpc.errors import error_of
 from cluster.rpc.v1 import power_pb2, power_pb2_grpc
 from cluster.runtime.faults import HealResult, StartedFault
@@ -86,6 +87,8 @@ async def crash_host(connection: Connection, host: str) -> None:
         await stub.Off(power_pb2.PowerRequest(host=host, by_operator=True), timeout=POWER_CUT_S)
     except grpc.aio.AioRpcError as failure:
         raise error_of(failure) from None
+    if (folder := connection.deployment.programs_folder) is not None:
+        SupervisorClient(folder).settle()
 
 
 def shortfall(started: StartedFault) -> str:

@@ -10,7 +10,9 @@ from cluster.live.chaos.site_faults import with_sites
 from cluster.live.run.machines import is_far
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
+from cluster.live.timing.clock import POLL_S
 from cluster.live.timing.shared_clock import clock_of
+from cluster.programs.client import SupervisorClient
 from cluster.runtime.clock import Clock
 from cluster.runtime.faults import HealResult, StartedFault
 from cluster.runtime.injector import Health
@@ -72,6 +74,14 @@ class LiveFaults:
 
     async def heal_left(self) -> list[HealResult]:
         return await self._lasting.heal_left()
+
+    def delays_syncs(self) -> bool:
+        programs = SupervisorClient(Path(self._run.folder))
+        return programs.places.exist and programs.status().get("delays_syncs", False)
+
+    async def settle_programs(self) -> None:
+        # Hosts confirm the beginning of a fault, but find its end only at their next look.
+        await self._lasting.settle_programs(after_s=1.5 * POLL_S)
 
     def holding_time(self) -> AbstractContextManager[object]:
         return self._clock.join("fusion chaos inject")

@@ -22,6 +22,7 @@ from cluster.rpc.v1 import common_pb2, vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
+from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
 from fusion.hosts.chassis import chassis_of
 from fusion.programs.facts import ListedVm
@@ -50,7 +51,7 @@ class RealPrograms:
         await first_failure(
             self.supervisor.watch(),
             self._send_time(),
-            self._send_lanes(),
+            self._send_faults(),
             self._send_inventory(network),
         )
 
@@ -71,20 +72,24 @@ class RealPrograms:
             )
             await asyncio.sleep(_TIME_S)
 
-    async def _send_lanes(self) -> None:
+    async def _send_faults(self) -> None:
         """Follow the recorded faults, as the processes of hosts do."""
         folder, clock = self._record.folder, self._record.clock
         book, links = FaultRegistry(folder), RecordedLinks(partial(load_datacenter, folder), clock)
         sent: list[Lane] = []
+        known: list[Fault] = []
         while True:
             await asyncio.sleep(_TIME_S)
+            looked_s = time.monotonic()  # noqa: TID251 - the supervisor's lateness is real
             with suppress(FusionError):  # a damaged record changes nothing
                 active = book.active(clock.now()) if book.is_used() else []
                 faults = (each.fault for each in (*active, *links.plane_cuts(active)))
                 lanes = lanes_under(faults, clock.now(), lambda it: self._sharing.get(it, [it]))
                 if lanes != sent:
-                    changed_s = time.monotonic()  # noqa: TID251 - the supervisor's lateness is real
-                    self.supervisor.set_lanes(sent := lanes, changed_s)
+                    self.supervisor.set_lanes(sent := lanes, looked_s)
+                if known != (known := [each.fault for each in active]):
+                    self.supervisor.set_storage_faults(known, load_datacenter(folder))
+            self.supervisor.confirm_faults(looked_s)
 
     async def _send_inventory(self, network: Network) -> None:
         revision = ""

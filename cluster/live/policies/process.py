@@ -14,14 +14,15 @@ from contextlib import contextmanager, nullcontext, suppress
 from multiprocessing.connection import Connection
 from pathlib import Path
 
+import structlog
+
 from cluster.live import child_process
 from cluster.live.policies.messages import Answer, Loaded, Question, Setup
 from cluster.live.timing.stopwatch import ProcessStopwatch
-from cluster.runtime.log import Logger
 from fusion.errors import FusionError
 from fusion.units import format_duration
 
-log = Logger(__name__)
+log = structlog.get_logger()
 
 #: Failures in a row after which a process rests, and for how long.
 PATIENCE = 3

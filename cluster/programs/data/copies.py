@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections import defaultdict
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from dataclasses import dataclass
@@ -14,7 +13,7 @@ from pathlib import Path
 from cluster.files.datacenter_json import record_from_json
 from cluster.files.folder_copies import copy_folder, pack, remove_folder
 from cluster.files.output_files import reported
-from cluster.programs.data.owners import Owners, rewrite_paths
+from cluster.programs.data.owners import Owners
 from cluster.programs.data.saved import kept_names
 from cluster.programs.guest import Guest
 from cluster.programs.logs import Entry
@@ -46,7 +45,6 @@ class Copies:
         self._places = supervisor.places
         self._owners = supervisor.part(Owners)
         self._expected: dict[int, _Expected] = {}  # by snapshot
-        self._locks: defaultdict[Guest, asyncio.Lock] = defaultdict(asyncio.Lock)
         supervisor.guest_changed.follow(lambda _: self._use_pauses())
         supervisor.logged.follow(self._note)
 
@@ -72,7 +70,7 @@ class Copies:
         archive, guests = Path(request.arguments["archive"]), [*self._supervisor.guests.values()]
         async with AsyncExitStack() as held:
             for guest in guests:
-                await held.enter_async_context(self._locks[guest])
+                await held.enter_async_context(guest.data_lock)
             for guest in guests:
                 await held.enter_async_context(_at_rest(guest))
             self._owners.write()
@@ -101,7 +99,7 @@ class Copies:
     def _spawn(self, guest: Guest, work: Callable[[], Awaitable[object]]) -> asyncio.Task[str]:
         async def in_turn() -> str:
             try:
-                async with self._locks[guest]:
+                async with guest.data_lock:
                     await work()
             except (OSError, Refused, RecursionError) as error:
                 return str(getattr(error, "strerror", None) or error)
@@ -154,7 +152,6 @@ class Copies:
         try:
             for folder in folders:
                 await _prepare(kept, folder)
-                rewrite_paths(source.spec, folder, source.data, folder)
         except OSError:
             await _remove(*folders)
             raise

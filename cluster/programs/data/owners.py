@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import json
+import re
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
 from cluster.programs.guest import Guest
+from cluster.programs.init import DATA
 from cluster.programs.logs import Entry
 from cluster.programs.supervisor import Supervisor
 from fusion.programs.spec import ProgramSpec
+
+#: Target within the DATA of any VM and run: links of clones led to the disk of their source.
+_OLD_LINK = re.compile(r"/(?:.*/)?(?:run|fusion)-[^/]+/programs/data/[^/]+(.*)")
 
 
 class Owners:
@@ -29,7 +34,8 @@ class Owners:
             record = json.loads(supervisor.places.owners.read_bytes())
             for vm, known in record["vms"].items():
                 await self._resume(vm, **known)
-            self._move_from(record["folder"])
+            if "folder" in record:  # version 0.2 gave programs the real path of DATA
+                self._move_from(record["folder"])
         self.write()
         supervisor.guest_changed.follow(lambda _: self.write())
         supervisor.logged.follow(self._note)
@@ -53,7 +59,7 @@ class Owners:
         for guest in self._supervisor.guests.values():
             known = {"number": guest.number, "ancestor": self.ancestor_of(guest)}
             vms[guest.name] = known | {"deleted": guest in self.deleted}
-        text = json.dumps({"folder": str(places.folder), "vms": vms})
+        text = json.dumps({"vms": vms})
         if text != self._written:
             with suppress(OSError):
                 draft = places.owners.with_suffix(".new")
@@ -78,16 +84,20 @@ class Owners:
         places = self._supervisor.places
         for guest in self._supervisor.guests.values():
             for folder in (guest.data, *places.snapshots(guest.number).glob("*")):
-                rewrite_paths(guest.spec, folder, Path(former), places.folder)
+                _rewrite_paths(guest.spec, folder, Path(former, "data", guest.name))
 
     def _note(self, entry: Entry) -> None:
         if entry["kind"] == "deleted":
             self.deleted.add(self._supervisor.guests[entry["vm"]])
 
 
-def rewrite_paths(spec: ProgramSpec, folder: Path, old: Path, new: Path) -> None:
-    """Replace a path in the ``files`` of a program, or it would write to the folder of another."""
+def _rewrite_paths(spec: ProgramSpec, folder: Path, old: Path) -> None:
+    """Replace the ``old`` path of ``DATA`` in the ``files`` of a program, and in all its links."""
     for name, _ in spec.files:
         file = folder / name
         if file.is_file() and not file.is_symlink() and bytes(old) in (text := file.read_bytes()):
-            file.write_bytes(text.replace(bytes(old), bytes(new)))
+            file.write_bytes(text.replace(bytes(old), DATA.encode()))
+    for link in [*filter(Path.is_symlink, folder.rglob("*"))]:
+        if found := _OLD_LINK.fullmatch(str(link.readlink())):
+            link.unlink()
+            link.symlink_to(DATA + found[1])

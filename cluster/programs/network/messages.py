@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from dataclasses import asdict, replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from cluster.files.datacenter_json import record_from_json, record_to_json
+from cluster.programs.messages import SwitchMessage
 from fusion.chaos.faults.uplinks import LinkState, Uplink
 from fusion.networks.switching.config import NetworkConfig
 from fusion.networks.switching.ports import Port
@@ -26,25 +27,25 @@ class SwitchChanges:
         self._links = LinkState()
         self._ports: dict[int, Port] = {}
 
-    def take(self) -> dict[str, Any]:
+    def take(self) -> SwitchMessage:
         """Return the changes since the last call, as JSON."""
         switches, links = self._facts.switches, self._facts.links.state
         if not switches.enabled or switches.version == self._version:
             return {}
         self._version = switches.version
-        changes: dict[str, Any] = {}
+        changes: SwitchMessage = {}
         if self._config is None:  # the supervisor has no other source for hosts that were added
             hosts = self._facts.hosts
             changes["cards"] = [
-                [it.name, nic.name, nic.link_bps] for it in hosts for nic in it.nics
+                (it.name, nic.name, nic.link_bps) for it in hosts for nic in it.nics
             ]
         if switches.config is not self._config:
             changes["config"] = record_to_json(switches.config)
         if links != self._links:
-            changes["shares"] = [[*uplink, share] for uplink, share in links.shares.items()]
-            changes["switches_down"] = links.switches_down
+            changes["shares"] = [(*uplink, share) for uplink, share in links.shares.items()]
+            changes["switches_down"] = [*links.switches_down]
         ports = switches.first_ports()
-        if new := [[vm, asdict(it)] for vm, it in ports.items() if self._ports.get(vm) != it]:
+        if new := [(vm, asdict(it)) for vm, it in ports.items() if self._ports.get(vm) != it]:
             changes["ports"] = new
         self._config, self._links, self._ports = switches.config, links, ports
         return changes
@@ -61,7 +62,7 @@ class HostsSwitch:
         self._view: SwitchView | None = None
         self._ports: dict[int, Port] = {}
 
-    def add(self, changes: Mapping[str, Any]) -> None:
+    def add(self, changes: SwitchMessage) -> None:
         if "config" in changes:
             self._written, self._config, self._view = changes["config"], None, None
         if "shares" in changes:

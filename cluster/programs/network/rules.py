@@ -1,8 +1,8 @@
 """Rules of nftables for the bridge. They contain names of links and numbers, and no users' text.
 
 Many kernels track no connections on bridges. So security rules apply to the first packet of TCP
-and to requests of ICMP, and a set remembers the exchanges of UDP. ARP always passes: a refusal is
-silence, and ends at once.
+and to requests of ICMP, and a set remembers the exchanges of UDP. ARP passes wherever a way is
+open, whatever the security rules are.
 """
 
 from __future__ import annotations
@@ -11,8 +11,9 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from fusion.networks.switching.config import Protocol
 from fusion.networks.switching.connections import IDLE_S
+from fusion.programs.addresses import mac_of
 from fusion.programs.passages import Passage, refused_ports
-from fusion.programs.ways import Narrows, Way
+from fusion.programs.ways import Bottleneck, End, Way
 
 #: Handle of the queue whose classes delay packets.
 DELAYS = 2
@@ -39,30 +40,39 @@ def delays_of(ways: Sequence[Way]) -> dict[str, list[tuple[float, float]]]:
     return found
 
 
-def bridge_rules(ways: Sequence[Way]) -> str:
+def bridge_rules(ends: Sequence[End], ways: Sequence[Way]) -> str:
     """Return one transaction that replaces all rules. Links without ways reach nobody."""
     delays = delays_of(ways)
-    shared = dict.fromkeys(each for way in ways for each in way.narrows)
-    narrows = {each: f"narrows{number}" for number, each in enumerate(shared)}
-    chains = {name: [_limit(each)] for each, name in narrows.items()}
+    shared = dict.fromkeys(each for way in ways for each in way.bottlenecks)
+    bottlenecks = {each: f"bottlenecks{number}" for number, each in enumerate(shared)}
+    chains = {name: [_limit(each)] for each, name in bottlenecks.items()}
     names: dict[tuple[str, ...], str] = {}  # ways with equal rules share a chain
     verdicts = []
+    addresses = {end.link: end.address for end in ends}
+    open_ways = {(way.sender, way.receiver) for way in ways if way.passage is not None}
     for way in ways:
         if way.passage is not None:
-            rules = (*_on_lane(way, narrows, delays), *_at_ports(way.passage))
-            name = names.setdefault(rules, f"way{len(names)}")
-            chains[name] = [*rules]
-            verdicts.append(f'"{way.sender}" . "{way.receiver}" : goto {name}')
+            rules = (*_on_lane(way, bottlenecks, delays), *_at_ports(way.passage))
+        elif (way.receiver, way.sender) in open_ways and addresses[way.sender]:
+            # Without its answers, a cut of one direction would soon cut both.
+            rules = (f"arp operation reply arp saddr ip {addresses[way.sender]} accept",)
+        else:
+            continue
+        name = names.setdefault(rules, f"way{len(names)}")
+        chains[name] = [*rules]
+        verdicts.append(f'"{way.sender}" . "{way.receiver}" : goto {name}')
     lines = [
         f"add table {_TABLE}",
         f"add set {_TABLE} flows {{ {_FLOWS} }}",
         f"add chain {_TABLE} between {{ type filter hook forward priority 0; policy drop; }}",
+        f"add chain {_TABLE} sent {{ type filter hook prerouting priority 0; }}",
         f"flush table {_TABLE}",  # the set stays
         *(f"add chain {_TABLE} {name}" for name in chains),
     ]
-    chains["between"] = ["ether type arp accept"]
+    connected = {link for pair in open_ways for link in pair}
+    chains["sent"] = [rule for end in ends for rule in _at_sender(end, end.link in connected)]
     if verdicts:
-        chains["between"].append(f"iifname . oifname vmap {{ {', '.join(verdicts)} }}")
+        chains["between"] = [f"iifname . oifname vmap {{ {', '.join(verdicts)} }}"]
     lines += [f"add rule {_TABLE} {name} {rule}" for name, its in chains.items() for rule in its]
     return "".join(f"{line}\n" for line in lines)
 
@@ -77,18 +87,30 @@ def copy_rules(links: Sequence[str]) -> str:
     return "".join(f"{line}\n" for line in lines)
 
 
-def _limit(narrows: Narrows) -> str:
-    rate = max(1, round(narrows.bandwidth_bps / 8))
+def _at_sender(end: End, is_connected: bool) -> Iterator[str]:
+    """Yield the rules that apply before the bridge learns a MAC address, which may be virtual."""
+    sent = f'iifname "{end.link}"'
+    if not is_connected:
+        yield f"{sent} drop"
+    elif bound := end.bound_addresses:
+        allowed = f"{{ 0.0.0.0, {', '.join(bound)} }}"
+        yield f"{sent} ether saddr != {mac_of(bound[0])} drop"
+        yield f"{sent} arp saddr ip != {allowed} drop"
+        yield f"{sent} ip saddr != {allowed} drop"
+
+
+def _limit(bottleneck: Bottleneck) -> str:
+    rate = max(1, round(bottleneck.bandwidth_bps / 8))
     return f"limit rate over {rate} bytes/second burst {_LARGEST_PACKET_BYTES} bytes drop"
 
 
 def _on_lane(
-    way: Way, narrows: Mapping[Narrows, str], delays: Mapping[str, list[tuple[float, float]]]
+    way: Way, bottlenecks: Mapping[Bottleneck, str], delays: Mapping[str, list[tuple[float, float]]]
 ) -> Iterator[str]:
     lane = way.lane
     if lane.loss:
         yield f"{_by_chance(lane.loss)}drop"
-    yield from (f"jump {narrows[each]}" for each in way.narrows)
+    yield from (f"jump {bottlenecks[each]}" for each in way.bottlenecks)
     if lane.duplication:
         yield f"{_by_chance(lane.duplication)}meta mark set 1"
     if lane.latency_s or lane.jitter_s:
@@ -102,6 +124,7 @@ def _by_chance(share: float) -> str:
 
 
 def _at_ports(passage: Passage) -> Iterator[str]:
+    yield "ether type arp accept"  # also on a routed way, since no router stands between machines
     if passage.is_routed:
         yield "ether daddr & 01:00:00:00:00:00 != 00:00:00:00:00:00 drop"
     if passage.isolates_dhcp:

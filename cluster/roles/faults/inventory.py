@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 
@@ -18,7 +18,7 @@ from cluster.runtime.injector import NO_WORKING_GUEST
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
 from fusion.chaos.experiment.selection import Parties
-from fusion.chaos.faults.kinds import FaultSort, PartyRole
+from fusion.chaos.faults.kinds import FaultKind, FaultSort, PartyRole
 from fusion.chaos.faults.reach import RunningVm
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, Refused
@@ -31,9 +31,10 @@ ANSWER_S = 5.0
 
 
 class Inventory:
-    """Asks the VRM on ``network``."""
+    """Asks the VRM on ``network``. ``delays_syncs`` returns whether programs feel their disks."""
 
-    def __init__(self, network: Network) -> None:
+    def __init__(self, network: Network, delays_syncs: Callable[[], bool] = bool) -> None:
+        self._delays_syncs = delays_syncs
         self._vrm = VrmStub(network.channel(VRM))
         self._datastores = DatastoresStub(network.channel(VRM))
         self._running: list[RunningVm] | None = None
@@ -76,8 +77,10 @@ class Inventory:
         """Return the VMs whose model ``fault`` affects, but not their real programs."""
         if datacenter.programs is None:
             return ()
-        vms = None
-        if (paths := impaired_paths(fault, datacenter, others)) or fault.kind in MODEL_ONLY:
+        vms, paths = None, impaired_paths(fault, datacenter, others)
+        if paths and fault.kind is not FaultKind.FULL_DATASTORE and self._delays_syncs():
+            return ()
+        if paths or fault.kind in MODEL_ONLY:
             with suppress(FusionError):
                 vms = await self.running_vms()
         if fault.kind in MODEL_ONLY:

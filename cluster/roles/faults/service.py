@@ -53,6 +53,12 @@ class FaultWorld(Protocol):
 
     async def heal_left(self) -> list[HealResult]: ...
 
+    def delays_syncs(self) -> bool:
+        """Return whether real programs run, whose syncs wait for the model's disks."""
+
+    async def settle_programs(self) -> None:
+        """Return once real programs, if any run, follow the present faults."""
+
     def holding_time(self) -> AbstractContextManager[object]:
         """Return a context in which time waits for this process, so that faults end on time."""
 
@@ -62,7 +68,7 @@ class FaultService:
 
     def __init__(self, world: FaultWorld, network: Network) -> None:
         self._world = world
-        self._inventory = Inventory(network)
+        self._inventory = Inventory(network, world.delays_syncs)
         self._durations: dict[str, asyncio.Task[None]] = {}
         self._healing: dict[str, asyncio.Task[str]] = {}
         self._spared: dict[str, tuple[str, ...]] = {}  # VMs with programs, by fault
@@ -104,6 +110,7 @@ class FaultService:
             await self.end(name)
         elif fault.lasts_s:
             self._durations[name] = self._spawn(self._last(name, fault.lasts_s))
+        await self._world.settle_programs()
         return started
 
     async def under_way(self, *, examined: bool = True) -> list[StartedFault]:
@@ -158,6 +165,7 @@ class FaultService:
         """Return the reason of a failure, or nothing."""
         try:
             await self._world.heal(name)
+            await self._world.settle_programs()
         except FusionError as failure:
             return str(failure)
         finally:

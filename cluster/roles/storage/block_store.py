@@ -61,6 +61,10 @@ class BlockStore:
             if left <= 0:
                 self._fold(where)
 
+    def write_nothing(self, vm_number: int) -> None:
+        """Add a change without an effect, which a standby has to confirm like any other."""
+        self._batch.add("DELETE FROM blocks WHERE 0 AND vm = ?", [(vm_number,)])
+
     def delete(self, where: Where) -> None:
         """Delete all blocks of a volume or a layer."""
         for table in _TABLES:

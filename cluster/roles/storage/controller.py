@@ -161,7 +161,10 @@ class Controller:
 
     def write_in_order(self, write: Write, order: int) -> None:
         """Do the same as ``write``, unless that would undo a later write."""
-        if self.shared.concerns(write.vm_number, write.volume, write.attachment):
+        if not (write.blocks or order):  # the sync of a real program
+            self._volume(write.vm_number, write.volume, write.epoch, write.attachment)
+            self._store.content.write_nothing(write.vm_number)
+        elif self.shared.concerns(write.vm_number, write.volume, write.attachment):
             self.shared.write(write, order, self.write)
         else:
             self._order.apply(write, order, self.write)

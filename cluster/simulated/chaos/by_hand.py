@@ -127,6 +127,13 @@ class SimulatedFaults:
     async def heal_left(self) -> list[HealResult]:
         return []
 
+    def delays_syncs(self) -> bool:
+        return self._world.programs is not None and self._world.programs.delays_syncs
+
+    async def settle_programs(self) -> None:
+        if (programs := self._first._world.programs) is not None:
+            programs.settle()
+
     def holding_time(self) -> AbstractContextManager[object]:
         return nullcontext()
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import select
 from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
 from contextvars import Context
@@ -66,6 +67,9 @@ class WorldPrograms:
         self._feeds: dict[SimulatedProcess, FactFeed] = {}
         self._steps = 0
         self._lanes = WorldLanes(world, supervisor)
+        self._active_faults: list[Fault] = []
+        self.delays_syncs = self.client.status()["delays_syncs"]
+        world.programs = self
         world.fault_proposed.follow(self._check_fault)
         self._is_closed = False
         self._listed: object = None
@@ -86,11 +90,21 @@ class WorldPrograms:
             self.pace.set_paused(paused, self._world.loop.now_s)
             self._send_time()
 
+    def settle(self) -> None:
+        """Return once packets, processes and disks follow the present faults."""
+        with off_guard():
+            self._send_faults()
+            for process, feed in self._feeds.items():
+                if not process.party.frozen:
+                    feed.publish()
+            self.supervisor.confirm_faults(now_s := self._due_wall_s())
+            self.client.settle(now_s)
+
     def close(self) -> None:
         """End all programs; no effect if that is done."""
         if self._is_closed:
             return
-        self._is_closed = True
+        self._is_closed, self._world.programs = True, None
         self._timer.cancel()
         self._world.supply.agent_started.unfollow(self._follow)
         self._world.fault_proposed.unfollow(self._check_fault)
@@ -137,11 +151,28 @@ class WorldPrograms:
         self._timer = loop.call_later(STEP_S, self._step, context=Context())
         self._steps += 1
         with off_guard():
-            self._lanes.send(self.pace)
+            self._send_faults()
             waited_s = self.pace.waited_s
             self.pace.keep(loop.now_s)
             if waited_s != self.pace.waited_s or not self._steps % _EXCHANGE_STEPS:
                 self._exchange()
+            self._receive()
+
+    def _send_faults(self) -> None:
+        self._lanes.send(self.pace)
+        active = [span.fault for span in self._world.faults if span.ended_s is None]
+        if active != self._active_faults:
+            self._active_faults = active
+            self.supervisor.set_storage_faults(active, self._world.datacenter)
+
+    def _receive(self) -> None:
+        waiting, feeds = select.poll(), {}
+        for process, feed in self._feeds.items():
+            if not process.party.frozen:
+                feeds[descriptor := feed.call.connection.fileno()] = feed
+                waiting.register(descriptor, select.POLLIN)
+        for descriptor, _ in waiting.poll(0):
+            feeds[descriptor].receive()
 
     def _exchange(self) -> None:
         try:
@@ -152,9 +183,6 @@ class WorldPrograms:
             return
         self._send_time()
         self._send_inventory()
-        for process, feed in self._feeds.items():
-            if not process.party.frozen:
-                feed.receive()
         self.exchanged()
 
     def _send_time(self) -> None:

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine
 from contextlib import asynccontextmanager, suppress
 from contextvars import Context
-from typing import Any, TypeVar
+from typing import Any, Protocol, TypeVar
 
 import grpc
 
@@ -55,6 +55,14 @@ from fusion.spec import Datacenter, LaunchedDatacenter, PresentDatacenter
 T = TypeVar("T")
 
 
+class RunningPrograms(Protocol):
+    """Real programs of a world, as its faults need them."""
+
+    delays_syncs: bool
+
+    def settle(self) -> None: ...
+
+
 class SimulatedWorld:
     """The roles of the live world, on simulated seams in this process.
 
@@ -98,6 +106,8 @@ class SimulatedWorld:
         self.skipping = Event[[]]()
         #: Called with each fault before it is accepted; followers can raise ``Refused``.
         self.fault_proposed = Event[[Fault]]()
+        #: Its real programs, while they run.
+        self.programs: RunningPrograms | None = None
         #: Called before its processes end with it.
         self.closing = Event[[]]()
         #: Folders of real programs, if the datacenter has any.

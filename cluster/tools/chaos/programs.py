@@ -9,6 +9,8 @@ from typing import Any
 
 from cluster.programs.client import SupervisorClient, SupervisorGone
 from cluster.programs.logs import read_log
+from cluster.programs.messages import GuestRow
+from cluster.programs.readiness import explain_unready
 from cluster.runtime.clock import Clock
 from cluster.simulated.time.guard import off_guard
 from cluster.tools.chaos.file import Loaded
@@ -80,6 +82,10 @@ class ExperimentPrograms:
         await self.attempts()
         self._before = await self._ask("status")
 
+    def delays_syncs(self) -> bool:
+        """Return whether syncs wait for the model's disks; known once a run has begun."""
+        return bool(self._before.get("delays_syncs"))
+
     async def attempts(self) -> ClientRequests:
         """Return the attempts since the last call, with the index of its probe for each."""
         found = await self._ask("probe-attempts", after=self._position)
@@ -99,7 +105,7 @@ class ExperimentPrograms:
             checks=checks,
             pauses=after["pauses"] - before["pauses"],
             waited_s=after["waited_s"] - before["waited_s"],
-            not_applied=tuple(not_applied(self._datacenter, kinds)),
+            not_applied=tuple(not_applied(self._datacenter, kinds, self.delays_syncs())),
         )
         codes = {
             f"{EXIT_CODE}@{it.name}": float(it.exit_code)
@@ -141,7 +147,7 @@ class ExperimentPrograms:
             late_s=max((it["delay_s"] for it in events if it["kind"] == "late"), default=0.0),
         )
 
-    def _unready(self, guests: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
+    def _unready(self, guests: Sequence[GuestRow]) -> list[GuestRow]:
         """Return the guests to wait for. A program that has done its work is not among them."""
         lasting = {vm.spec.name for vm in self._datacenter.vms if vm.lasting}
         return [
@@ -152,20 +158,16 @@ class ExperimentPrograms:
             and (guest["state"], guest["exit_code"]) != ("ended", 0)
         ]
 
-    def _stays_off(self, guest: dict[str, Any]) -> bool:
+    def _stays_off(self, guest: GuestRow) -> bool:
         programs = self._datacenter.programs
         spec = programs and programs.of(guest["vm"])
         return bool(
-            spec and guest["state"] == "ended" and not spec.restart.follows(guest["exit_code"])
+            spec and guest["state"] == "ended" and not spec.restart.follows(guest["exit_code"] or 0)
         )
 
-    def _explain(self, guest: dict[str, Any]) -> str:
+    def _explain(self, guest: GuestRow) -> str:
         with off_guard():
-            last = [it["text"] for it in read_log(self._client.places.log(guest["vm"]))][-1:]
-        facts = [f"its state is {guest['state']}"]
-        facts += [f"its last exit code was {guest['exit_code']}"] * (guest["exit_code"] is not None)
-        facts += [f"its last line was {text[:200]!r}" for text in last]
-        return f"the program of {guest['vm']} is not ready: {', '.join(facts)}"
+            return explain_unready(guest, self._client.places)
 
     async def _ask(self, request: str, *, lasts_s: float = 0.0, **arguments: Any) -> Any:
         """Return the result of a request; ``None`` if one that ``lasts_s`` is interrupted.

@@ -182,7 +182,8 @@ class _ExperimentRun:
         self._disturbed = disturbed
         self._clock = context.clock
         self._observer = _observer(experiment, context)
-        inventory = Inventory(context.network) if context.programs else None
+        programs = context.programs
+        inventory = Inventory(context.network, programs.delays_syncs) if programs else None
         self._faults = RunFaults(experiment, context.present, context.injector, inventory)
         self._looks: list[Measurement] = []
         self._measuring: asyncio.Task[None] | None = None  # the last measurement

@@ -51,6 +51,7 @@ def _program(vm: str, entry: Program, shutdown_s: float) -> ProgramSpec:
         ready=None if entry.ready is None else _ready(entry.ready),
         restart=Restart(entry.restart),
         restart_delay_s=entry.restart_delay,
+        root=entry.root,
         stop_timeout_s=shutdown_s if entry.stop_timeout is None else entry.stop_timeout,
         environment=tuple(entry.environment.items()),
         files=tuple(entry.files.items()),

@@ -141,6 +141,9 @@ class Program(Entry):
     files: dict[Annotated[str, After(_path)], VmText] = {}
     """Contents of files, by their paths inside `${DATA}`. Each file is written before a start if it
     is missing."""
+    root: bool = False
+    """Whether the processes of the VM run as root, with rights over its network and no others.
+    They can then add floating addresses and send raw packets, as keepalived does."""
 
 
 class Probe(Entry):

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from cluster.roles.agent.host.core import AgentCore
 from cluster.roles.agent.networks.host_switches import HostSwitches
 from cluster.roles.agent.networks.links import HostLinks
+from cluster.roles.agent.vms.guest_disks import GuestDisks
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from fusion.fleet.view import FleetView
 from fusion.programs.facts import GuestFact, GuestState
@@ -21,6 +22,7 @@ class GuestFacts:
         #: Network of the guests; read-only.
         self.switches, self.links = switches, links
         self.hosts = core.host_group.specs
+        self.disks = GuestDisks(core, copies)
         self._core = core
         self._copies = copies
 
@@ -48,9 +50,6 @@ class GuestFacts:
         group.viewed.follow(after_view)
         self._copies.changed.follow(changed)
         self.switches.changed.follow(after_ports)
-
-    def now_s(self) -> float:
-        return self._core.clock.now()
 
     def now(self) -> list[GuestFact]:
         """Return the facts of all copies of VMs on these hosts."""

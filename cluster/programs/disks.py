@@ -1,0 +1,78 @@
+"""Part of the supervisor that has hosts carry out the writes for which syncs of programs wait."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable
+from dataclasses import dataclass
+from itertools import count
+
+from cluster.programs.guest import Guest
+from cluster.programs.machine import Machine
+from cluster.programs.messages import FromHost
+from cluster.programs.sources import Sources
+from cluster.programs.supervisor import Supervisor
+
+#: A disk with longer writes is not healthy, and its syncs each wait for a write of their own.
+HEALTHY_WRITE_S = 0.02
+
+#: Pause before a write is sent again to a host that has not had its VM.
+_AGAIN_S = 0.01
+
+
+@dataclass(slots=True)
+class _Disk:
+    machine: Machine
+    place: tuple[str, str] = ("", "")  # the source and the host that have the VM
+    is_impaired: bool = False
+    write: int = 0  # number of the write under way, if there is one
+
+
+class Disks:
+    """Passes each write of a machine to the host of its VM, and again if the VM moves on."""
+
+    def __init__(self, supervisor: Supervisor) -> None:
+        self._sources = supervisor.part(Sources)
+        self._disks: dict[Guest, _Disk] = {}
+        self._impaired: set[str | None] = set()
+        self._numbers = count(1)
+        self._sources.received.follow(self._take)
+        supervisor.guest_changed.follow(self._follow)
+
+    def set_impaired(self, hosts: Iterable[str | None]) -> None:
+        """Name the hosts whose storage has a fault; None stands for all."""
+        self._impaired = set(hosts)
+        for guest in [*self._disks]:
+            self._follow(guest)
+
+    def _follow(self, guest: Guest) -> None:
+        if (machine := guest.machine) is None:
+            self._disks.pop(guest, None)
+            return
+        disk, place = self._disks.get(guest), (guest.facts.source, guest.status.host)
+        if disk is None or disk.machine is not machine:
+            disk = self._disks[guest] = _Disk(machine, place)
+            machine.write_wanted.follow(lambda: self._follow(guest))
+        is_impaired = not self._impaired.isdisjoint((None, guest.status.host))
+        if (place, is_impaired) != (disk.place, disk.is_impaired):
+            machine.measure_disk()
+        if place != disk.place:
+            disk.write = 0  # its former host may never answer
+        disk.place, disk.is_impaired = place, is_impaired
+        if machine.wants_write and not disk.write and guest.status.host:
+            disk.write = next(self._numbers)
+            self._sources.send(guest, {"write": (disk.write, guest.status.host, guest.number)})
+
+    def _take(self, _: str, message: FromHost) -> None:
+        if "written" not in message:
+            return
+        write, took_s = message["written"]
+        for guest, disk in self._disks.items():
+            if disk.write != write:
+                continue
+            disk.write = 0
+            if took_s is None:
+                asyncio.get_running_loop().call_later(_AGAIN_S, self._follow, guest)
+            else:
+                is_healthy = took_s <= HEALTHY_WRITE_S and not disk.is_impaired
+                disk.machine.end_write(took_s, is_healthy=is_healthy)

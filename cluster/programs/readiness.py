@@ -1,0 +1,63 @@
+"""Wait of a launch for its programs, and the reasons why some are not ready."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from contextlib import suppress
+from functools import partial
+from typing import TYPE_CHECKING
+
+from cluster.programs.logs import read_log
+from cluster.programs.messages import GuestRow
+from cluster.programs.places import ProgramPlaces
+from cluster.programs.tail import printable
+from fusion.base.names import some_of
+from fusion.programs.facts import GuestState
+
+if TYPE_CHECKING:
+    from cluster.programs.guest import Guest
+    from cluster.programs.server import Request
+    from cluster.programs.supervisor import Supervisor
+
+#: Time in which a program without the key ``ready`` shows that it fails at its start.
+_TRIAL_S = 0.5
+
+
+async def wait_until_ready(supervisor: Supervisor, request: Request) -> str:
+    """Return a message on the programs that have failed, or take more than ``timeout_s``."""
+    guests = [*supervisor.guests.values()]
+    with suppress(TimeoutError):
+        async with asyncio.timeout(request.arguments["timeout_s"]):
+            for guest in guests:
+                await guest.until(partial(_is_decided, guest))
+    if any(guest.spec.ready is None for guest in guests):
+        await asyncio.sleep(_TRIAL_S)
+    if not (failed := [guest.describe() for guest in guests if _has_failed(guest)]):
+        return ""
+    others = [guest["vm"] for guest in failed[1:]]
+    more = f"; nor are the programs of {some_of(others)}" if others else ""
+    return explain_unready(failed[0], supervisor.places) + more
+
+
+def explain_unready(guest: GuestRow, places: ProgramPlaces) -> str:
+    """Return a sentence with the state of a program, its exit code and its last line."""
+    lines = (printable(entry["text"]) for entry in read_log(places.log(guest["vm"])))
+    facts = [f"its state is {guest['state']}"]
+    facts += [f"its last exit code was {guest['exit_code']}"] * (guest["exit_code"] is not None)
+    facts += [f"its last line was {text[:200]!r}" for text in deque(filter(str.strip, lines), 1)]
+    return f"the program of {guest['vm']} is not ready: {', '.join(facts)}"
+
+
+def _is_decided(guest: Guest) -> bool:
+    is_off = guest.status.state is GuestState.OFF
+    return is_off or guest.program.is_ready or guest.program.is_hopeless
+
+
+def _has_failed(guest: Guest) -> bool:
+    program = guest.program
+    if guest.status.state is GuestState.OFF:
+        return False
+    if guest.spec.ready is not None:
+        return not program.was_ready or not (program.is_ready or program.exit_code == 0)
+    return not program.is_ready if program.exit_code is None else program.exit_code != 0

@@ -1,0 +1,14 @@
+# The backup receives no advertisements, and takes the floating address too. Nobody receives its
+# announcements, so clients stay with the master. It needs --run-programs.
+experiment: the-keepalived-backup-is-cut-off
+question: Do clients notice a backup that has lost its network?
+scenario: keepalived
+settle: 2s
+duration: 20s
+
+faults:
+  - {name: cut, kind: partition, at: 3s, lasts: 12s, targets: {host_of: lb-2}, planes: [service]}
+
+expectations:
+  - errors of page == 0
+  - violations == 0
