@@ -13,5 +13,5 @@ __all__ = ["datacenter"]
 def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
     # Under the name of the entry point, so that pytest does not load that as well.
     if not pluginmanager.is_registered(pytest_fusion):
-        name = pytest_fusion.__name__ if pluginmanager.is_blocked("fusion") else "fusion"
+        name = "datacenter" if pluginmanager.is_blocked("fusion") else "fusion"
         pluginmanager.register(pytest_fusion, name)

@@ -13,6 +13,7 @@ import pytest
 from cluster.live.time_control import TimeControl
 from cluster.programs.client import SupervisorClient
 from cluster.tools.chaos.file import load
+from cluster.tools.chaos.programs import ExperimentPrograms
 from cluster.tools.chaos.report import page, to_json
 from fusion.chaos.experiment.evidence import Evidence, Judgement
 from tests.support.live_launch import brought_up, eventually
@@ -126,7 +127,10 @@ def test_a_pause_of_a_running_datacenter_makes_the_verdict_inconclusive(tmp_path
 
 @pytest.mark.parametrize(
     ("keys", "why"),
-    [({"kind": "array_crash"}, "keep writing"), ({"kind": "slow_host", "percent": 50}, "not get")],
+    [
+        ({"kind": "full_datastore"}, "keep writing"),
+        ({"kind": "slow_host", "percent": 50}, "not get"),
+    ],
 )
 def test_a_fault_that_they_do_not_get_is_no_pass(keys: dict, why: str, tmp_path: Path) -> None:
     faults = [{"at": "200ms", "lasts": "500ms", "targets": "*", **keys}]
@@ -135,3 +139,14 @@ def test_a_fault_that_they_do_not_get_is_no_pass(keys: dict, why: str, tmp_path:
     (fault,) = evidence.run.faults
     assert (fault.missed, evidence.verdict.judgement) == (("web",), Judgement.INCONCLUSIVE)
     assert why in fault.unseen
+
+
+@pytest.mark.parametrize("delays_syncs", [True, False])
+def test_a_fault_of_storage_counts_where_syncs_wait(delays_syncs, tmp_path, monkeypatch) -> None:
+    if not delays_syncs:
+        monkeypatch.setattr(ExperimentPrograms, "delays_syncs", lambda _: False)
+    faults = [{"kind": "array_crash", "at": "200ms", "lasts": "500ms", "targets": "*"}]
+    run = run_once(load(written(tmp_path, faults=faults, duration="1s"))).run
+
+    assert run.faults[0].missed == (() if delays_syncs else ("web",))
+    assert any("O_DSYNC" in clause for clause in run.programs.not_applied) == delays_syncs

@@ -108,7 +108,7 @@ def starting_anew(witness):
 
 def test_a_program_has_a_machine_of_its_own(dc, a):
     seen = a.ask()
-    assert (seen["name"], seen["folder"]) == ("a", str(a.data))
+    assert (seen["name"], seen["folder"]) == ("a", "/vm-data")
     assert seen["greeting"] == "a $HOME ${VM}"
     assert seen["user"] != 0
     assert not seen["has_default_route"]
@@ -165,14 +165,8 @@ def storage_fault(dc, *words, **options):
         return dc.fault(*words, **options)
 
 
-def test_a_fault_of_storage_that_it_would_never_get_is_refused(dc, a):
-    with pytest.raises(Refused, match="real programs keep writing"):
-        dc.fault("slow_link", a.vm.host, planes="storage", latency="400ms")
-    assert not dc.faults
-
-
 def test_the_end_of_a_lease_pauses_it(dc, a):
-    with going_on(a), storage_fault(dc, "partition", a.vm.host, planes="storage"):
+    with going_on(a), dc.fault("partition", a.vm.host, planes="storage"):
         a.wait_until_stopped()
         assert "lease" in a.status["cause"]
         dc.run("100ms")

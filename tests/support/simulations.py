@@ -9,8 +9,10 @@ from typing import Any
 
 from cluster import Datacenter, Site
 from cluster.api.worlds.simulation import Simulation
+from cluster.runtime.embedding import embedded
 from cluster.runtime.parties import VRM
 from cluster.simulated.invariants import Violation
+from cluster.simulated.runs.journal import silence
 from cluster.simulated.world.world import SimulatedWorld
 from fusion import spec
 from tests.support.come_to_rest import come_to_rest
@@ -24,6 +26,15 @@ class _Inspected(Simulation):
         self.found = self._violations
         if not checked:
             self._violations = []  # the watch goes on reporting to the other list
+
+    @contextmanager
+    def turn(self) -> Iterator[None]:
+        """Refuse real clocks and entropy in roles, as commands do and the library cannot."""
+        with super().turn(), embedded(False), silence():
+            yield
+
+    def _shielded(self, work):
+        return work(bool)
 
     def finish(self, settled: bool) -> list[Violation]:
         calm_since_s = self.now()

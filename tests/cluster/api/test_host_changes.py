@@ -141,6 +141,17 @@ def test_a_refused_addition_changes_nothing(
     assert len(dc.hosts) == 3
 
 
+def test_a_dead_host_is_replaced(dc: Datacenter) -> None:
+    host = dc.hosts[next(iter(dc.vms)).host]
+    with dc.fault("host_crash", host):
+        with pytest.raises(Refused):
+            host.remove()
+        dc.wait_until(lambda: all(vm.state == "running" and vm.host != host for vm in dc.vms))
+        host.remove()
+    assert host not in dc.hosts
+    assert dc.hosts.add(host.name).state == "normal"
+
+
 def test_a_removal_needs_maintenance_and_no_rule_about_the_host(dc: Datacenter) -> None:
     host = dc.hosts["cna-3"]
     with pytest.raises(Refused, match="is not in maintenance"):

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from cluster import Datacenter
 from tests.cluster.api.test_datacenter import FILE
 
 TESTS = """
@@ -95,3 +96,57 @@ def test_one_seed_can_be_repeated_with_xdist(tmp_path):
     output = run_pytest(tmp_path, "-n2", "--datacenter-seed=11", "-k", "seeds or fails")
     assert re.findall(r"PASSED \S+test_seeds\[seed=(\d+)\]", output) == ["11"]
     assert "small, simulated, seed 11" in output
+
+
+MERGED = """
+import pytest
+from pytest import mark, param
+pytestmark = mark.datacenter("suite/small.yaml")
+
+@mark.datacenter(name="other", seeds=[1])
+class TestAll:
+    @mark.parametrize("case", ["a", param("b", marks=mark.datacenter(seeds=[5, 6]))])
+    def test_cases(self, datacenter, case, request):
+        assert request.node.name == f"test_cases[seed={datacenter.seed}-{case}]"
+        assert (datacenter.name, len(datacenter.vms)) == ("other", 6)
+
+    def test_late(self, request):
+        request.getfixturevalue("datacenter")
+
+@mark.datacenter("./state", seeds=range(4))
+def test_commands(datacenter, request):
+    datacenter.serve_commands()
+    assert type(datacenter).connect("small").seed == request.node.callspec.params["datacenter"]
+"""
+
+
+def test_marks_merge_and_workers_take_turns_at_a_name(tmp_path):
+    (tmp_path / "test_merged.py").write_text(MERGED)
+    with Datacenter.simulate(FILE) as dc:
+        dc.save_state(tmp_path / "state")
+    output = run_pytest(tmp_path, "-n2", "test_merged.py")
+    cases = sorted(re.findall(r"PASSED \S+test_cases\[seed=(\S+)\]", output))
+    assert cases == ["1-a", "5-b", "6-b"], output
+    assert "seeds: they are needed when tests are collected" in output
+    assert "1 failed, 7 passed" in output
+
+
+@pytest.mark.parametrize(
+    ("options", "has_fixture"),
+    [
+        ("-p no:fusion", False),
+        ("-p cluster.api.pytest_plugin", True),
+        ("-p no:fusion -p cluster.api.pytest_plugin", True),
+    ],
+)
+def test_it_is_switched_by_its_released_names(tmp_path, options, has_fixture):
+    output = run_pytest(tmp_path, *options.split(), "--help")
+    assert ("usage" in output, "--datacenter-seed" in output) == (True, has_fixture)
+
+
+def test_a_project_may_have_a_cluster_of_its_own(tmp_path):
+    (tmp_path / "cluster.py").write_text("OWN = True")
+    tests = "def test_own(): from cluster import OWN\ndef test_fixture(datacenter): pass"
+    (tmp_path / "test_own.py").write_text(tests)
+    output = run_pytest(tmp_path, "test_own.py")
+    assert ("1 passed, 1 error" in output, "hides the emulator" in output) == (True, True)

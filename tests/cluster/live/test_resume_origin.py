@@ -222,6 +222,15 @@ def overwrite_pages(folder: Path) -> None:
         file.write(b"\xff" * 20_000)
 
 
+def forget_the_vrm(folder: Path) -> None:
+    if (manifest := folder / "state.json").exists():
+        tree = json.loads(manifest.read_text())
+        del tree["stores"]["vrm"]
+        manifest.write_text(json.dumps(tree))
+    else:
+        (folder / "vrm.sqlite").unlink()
+
+
 def spoil_a_vm(folder: Path) -> None:
     with closing(sqlite3.connect(folder / "vrm.sqlite")) as store, store:
         store.execute("UPDATE vms SET spec = x'ffff'")
@@ -234,6 +243,8 @@ def spoil_a_vm(folder: Path) -> None:
         (raise_schema, "newer version"),
         (overwrite_pages, "damaged"),
         (spoil_a_vm, "damaged"),
+        (lambda folder: (folder / "san-1.sqlite").write_text(""), "damaged"),
+        (forget_the_vrm, "damaged"),
         (lambda folder: (folder / "vrm.sqlite").write_text("text" * 99), "damaged"),
         (lambda folder: (folder / "datacenter.json").write_text("{"), "damaged"),
     ],

@@ -2,18 +2,18 @@
 
 import asyncio
 import os
+from types import SimpleNamespace
 
 from cluster.programs import logs, output
 from cluster.programs.logs import BoundedLog, read_log
+from tests.support.live_launch import becomes
 
 
-def logged(file, data):
+def logged(file, data, lines):
     async def write():
-        kept, written = output.Output(file, lambda: 1.5), asyncio.Event()
-        kept.written.follow(lambda _: written.set())
-        with os.fdopen(kept.open(), "wb") as pipe:
-            pipe.write(data)
-        await written.wait()
+        with os.fdopen(output.Output(file, lambda: 1.5).open(), "wb", buffering=0) as terminal:
+            await asyncio.to_thread(terminal.write, data)
+            await asyncio.to_thread(becomes, lambda: len([*read_log(file)]), lines)
 
     asyncio.run(write())
     return [entry["text"] for entry in read_log(file)]
@@ -31,10 +31,16 @@ def test_a_log_keeps_its_end(tmp_path, monkeypatch):
 
 def test_long_lines_are_split_and_any_bytes_are_text(tmp_path):
     long = b"x" * (output.LONGEST_LINE + 1)
-    texts = logged(tmp_path / "log", b"a\r\n\n\xff\n" + long + b"\n")
+    texts = logged(tmp_path / "log", b"a\r\n\n\xff\n" + long + b"\n", 5)
     assert texts == ["a", "", "\ufffd", "x" * output.LONGEST_LINE, "x"]
 
 
-def test_a_flood_is_cut_with_a_note(tmp_path):
-    *texts, note = logged(tmp_path / "log", b"y\n" * 20_000)
+def test_a_flood_is_cut_with_a_note(tmp_path, monkeypatch):
+    monkeypatch.setattr(output, "time", SimpleNamespace(monotonic=float))
+    *texts, note = logged(tmp_path / "log", b"y\n" * 20_000, output.MOST_LINES_S + 1)
     assert (len(texts), "left out" in note) == (output.MOST_LINES_S, True)
+
+
+def test_a_line_without_an_end_is_logged_too(tmp_path, monkeypatch):
+    monkeypatch.setattr(output, "_UNFINISHED_S", 0.01)
+    assert logged(tmp_path / "log", b"waiting ...", 1) == ["waiting ..."]

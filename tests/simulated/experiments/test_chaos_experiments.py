@@ -449,7 +449,7 @@ def test_the_alarms_of_each_packaged_experiment_are_documented() -> None:
 
 
 #: These run at the speed of the wall clock.
-WITH_PROGRAMS = [name for name in experiments() if re.search("etcd|patroni|redis", name)]
+WITH_PROGRAMS = [name for name in experiments() if re.search("etcd|keepalived|patroni|redis", name)]
 LONG = ("an-hour-of-random-faults", "a-host-dies-while-others-are-emptied", *WITH_PROGRAMS)
 
 

@@ -1,0 +1,46 @@
+"""The instants at which syncs end, by the writes of the model."""
+
+import pytest
+
+from cluster.programs.init.syncs import SAMPLE_S, SyncQueue
+
+
+@pytest.fixture
+def healthy():
+    queue = SyncQueue()
+    assert queue.begin_write(0.0)
+    queue.end_write(0.001, is_healthy=True)
+    return queue
+
+
+def test_on_a_healthy_disk_a_sync_takes_as_long_as_the_last_write(healthy):
+    healthy.add("a", 1.0)
+    assert (healthy.take_ended(1.0009), healthy.take_ended(1.001)) == ([], ["a"])
+    assert (healthy.next_end_s, healthy.held) == (None, [])
+
+
+@pytest.mark.parametrize(("after_s", "is_due"), [(0.99 * SAMPLE_S, False), (1.01 * SAMPLE_S, True)])
+def test_samples_are_written_only_while_a_program_syncs(healthy, after_s, is_due):
+    assert not healthy.begin_write(after_s)
+    healthy.add("a", after_s)
+    assert healthy.begin_write(after_s) == is_due
+
+
+@pytest.mark.parametrize(("age_s", "ended"), [(0.99 * SAMPLE_S, "ab"), (1.01 * SAMPLE_S, "a")])
+def test_a_late_sample_holds_further_syncs(healthy, age_s, ended):
+    healthy.add("a", 1.0)
+    assert healthy.begin_write(1.0)
+    healthy.add("b", 1.0 + age_s)
+    assert healthy.take_ended(100.0) == [*ended]
+
+
+def test_under_a_fault_each_sync_waits_for_a_write_that_begins_after_it(healthy):
+    healthy.measure_anew()
+    healthy.add("a", 1.0)
+    healthy.add("b", 1.0)
+    assert healthy.begin_write(1.0)
+    healthy.add("c", 1.01)
+    assert (healthy.begin_write(1.01), healthy.take_ended(1.3)) == (False, [])
+    healthy.end_write(0.4, is_healthy=False)
+    assert (healthy.take_ended(1.39), healthy.take_ended(1.4)) == ([], ["a", "b"])
+    assert (healthy.begin_write(1.4), healthy.held) == (True, ["c"])
