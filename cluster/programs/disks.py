@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from itertools import count
 
 from cluster.programs.guest import Guest
@@ -25,7 +25,8 @@ class _Disk:
     machine: Machine
     place: tuple[str, str] = ("", "")  # the source and the host that have the VM
     is_impaired: bool = False
-    write: int = 0  # number of the write under way, if there is one
+    #: Writes of the machine that were sent to ``place``, by their numbers in the messages.
+    sent: dict[int, int] = field(default_factory=dict)
 
 
 class Disks:
@@ -57,22 +58,21 @@ class Disks:
         if (place, is_impaired) != (disk.place, disk.is_impaired):
             machine.measure_disk()
         if place != disk.place:
-            disk.write = 0  # its former host may never answer
+            disk.sent.clear()  # its former host may never answer
         disk.place, disk.is_impaired = place, is_impaired
-        if machine.wants_write and not disk.write and guest.status.host:
-            disk.write = next(self._numbers)
-            self._sources.send(guest, {"write": (disk.write, guest.status.host, guest.number)})
+        for write in sorted(machine.writes - {*disk.sent.values()}) if guest.status.host else ():
+            disk.sent[number := next(self._numbers)] = write
+            self._sources.send(guest, {"write": (number, guest.status.host, guest.number)})
 
     def _take(self, _: str, message: FromHost) -> None:
         if "written" not in message:
             return
-        write, took_s = message["written"]
+        number, took_s = message["written"]
         for guest, disk in self._disks.items():
-            if disk.write != write:
+            if (write := disk.sent.pop(number, None)) is None:
                 continue
-            disk.write = 0
             if took_s is None:
                 asyncio.get_running_loop().call_later(_AGAIN_S, self._follow, guest)
             else:
                 is_healthy = took_s <= HEALTHY_WRITE_S and not disk.is_impaired
-                disk.machine.end_write(took_s, is_healthy=is_healthy)
+                disk.machine.end_write(write, took_s, is_healthy=is_healthy)

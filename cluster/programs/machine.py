@@ -84,8 +84,8 @@ class Machine:
         self.network = -1
         #: Set once all its processes are gone.
         self.gone = asyncio.Event()
-        #: Whether its syncs wait for a write, until ``end_write``; and the call when they begin to.
-        self.wants_write, self.write_wanted = False, Event[[]]()
+        #: Numbers of the writes for which its syncs wait, and the call after each new one.
+        self.writes, self.write_wanted = set[int](), Event[[]]()
         self._environment = environment
         self._loop = asyncio.get_running_loop()
         self._numbers = count(1)
@@ -217,9 +217,9 @@ class Machine:
         """Let each sync wait for a write, until one shows that the disk is healthy."""
         self._tell({"kind": "measure-disk"})
 
-    def end_write(self, took_s: float, *, is_healthy: bool) -> None:
-        self.wants_write = False
-        self._tell({"kind": "written", "took_s": took_s, "is_healthy": is_healthy})
+    def end_write(self, write: int, took_s: float, *, is_healthy: bool) -> None:
+        self.writes.remove(write)
+        self._tell({"kind": "written", "write": write, "took_s": took_s, "is_healthy": is_healthy})
 
     async def settle(self) -> None:
         """Return once all earlier orders are carried out, or the machine is off."""
@@ -275,8 +275,8 @@ class Machine:
             if (ended := self._processes.pop(pid, None)) is not None:
                 ended.end(code)
             return
-        if "wants_write" in message:
-            self.wants_write = True
+        if "write" in message:
+            self.writes.add(message["write"])
             self.write_wanted()
             return
         answer, process = self._answers.pop(message["id"], None), None

@@ -128,6 +128,7 @@ class SignalOrder(TypedDict):
 
 class WriteResult(TypedDict):
     kind: Literal["written"]
+    write: int
     took_s: float
     is_healthy: bool
 
@@ -145,4 +146,4 @@ class FromMachine(TypedDict, total=False):
     pid: int
     executes: bool
     ended: tuple[int, int]  # a process and its exit code
-    wants_write: bool
+    write: int  # number of a write for which syncs wait

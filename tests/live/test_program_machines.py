@@ -12,6 +12,7 @@ import pytest
 from cluster import Datacenter
 from cluster.programs.client import SupervisorClient
 from cluster.programs.init import DATA
+from cluster.simulated.world.saved_states import WorldState
 from tests.support import shared_ray
 from tests.support.live_launch import becomes, eventually
 from tests.support.witnesses import skip_without_namespaces
@@ -263,3 +264,21 @@ def test_a_program_that_fails_at_its_start_is_a_warning():
     broken = vm("app", "import missing", "h1", ready={"tcp": 80}, restart="never")
     with pytest.warns(RuntimeWarning, match="app is not ready.*No module named 'missing'"):
         Datacenter.simulate(FILE | {"vms": [broken]}, run_programs=True).close()
+
+
+def test_a_state_from_when_data_had_its_real_path_resumes(tmp_path):
+    skip_without_namespaces()
+    old, folder = "/gone/run-20260101-000000-1/programs", tmp_path / "programs"
+    (data := folder / "data" / "app").mkdir(parents=True)
+    (data / "conf").write_text(f"dir {old}/data/app/wal")
+    (data / "link").symlink_to(f"{old}/data/source/conf")
+    owners = {"app": {"number": 1, "ancestor": "app", "deleted": False}}
+    (folder / "owners.json").write_text(json.dumps({"folder": old, "vms": owners}))
+    app = vm("app", ECHO, "h1", files={"conf": ""})
+    with Datacenter.simulate(FILE | {"vms": [app]}, run_programs=True) as dc:
+        simulation = dc._driver
+        simulation.in_turn(lambda: WorldState.of(simulation.world)).write(
+            tmp_path / "old", tmp_path
+        )
+    with Datacenter.simulate(tmp_path / "old", run_programs=True) as dc:
+        assert shell(dc.vms["app"], "cat link") == f"dir {DATA}/wal"

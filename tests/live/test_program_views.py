@@ -121,7 +121,7 @@ def test_a_command_has_the_streams_folder_and_variables_of_its_caller(
         )
     assert process.returncode == 7
     inside = dc.vms["web-1"].exec(["sh", "-c", script, "sh", "$HOME"], input=b"in\n")
-    assert inside.stdout == f"in\nweb-1\n{dc.programs['web-1'].data}\n"
+    assert inside.stdout == "in\nweb-1\n/vm-data\n"
     assert (inside.exit_code, inside.stderr) == (7, "of the file $HOME\n")
     given = dc.vms["web-1"].exec(["sh", "-c", "echo $ROLE; pwd"], env={"ROLE": "x"}, cwd=".")
     assert given.stdout == f"x\n{tmp_path}\n"

@@ -128,7 +128,7 @@ class _Init:
         if order["kind"] == "signal":
             send(order["pid"], order["signal"])
         elif order["kind"] == "written":
-            self._queue.end_write(order["took_s"], is_healthy=order["is_healthy"])
+            self._queue.end_write(order["write"], order["took_s"], is_healthy=order["is_healthy"])
         elif order["kind"] == "measure-disk":
             self._queue.measure_anew()
         elif order["kind"] == "pause":
@@ -147,8 +147,8 @@ class _Init:
                 calls.release(new)
         for call in queue.take_ended(now_s):
             calls.release(call)
-        if queue.begin_write(now_s):
-            _send(self._channel, {"wants_write": True})
+        if write := queue.begin_write(now_s):
+            _send(self._channel, {"write": write})
         return None if (end_s := queue.next_end_s) is None else max(0.0, end_s - time.monotonic())
 
     def _report_ends(self) -> None:

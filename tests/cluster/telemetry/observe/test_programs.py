@@ -9,9 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from cluster.live.launch.observers import start_program, wait_until_listening
+from cluster.live.launch.observers import environment_of, start_program, wait_until_listening
 from cluster.live.run import ports, processes, run_state
 from cluster.telemetry.observe import programs
+from cluster.telemetry.observe.grafana import dashboards_yaml
 from cluster.telemetry.observe.programs import Program
 from tests.cluster.cli.test_up import Launch, home, launch
 from tests.support.cli_output import Fusion
@@ -191,3 +192,18 @@ def test_up_says_where_they_are(
         assert "no prometheus" not in said.err
     finally:
         processes.stop(run_state.find("demo").launcher, 5.0)
+
+
+def test_grafana_has_no_administrator_and_none_of_the_users_settings(machine, monkeypatch) -> None:
+    executable(machine / "bin/grafana")
+    monkeypatch.setenv("GF_DATABASE_URL", "postgres://production")
+    found = environment_of(programs.grafana(machine / "run", 17091))
+    assert "GF_DATABASE_URL" not in found
+    assert (found["GF_AUTH_BASIC_ENABLED"], found["GF_AUTH_DISABLE_LOGIN_FORM"]) == (
+        "false",
+        "true",
+    )
+
+
+def test_a_dollar_sign_in_the_path_of_dashboards_is_no_variable() -> None:
+    assert "path: /a/$$HOME\n" in dashboards_yaml(Path("/a/$HOME"))
