@@ -190,7 +190,8 @@ def _reader_of(kind: Any) -> _Reader:
         return lambda value: frozenset(read_items(value))
     if get_origin(kind) is Mapping:
         return _reader_of_mapping(get_args(kind)[1])
-    convert = _SIMPLE.get(kind, kind)
+    is_date = isinstance(kind, type) and issubclass(kind, datetime)  # or freezegun's stand-in
+    convert = _date if is_date else _SIMPLE.get(kind, kind)
 
     def read(value: Any) -> Any:
         if type(value) is kind:
@@ -336,6 +337,10 @@ def _bool(value: object) -> bool:
     return value
 
 
+def _date(value: Any) -> datetime:
+    return datetime.fromisoformat(_text(value))
+
+
 def _float(value: Any) -> float:
     return math.inf if value == "infinite" else float(value)
 
@@ -344,7 +349,6 @@ _SIMPLE: dict[Any, Any] = {
     str: _text,
     bool: _bool,
     float: _float,
-    datetime: lambda value: datetime.fromisoformat(_text(value)),
     bytes: lambda value: base64.b64decode(value, validate=True),
 }
 

@@ -5,9 +5,11 @@ from __future__ import annotations
 import warnings
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from itertools import takewhile
 from pathlib import Path
 
 from cluster.api.sources import Beginning
+from cluster.api.worlds.shield import shielded
 from cluster.api.worlds.simulation import Simulation
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.roles.vrm.api.inspection import VrmInspection
@@ -56,7 +58,8 @@ def simulated(
     try:
         described = world.datacenter
         published = beginning.check_programs(replace(described, speed=speed or described.speed))
-        *_, up = launch_steps(driver)
+        steps = launch_steps(driver)
+        *_, up = shielded(lambda interrupted: [*takewhile(lambda _: not interrupted(), steps)])
         unready = "" if described.programs is None else run_programs(driver, published)
         if message := "; ".join(filter(None, (up.text, unready))):
             warnings.warn(message, RuntimeWarning, stacklevel=4)  # the caller of ``simulate``

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import subprocess
+import sys
 from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -15,7 +17,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from cluster.live.servers import private_files
 from cluster.live.servers.login import CERTIFICATE, FOLDER
-from cluster.runtime import wall_clock
+from cluster.runtime.children import python_command
 
 #: The longest validity that all clients accept: macOS takes 825 days, with the first and the last
 #: second.
@@ -36,7 +38,10 @@ def certificate_of(folder: Path, *names: str, server: str = FOLDER) -> Certifica
     It is created unless there is a good one.
     """
     files = CertificateFiles(folder / server / CERTIFICATE, folder / server / "key.pem")
-    if not (files.key.exists() and _is_accepted(files.certificate)):
+    if datetime.__module__ != "datetime":
+        # freezegun's date is not that of OpenSSL, and cryptography would keep its class for good.
+        subprocess.run(python_command(__name__, folder, server, *names), check=True)
+    elif not (files.key.exists() and _is_accepted(files.certificate)):
         _create(files, names)
     return files
 
@@ -49,12 +54,7 @@ def _is_accepted(file: Path) -> bool:
     except (OSError, ValueError, x509.ExtensionNotFound):
         return False
     begin, end = certificate.not_valid_before_utc, certificate.not_valid_after_utc
-    return purpose == _PURPOSE and begin <= _now() < end and end - begin <= _VALID
-
-
-def _now() -> datetime:
-    """Return the date by which OpenSSL checks, also in a test that has frozen Python's."""
-    return datetime.fromtimestamp(wall_clock.unix(), UTC)
+    return purpose == _PURPOSE and begin <= datetime.now(UTC) < end and end - begin <= _VALID
 
 
 def _name(text: str) -> x509.GeneralName:
@@ -67,7 +67,7 @@ def _name(text: str) -> x509.GeneralName:
 def _create(files: CertificateFiles, names: Iterable[str]) -> None:
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "fusion datacenter")])
-    begin = _now() - _LATE_CLOCKS
+    begin = datetime.now(UTC) - _LATE_CLOCKS
     valid_for = [x509.DNSName("localhost"), *map(_name, names)]
     certificate = (
         x509.CertificateBuilder()
@@ -86,3 +86,7 @@ def _create(files: CertificateFiles, names: Iterable[str]) -> None:
     encoding, form = serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8
     private_files.write(files.key, key.private_bytes(encoding, form, plain))
     files.certificate.write_bytes(certificate.public_bytes(encoding))
+
+
+if __name__ == "__main__":
+    certificate_of(Path(sys.argv[1]), *sys.argv[3:], server=sys.argv[2])

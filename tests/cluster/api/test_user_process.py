@@ -138,6 +138,23 @@ def test_ports_serve_and_time_passes_under_freezegun(dc):
         assert tool.ask(f"{tool.site}/vms")["total"] == 6
 
 
+FROZEN_FIRST = f"""
+import contextlib, sys, freezegun
+from cluster import Datacenter
+for time in (freezegun.freeze_time("2001-01-01"), contextlib.nullcontext()):
+    with time, Datacenter.simulate({FILE} | dict(starts_at="2026-03-02 08:00")) as dc:
+        dc.time.pause(), dc.serve_rest(), dc.serve_commands()
+        with Datacenter.connect() as connected, Datacenter.simulate(dc.save_state("s")) as resumed:
+            print(len(connected.vms), len(resumed.vms))
+"""
+
+
+def test_a_first_use_under_freezegun_leaves_no_frozen_class_behind(tmp_path, monkeypatch):
+    monkeypatch.setenv("FUSION_HOME", str(tmp_path))
+    code, output, errors = python(FROZEN_FIRST)
+    assert (code, output) == (0, "6 6\n6 6\n"), errors
+
+
 def test_its_threads_call_no_mock_of_time(dc):
     dc.serve_rest()
     passed = threading.Event()
