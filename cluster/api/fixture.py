@@ -52,6 +52,6 @@ def start_datacenter(
 
 
 def _wait_for_name(locks: Path, held: ExitStack, name: str) -> None:
-    """Wait until no other worker shows a datacenter called ``name`` to commands."""
+    """Wait until no other worker has registered a datacenter called ``name``."""
     file = held.enter_context((locks / f"datacenter-{quote(name, safe='')}.lock").open("w"))
     fcntl.lockf(file, fcntl.LOCK_EX)

@@ -16,7 +16,7 @@ from cluster.programs.supervisor import Supervisor
 #: A disk with longer writes is not healthy, and its syncs each wait for a write of their own.
 HEALTHY_WRITE_S = 0.02
 
-#: Pause before a write is sent again to a host that has not had its VM.
+#: Delay before a write is repeated, if the host did not have the VM.
 _AGAIN_S = 0.01
 
 

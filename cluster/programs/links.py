@@ -11,6 +11,7 @@ from contextlib import suppress
 
 from cluster.programs.machine import Machine
 from cluster.programs.tools import run_tool
+from fusion.errors import FusionError
 from fusion.programs.addresses import Addresses, mac_of
 
 BRIDGE = "br0"
@@ -40,13 +41,14 @@ class Link:
         self.name = name
         self.address = ""
         self.is_connected = False
+        self._pinned = ""  # address whose MAC address is fixed at this port of the bridge
         self._addresses = addresses
         self._machine: Machine | None = None
         self._inner = f"{name}i"  # until it is in a machine
 
     @property
     def exists(self) -> bool:
-        """Whether it exists. A program with ``root`` deletes both ends with its own."""
+        """Whether the link exists. If a program with ``root`` deletes its card, both ends go."""
         with suppress(OSError):
             return socket.if_nametoindex(self.name) > 0
         return False
@@ -83,7 +85,24 @@ class Link:
                 if self.exists:
                     raise
                 connected = False
-            self.is_connected = connected
+            self.is_connected, self._pinned = connected, ""
+
+    async def stop_learning(self) -> None:
+        """Let the bridge flood frames for all but its own MAC address, so that the rules decide.
+
+        One bridge stands for all switches. It would learn a virtual MAC address, as VRRP has it,
+        also from the far side of a partition. Raises ``FusionError``.
+        """
+        if not self.is_connected or self._pinned == self.address:
+            return
+        self._pinned = self.address
+        entry = ["fdb", "replace", mac_of(self.address), "dev", self.name, "master", "static"]
+        try:
+            await _ip([f"link set {self.name} type bridge_slave learning off fdb_flush"])
+            await run_tool(["bridge", *entry])
+        except FusionError:
+            if self._pinned:  # else it has left the bridge meanwhile
+                raise
 
     async def _configure(self, address: str, first: Sequence[str]) -> None:
         lines = [

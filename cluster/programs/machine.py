@@ -208,18 +208,20 @@ class Machine:
 
     def signal(self, number: int, pid: int = -1) -> None:
         """Send a signal as kill(2) does; by default to all processes. No effect if it is off."""
-        self._tell({"kind": "signal", "signal": number, "pid": pid})
+        self._send_order({"kind": "signal", "signal": number, "pid": pid})
 
     def set_paused(self, paused: bool) -> None:
-        self._tell({"kind": "pause" if paused else "continue"})
+        self._send_order({"kind": "pause" if paused else "continue"})
 
     def measure_disk(self) -> None:
         """Let each sync wait for a write, until one shows that the disk is healthy."""
-        self._tell({"kind": "measure-disk"})
+        self._send_order({"kind": "measure-disk"})
 
     def end_write(self, write: int, took_s: float, *, is_healthy: bool) -> None:
         self.writes.remove(write)
-        self._tell({"kind": "written", "write": write, "took_s": took_s, "is_healthy": is_healthy})
+        self._send_order(
+            {"kind": "written", "write": write, "took_s": took_s, "is_healthy": is_healthy}
+        )
 
     async def settle(self) -> None:
         """Return once all earlier orders are carried out, or the machine is off."""
@@ -247,7 +249,7 @@ class Machine:
             os.close(self.network)
             self.network = -1
 
-    def _tell(self, order: ToMachine) -> None:
+    def _send_order(self, order: ToMachine) -> None:
         """Send an order that has no answer. No effect if the machine is off."""
         with suppress(OSError):
             self._channel.send(json.dumps([0, order]).encode())

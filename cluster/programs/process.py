@@ -31,7 +31,7 @@ _END_S, _LOOK_S = 10.0, 0.25
 
 
 class SupervisorProcess:
-    """Child process that ends when its parent does, whose pipe to its input then closes.
+    """Child process that ends with its parent, because its standard input then closes.
 
     Call ``check_programs`` first. ``variables`` replace those of this process.
 
@@ -97,7 +97,7 @@ class SupervisorProcess:
         self._send({"impaired_hosts": [*hosts]})
 
     def confirm_faults(self, wall_s: float) -> None:
-        """Send that it has all faults from before a monotonic instant."""
+        """Confirm that all faults from before a monotonic instant have been sent."""
         self._send({"faults_sent_s": wall_s})
 
     def wait_until_ready(self) -> str:

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from cluster.programs.contacts import attempt
+from cluster.programs.init import DATA
 from cluster.programs.machine import Machine, Process
 from fusion.errors import Refused
 from fusion.units import format_duration
@@ -126,7 +127,7 @@ class Program:
     async def _spawn(self, machine: Machine) -> Process:
         guest = self._guest
         for name, text in guest.spec.files:
-            _write_if_missing(guest.data / name, machine.expand(text))
+            _write_if_missing(guest.data, name, machine.expand(text))
         output = guest.output.open()
         with open(os.devnull) as nothing, open(output, "wb"):  # noqa: ASYNC230, PTH123
             streams = nothing.fileno(), output, output
@@ -170,8 +171,11 @@ class Program:
             duration_s -= clock() - began_s
 
 
-def _write_if_missing(file: Path, text: str) -> None:
-    if not (file.is_symlink() or file.exists()):  # a link may lead somewhere only in its VM
+def _write_if_missing(data: Path, name: str, text: str) -> None:
+    file = (data / name).resolve()
+    if file.is_relative_to(DATA):  # through a link that the program has made
+        file = data / file.relative_to(DATA)
+    if not (file.exists() or (data / name).is_symlink()):
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(text, encoding="utf-8")
 

@@ -56,6 +56,6 @@ def why_spared(kind: FaultKind) -> str:
     """Return the reason why a fault of ``kind`` does not reach real programs."""
     if kind is FaultKind.FULL_DATASTORE:
         return (
-            "real programs keep writing until their VM is frozen, since DATA takes no space there"
+            "real programs keep writing until they are frozen: DATA takes no space on a datastore"
         )
     return f"real programs do not get {_OF_FAULTS[kind]}" if kind in MODEL_ONLY else KEEP_WRITING

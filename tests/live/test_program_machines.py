@@ -13,6 +13,7 @@ from cluster import Datacenter
 from cluster.programs.client import SupervisorClient
 from cluster.programs.init import DATA
 from cluster.simulated.world.saved_states import WorldState
+from fusion.programs.addresses import mac_of
 from tests.support import shared_ray
 from tests.support.live_launch import becomes, eventually
 from tests.support.witnesses import skip_without_namespaces
@@ -245,6 +246,25 @@ def test_a_partition_stops_multicast_and_arp(dc):
         becomes(lambda: answers(db, FLOATING), {"one"})
     for each in (one, two):
         shell(each, f"ip addr del {FLOATING}/32 dev eth0")
+
+
+def test_a_virtual_mac_address_beyond_a_partition_takes_no_packets(dc):
+    db, one, two = (dc.vms[name] for name in ("db", "one", "two"))
+    db.migrate(to=two.host)
+    virtual = "ip link set eth0 address 00:00:5e:00:01:01; ip addr add 10.1.0.201 dev eth0"
+    connect = [
+        sys.executable,
+        "-c",
+        "import socket; socket.create_connection(('10.1.0.201', 80), 2)",
+    ]
+    with dc.fault("partition", two.host, planes="service"):
+        for each in (one, two):
+            shell(each, virtual)
+            answers(each, "db")  # the bridge sees the address at this port
+            dc.exec(connect, check=True)
+    for each in (one, two):
+        shell(each, f"ip link set eth0 address {mac_of(each.program.address)}")
+    db.migrate(to="h1")
 
 
 def test_ip_mac_binding_stops_a_floating_address(dc):

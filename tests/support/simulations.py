@@ -34,7 +34,7 @@ class _Inspected(Simulation):
             yield
 
     def _shielded(self, work):
-        return work(bool)
+        return work(lambda: False)
 
     def finish(self, settled: bool) -> list[Violation]:
         calm_since_s = self.now()

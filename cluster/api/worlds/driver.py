@@ -33,7 +33,7 @@ class Driver(ABC):
         self.run_folder: Path | None = None
         #: Drivers of other sites, by their names.
         self.site_drivers: dict[str, Driver] = {}
-        #: Called before a simulation shows itself to commands under a name.
+        #: Called before a simulation registers its name for the command line.
         self.wait_for_name: Callable[[str], None] = lambda _: None
         #: Names by which handles are hashed, by their classes and identities.
         self.first_names: dict[tuple[type, str], str] = {}
@@ -75,7 +75,7 @@ class Driver(ABC):
         return own.sites.connect(site)
 
     def bind_to_process(self) -> None:
-        """Let it count as closed in forks, which lack its threads, and must not end its parts."""
+        """Mark it as closed in forks, which lack its threads and must not stop its processes."""
         _BOUND.add(self)
 
     def check_open(self) -> None:

@@ -43,7 +43,7 @@ def launched(
         held.callback(launcher.end)
         with closing(LoopThread()) as thread:
             message = thread.run(_until_up(launcher))
-        if not message.startswith(UP_AFTER):  # it points to the caller of ``Datacenter.launch``
+        if not message.startswith(UP_AFTER):  # the warning points to the caller of ``launch``
             warnings.warn(message, RuntimeWarning, stacklevel=3)
         if (run := launcher.run()) is None:
             raise FusionError("the datacenter was shut down at the end of its launch")

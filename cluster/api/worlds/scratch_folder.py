@@ -32,6 +32,8 @@ def scratch_folder() -> Iterator[Path]:
         yield Path(folder)
     finally:
         shutil.rmtree(folder, ignore_errors=True)
-        if not Path(folder).exists():  # else a program has left folders without write access
+        if Path(folder).exists():  # a program has left folders without write access
+            cleaner.communicate(b"\n")
+        else:
             cleaner.kill()
-        cleaner.communicate(b"\n")
+            cleaner.communicate()

@@ -8,10 +8,12 @@ waits while another thread does the work, and no handler has to be replaced.
 from __future__ import annotations
 
 import _thread
+import os
 import sys
 import threading
-from collections.abc import Callable
-from typing import Generic, TypeVar
+from collections.abc import Callable, Iterable
+from queue import SimpleQueue
+from typing import Any, Generic, TypeVar
 
 from cluster.api.worlds.turns import TURN
 from cluster.runtime.policies.time_limit import interrupt_overdue_policies
@@ -25,28 +27,69 @@ Interrupted = Callable[[], bool]
 _WAKE_S = 0.02
 
 
-def shielded(work: Callable[[Interrupted], T]) -> T:
-    """Return the result of ``work``. An exception of a handler is raised after it has returned."""
-    if threading.get_ident() != threading.main_thread().ident or TURN.is_held:
-        return work(bool)
-    job = _Job(work)
-    try:
+class Shield:
+    """Starts a thread for each piece of work, so that none is left between two calls.
+
+    One that ``keeps_thread`` has the same until it is closed: a user's policy may hold objects that
+    belong to one thread, such as a connection of SQLite.
+    """
+
+    def __init__(self, *, keeps_thread: bool = False) -> None:
+        self._keeps_thread = keeps_thread
+        self._jobs: SimpleQueue[_Job[Any] | None] = SimpleQueue()
+        self._pid = 0  # of the process that has the thread
+        self._last: _Job[Any] | None = None
+
+    def run(self, work: Callable[[Interrupted], T]) -> T:
+        """Return the result of ``work``. An exception of a handler is raised after its end."""
+        if threading.get_ident() != threading.main_thread().ident or TURN.is_held:
+            return work(lambda: False)
+        job = _Job(work)
         try:
-            _thread.start_new_thread(job.run, ())  # Ctrl-C can break the locks of ``Thread.start``
+            self._start(job)
+            _wait_for(job.unfinished)
+        except BaseException:
+            job.is_interrupted = True
+            _wait_for(job.working)
+            job.is_over = True
+            raise
+        return job.result()
+
+    def close(self) -> None:
+        self._keeps_thread, self._last = False, None
+        self._jobs.put(None)
+
+    def _start(self, job: _Job[Any]) -> None:
+        is_busy = self._last is not None and not self._last.is_over  # a handler makes this call
+        try:
+            if is_busy or not self._keeps_thread:
+                # Ctrl-C can break the locks of ``Thread.start``.
+                _thread.start_new_thread(_serve, ([job],))
+                return
+            if self._pid != os.getpid():
+                self._jobs = SimpleQueue()
+                _thread.start_new_thread(_serve, (iter(self._jobs.get, None),))
+                self._pid = os.getpid()
         except RuntimeError:  # Python exits
             job.run()
-        _wait_for(job.unfinished)
-    except BaseException:
-        job.is_interrupted = True
-        _wait_for(job.working)
-        raise
-    return job.result()
+        else:
+            self._last = job
+            self._jobs.put(job)
+
+
+def _serve(jobs: Iterable[_Job[Any]]) -> None:
+    if (trace := threading.gettrace()) is not None:  # of debuggers and of coverage
+        sys.settrace(trace)
+    for job in jobs:
+        job.run()
+    # Before Python 3.13, a thread that has used ``logging`` would stay listed for good.
+    getattr(threading, "_active", {}).pop(threading.get_ident(), None)
 
 
 class _Job(Generic[T]):
     def __init__(self, work: Callable[[Interrupted], T]) -> None:
-        self.is_interrupted = False
-        #: Held until the end of the work, and only while it is under way.
+        self.is_interrupted = self.is_over = False
+        #: ``unfinished`` is held until the work ends; ``working`` only while it runs.
         self.unfinished, self.working = _thread.allocate_lock(), _thread.allocate_lock()
         self.unfinished.acquire()
         self._work = work
@@ -56,13 +99,12 @@ class _Job(Generic[T]):
     def run(self) -> None:
         if not self.working.acquire(blocking=False):
             return  # the caller was interrupted before this thread began
-        if (trace := threading.gettrace()) is not None:  # of debuggers and of coverage
-            sys.settrace(trace)
         try:
             self._results.append(self._work(lambda: self.is_interrupted))
         except BaseException as error:
             self._errors.append(error)
         finally:
+            self.is_over = True
             self.working.release()
             self.unfinished.release()
 

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import warnings
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack, closing
 from dataclasses import replace
-from itertools import takewhile
 from pathlib import Path
 
 from cluster.api.sources import Beginning
-from cluster.api.worlds.shield import shielded
+from cluster.api.worlds.shield import Interrupted, Shield
 from cluster.api.worlds.simulation import Simulation
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.roles.vrm.api.inspection import VrmInspection
@@ -17,6 +17,7 @@ from cluster.roles.vrm.services.service import ServicesService
 from cluster.roles.vrm.sites.service import SitesService
 from cluster.rpc.first_answers import longest_wait_s, silent_services
 from cluster.runtime.embedding import embedded
+from cluster.runtime.policies.loading import all_sources
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.hosts.states import HostState
 from fusion.programs.published import Published
@@ -47,25 +48,32 @@ def simulated(
     run_programs: Callable[[Simulation, Sequence[Published]], str],
 ) -> Simulation:
     """Return the driver of a new world once its VMs run. Raises ``FusionError``."""
-    with embedded():
-        if beginning.saved_state is not None:
-            world = resumed_world(beginning.saved_state, beginning.seed)
-        else:
-            datacenter = replace(beginning.described(), faults=None)
-            world = SimulatedWorld(datacenter, datacenter.seed)
-    driver = Simulation(world)
-    driver.usual_speed = speed or driver.usual_speed
-    try:
+    state = beginning.saved_state
+    datacenter = None if state else replace(beginning.described(), faults=None)
+    shield = Shield(keeps_thread=datacenter is None or bool(all_sources(datacenter)))
+
+    def launch(interrupted: Interrupted) -> tuple[Simulation, Sequence[Published], str]:
+        with embedded():
+            if datacenter is not None:
+                world = SimulatedWorld(datacenter, datacenter.seed)
+            else:
+                assert state is not None
+                world = resumed_world(state, beginning.seed)
+        driver = undo.enter_context(closing(Simulation(world, shield=shield)))
+        driver.usual_speed = speed or driver.usual_speed
         described = world.datacenter
         published = beginning.check_programs(replace(described, speed=speed or described.speed))
-        steps = launch_steps(driver)
-        *_, up = shielded(lambda interrupted: [*takewhile(lambda _: not interrupted(), steps)])
-        unready = "" if described.programs is None else run_programs(driver, published)
-        if message := "; ".join(filter(None, (up.text, unready))):
+        last = next(it for it in launch_steps(driver) if it.step is LaunchStep.UP or interrupted())
+        return driver, published, last.text
+
+    with ExitStack() as undo:
+        undo.callback(shield.close)
+        driver, published, shortfall = shield.run(launch)
+        has_programs = driver.world.datacenter.programs is not None
+        unready = run_programs(driver, published) if has_programs else ""
+        if message := "; ".join(filter(None, (shortfall, unready))):
             warnings.warn(message, RuntimeWarning, stacklevel=4)  # the caller of ``simulate``
-    except BaseException:
-        driver.close()
-        raise
+        undo.pop_all()
     return driver
 
 

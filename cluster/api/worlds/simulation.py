@@ -18,7 +18,7 @@ from cluster.api.errors import SimulationFailed
 from cluster.api.worlds.driver import Driver, Operation
 from cluster.api.worlds.outside_channel import OutsideNetwork
 from cluster.api.worlds.present_network import PresentNetwork
-from cluster.api.worlds.shield import Interrupted, shielded
+from cluster.api.worlds.shield import Interrupted, Shield
 from cluster.api.worlds.simulated_deployment import connect_to
 from cluster.api.worlds.step_log import StepLog
 from cluster.api.worlds.turns import TURN, taking_turn
@@ -68,7 +68,9 @@ class Simulation(Driver):
     that has its process ``alone`` records no steps, and its roles log.
     """
 
-    def __init__(self, world: SimulatedWorld, *, alone: bool = False) -> None:
+    def __init__(
+        self, world: SimulatedWorld, *, alone: bool = False, shield: Shield | None = None
+    ) -> None:
         super().__init__(world.datacenter.name)
         self.world = world
         #: Speed at which its time passes once it has a real port.
@@ -89,6 +91,7 @@ class Simulation(Driver):
         self._slice_s = _SLICE_S
         self._operations: list[asyncio.Task[object]] = []  # under way
         self._alone = alone
+        self._shield = shield or Shield()
         self._must_close_ports = False
         self._unraised: SimulationFailed | None = None
         self._due: deque[CallStep] = deque()
@@ -140,7 +143,7 @@ class Simulation(Driver):
                 raise
 
         try:
-            return work(bool) if self._alone else shielded(keeping_failure)
+            return work(lambda: False) if self._alone else self._shield.run(keeping_failure)
         except SimulationFailed as failure:
             if self._unraised is failure:
                 self._unraised = None
@@ -243,6 +246,7 @@ class Simulation(Driver):
 
     def close(self) -> None:
         self._shielded(lambda _: self._close_world())
+        self._shield.close()
         if self._must_close_ports and self.serving is not None:  # their threads need turns
             self._must_close_ports = False
             self.serving.close()

@@ -44,7 +44,7 @@ class _Turns:
         self._lock.release()
 
 
-#: Worlds share caches of modules, and policies.
+#: One lock for all worlds, because they share the caches of modules, and policies.
 TURN = _Turns()
 
 

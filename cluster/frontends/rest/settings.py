@@ -30,7 +30,7 @@ class RestSettings:
     password: str
     elapsed_s: Callable[[], float]
     new_token: Callable[[], str]
-    advanced_s: Callable[[], float] = float
+    advanced_s: Callable[[], float] = lambda: 0.0
     address: str = "127.0.0.1"
     starts_at: datetime = DEFAULT_START  # date of emulated second 0
     audit: Audit = _discard

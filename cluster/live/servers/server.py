@@ -68,7 +68,7 @@ def rest_app(
     audit: AuditFile | None,
     *,
     keeps_calls_open: bool = True,
-    advanced_s: Callable[[], float] = float,
+    advanced_s: Callable[[], float] = lambda: 0.0,
 ) -> Starlette:
     """Return the REST interface of the VRM at the other end of ``channel``."""
     settings = RestSettings(

@@ -138,7 +138,7 @@ class _Init:
         return {}
 
     def _serve_syncs(self, calls: SyncCalls) -> float | None:
-        """Take a new sync, and end those that are due; return the time until the next one is."""
+        """Take a new sync, and end those that are due; return the time until the next change."""
         queue, now_s = self._queue, time.monotonic()
         if (new := calls.receive()) is not None:
             if new.waits:
@@ -149,7 +149,8 @@ class _Init:
             calls.release(call)
         if write := queue.begin_write(now_s):
             _send(self._channel, {"write": write})
-        return None if (end_s := queue.next_end_s) is None else max(0.0, end_s - time.monotonic())
+        wait_s = max(0.0, queue.next_change_s - time.monotonic())
+        return None if wait_s == float("inf") else wait_s
 
     def _report_ends(self) -> None:
         with suppress(ChildProcessError):

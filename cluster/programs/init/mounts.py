@@ -58,7 +58,7 @@ def _mount_sys(root: str) -> None:
     with suppress(FileNotFoundError):
         try:
             kernel.mount("sysfs", f"{root}/sys", "sysfs", flags)
-        except PermissionError:  # a container masks parts of it; no cards are better than others
+        except PermissionError:  # a container masks parts of it; at least hide the real cards
             kernel.mount("tmpfs", f"{root}/sys/class/net", "tmpfs", flags)
         else:  # runtimes read their limits there
             cgroups = "/sys/fs/cgroup"

@@ -16,8 +16,8 @@ from contextlib import suppress
 from cluster.programs import kernel
 from cluster.programs.init import DATA
 
-#: A held call. It ``waits`` for the VM's disk, and then ``goes_on`` to the real one, or returns 0.
-SyncCall = namedtuple("SyncCall", "id thread waits goes_on")
+#: A held call. It ``waits`` for the VM's disk, and then ``reaches_real_disk``, or returns 0.
+SyncCall = namedtuple("SyncCall", "id thread waits reaches_real_disk")
 
 _CALLS = ("fsync", "fdatasync", "syncfs", "sync", "msync", "sync_file_range")
 _IN_MEMORY = ("/run/", "/dev/", "/proc/", "/sys/", "/memfd:")
@@ -54,7 +54,7 @@ class SyncCalls:
         return SyncCall(identity, thread, *_treatment(self._names[number], thread, arguments))
 
     def release(self, call: SyncCall) -> None:
-        answer = _ANSWER.pack(call.id, 0, 0, _CONTINUE if call.goes_on else 0)
+        answer = _ANSWER.pack(call.id, 0, 0, _CONTINUE if call.reaches_real_disk else 0)
         while True:
             with suppress(InterruptedError):
                 with suppress(FileNotFoundError):  # it was killed

@@ -16,6 +16,9 @@ if TYPE_CHECKING:
 #: Least time between two samples, and the age at which one is late.
 SAMPLE_S = 0.05
 
+#: Without syncs, samples follow at this interval and for so long. Two intervals outdate a sample.
+IDLE_SAMPLE_S, IDLE_S = 0.5, 60.0
+
 #: Writes under way at once. Further syncs share the next write.
 MOST_WRITES = 16
 
@@ -27,6 +30,7 @@ class SyncQueue:
         self._healthy_write_s: float | None = None  # None: the disk is not known to be healthy
         self._wants_write = True
         self._last_write, self._last_began_s = 0, -SAMPLE_S
+        self._last_sync_s = -IDLE_S
         self._waiting: list[SyncCall] = []  # for the next write
         self._writes: dict[int, tuple[float, list[SyncCall]]] = {}  # with beginnings and syncs
         self._timed: list[tuple[float, SyncCall]] = []  # with the instants of their ends
@@ -37,10 +41,20 @@ class SyncQueue:
         return [*self._waiting, *writing, *(call for _, call in self._timed)]
 
     @property
-    def next_end_s(self) -> float | None:
-        return min(self._timed)[0] if self._timed else None
+    def next_change_s(self) -> float:
+        """Instant at which a sync ends or a sample is due; it may be infinite."""
+        return min([self._next_sample_s, *(end_s for end_s, _ in self._timed)])
+
+    @property
+    def _next_sample_s(self) -> float:
+        due_s = self._last_began_s + IDLE_SAMPLE_S
+        is_wanted = self._healthy_write_s is not None and due_s < self._last_sync_s + IDLE_S
+        return due_s if is_wanted and not self._writes else float("inf")
 
     def add(self, call: SyncCall, now_s: float) -> None:
+        self._last_sync_s = now_s
+        if now_s - self._last_began_s > 2 * IDLE_SAMPLE_S:
+            self._healthy_write_s = None
         is_late = any(now_s - began_s >= SAMPLE_S for began_s, _ in self._writes.values())
         if self._healthy_write_s is None or is_late:
             self._waiting.append(call)
@@ -55,6 +69,7 @@ class SyncQueue:
 
     def begin_write(self, now_s: float) -> int:
         """Return the number of a write that has to be requested now, or 0."""
+        self._wants_write |= now_s >= self._next_sample_s
         if len(self._writes) >= MOST_WRITES or not self._wants_write:
             return 0
         self._last_write, self._last_began_s = self._last_write + 1, now_s

@@ -54,7 +54,7 @@ def bridge_rules(ends: Sequence[End], ways: Sequence[Way]) -> str:
         if way.passage is not None:
             rules = (*_on_lane(way, bottlenecks, delays), *_at_ports(way.passage))
         elif (way.receiver, way.sender) in open_ways and addresses[way.sender]:
-            # Without its answers, a cut of one direction would soon cut both.
+            # Without ARP replies, a cut of one direction would soon cut both.
             rules = (f"arp operation reply arp saddr ip {addresses[way.sender]} accept",)
         else:
             continue
@@ -69,8 +69,7 @@ def bridge_rules(ends: Sequence[End], ways: Sequence[Way]) -> str:
         f"flush table {_TABLE}",  # the set stays
         *(f"add chain {_TABLE} {name}" for name in chains),
     ]
-    connected = {link for pair in open_ways for link in pair}
-    chains["sent"] = [rule for end in ends for rule in _at_sender(end, end.link in connected)]
+    chains["sent"] = [rule for end in ends for rule in _binding(end)]
     if verdicts:
         chains["between"] = [f"iifname . oifname vmap {{ {', '.join(verdicts)} }}"]
     lines += [f"add rule {_TABLE} {name} {rule}" for name, its in chains.items() for rule in its]
@@ -87,12 +86,10 @@ def copy_rules(links: Sequence[str]) -> str:
     return "".join(f"{line}\n" for line in lines)
 
 
-def _at_sender(end: End, is_connected: bool) -> Iterator[str]:
-    """Yield the rules that apply before the bridge learns a MAC address, which may be virtual."""
+def _binding(end: End) -> Iterator[str]:
+    """Yield the rules of IP-MAC binding."""
     sent = f'iifname "{end.link}"'
-    if not is_connected:
-        yield f"{sent} drop"
-    elif bound := end.bound_addresses:
+    if bound := end.bound_addresses:
         allowed = f"{{ 0.0.0.0, {', '.join(bound)} }}"
         yield f"{sent} ether saddr != {mac_of(bound[0])} drop"
         yield f"{sent} arp saddr ip != {allowed} drop"

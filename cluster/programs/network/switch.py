@@ -125,6 +125,8 @@ class Switch:
         for guest in [*supervisor.guests.values()]:
             if guest.machine is not None:
                 await self._limit_sending(guest, guest.machine)
+            if guest.spec.root:
+                await guest.link.stop_learning()
 
     async def _limit_sending(self, guest: Guest, machine: Machine) -> None:
         end = self._topology.ends.get(guest.link.name)

@@ -31,9 +31,9 @@ ANSWER_S = 5.0
 
 
 class Inventory:
-    """Asks the VRM on ``network``. ``delays_syncs`` returns whether programs feel their disks."""
+    """Asks the VRM on ``network``. ``delays_syncs`` returns whether syncs wait for storage."""
 
-    def __init__(self, network: Network, delays_syncs: Callable[[], bool] = bool) -> None:
+    def __init__(self, network: Network, delays_syncs: Callable[[], bool] = lambda: False) -> None:
         self._delays_syncs = delays_syncs
         self._vrm = VrmStub(network.channel(VRM))
         self._datastores = DatastoresStub(network.channel(VRM))

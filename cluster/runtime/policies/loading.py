@@ -121,7 +121,7 @@ class PolicySource:
         module.__file__ = str(located(self.path))
         sys.modules[module.__name__] = module  # dataclasses look up their module there
         try:
-            with _printing_aside():
+            with _redirect_output():
                 exec(self.code, module.__dict__)
                 found = getattr(module, self.name)
                 return found() if isinstance(found, type) else found
@@ -137,7 +137,7 @@ class _Adapted:
     patience: Patience
 
     def place(self, request: PlacementRequest, hosts: HostsSnapshot) -> Decision:
-        with _printing_aside(), self.patience.limited():
+        with _redirect_output(), self.patience.limited():
             return self.function(request, hosts)
 
 
@@ -153,11 +153,11 @@ class _AdaptedPlanner:
         return bool(getattr(self.agent, "only_switches", False))
 
     def changes(self, state: ClusterState) -> tuple[Mapping[int, int], Mapping[int, bool]]:
-        with _printing_aside(), self.patience.limited():
+        with _redirect_output(), self.patience.limited():
             return self.agent.changes(state)
 
 
-def _printing_aside() -> AbstractContextManager[object]:
+def _redirect_output() -> AbstractContextManager[object]:
     """Keep what a policy prints out of the output of a command, which may be a JSON document."""
     return nullcontext() if is_embedded() else redirect_stdout(sys.stderr)
 

@@ -6,7 +6,7 @@ garbage is collected at fixed steps; an exception that a callback or an abandone
 the run instead of being logged.
 
 Within a user's program, the loop leaves clocks and the collector alone, so a collection may come at
-any time. ``gc.is_finalized`` tells its finalizers from others: only the collector sets that first.
+any time. Within a finalizer, ``gc.is_finalized`` is true only if the collector has called it.
 """
 
 from __future__ import annotations

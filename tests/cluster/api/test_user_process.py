@@ -131,6 +131,22 @@ def test_a_policy_without_an_end_is_interrupted_without_a_signal(tmp_path, monke
         Datacenter.simulate(FILE, policy=f"{tmp_path}/slow.py:place").close()
 
 
+OF_ONE_THREAD = """
+import threading
+from fusion.policy.placement import Decision
+own = threading.local()
+own.host = "cna-1"
+def place(request, hosts):
+    return Decision(own.host)
+"""
+
+
+def test_a_policy_stays_in_the_thread_that_has_loaded_it(tmp_path):
+    (tmp_path / "own.py").write_text(OF_ONE_THREAD)
+    with Datacenter.simulate(FILE, policy=f"{tmp_path}/own.py:place") as dc:
+        assert dc.vms.create("new", start=True).host == "cna-1"
+
+
 def test_ports_serve_and_time_passes_under_freezegun(dc):
     with freeze_time("2001-01-01"):
         tool, began_s = Tool(dc.serve_rest()), dc.now

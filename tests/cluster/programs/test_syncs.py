@@ -2,7 +2,7 @@
 
 import pytest
 
-from cluster.programs.init.syncs import MOST_WRITES, SAMPLE_S, SyncQueue
+from cluster.programs.init.syncs import IDLE_S, IDLE_SAMPLE_S, MOST_WRITES, SAMPLE_S, SyncQueue
 
 
 @pytest.fixture
@@ -15,7 +15,18 @@ def healthy():
 def test_on_a_healthy_disk_a_sync_takes_as_long_as_the_last_write(healthy):
     healthy.add("a", 1.0)
     assert (healthy.take_ended(1.0009), healthy.take_ended(1.001)) == ([], ["a"])
-    assert (healthy.next_end_s, healthy.held) == (None, [])
+    assert healthy.held == []
+
+
+def test_samples_go_on_for_a_while_after_a_sync_and_are_then_outdated(healthy):
+    healthy.add("a", 0.0)
+    assert healthy.take_ended(0.001) == ["a"]
+    while (now_s := healthy.next_change_s) < 2 * IDLE_S:
+        healthy.end_write(last := healthy.begin_write(now_s), 0.001, is_healthy=True)
+    assert last == IDLE_S / IDLE_SAMPLE_S
+    healthy.add("b", IDLE_S + 0.99 * IDLE_SAMPLE_S)
+    healthy.add("c", IDLE_S + 1.01 * IDLE_SAMPLE_S)
+    assert healthy.take_ended(2 * IDLE_S) == ["b"]
 
 
 @pytest.mark.parametrize(("after_s", "is_due"), [(0.99 * SAMPLE_S, False), (1.01 * SAMPLE_S, True)])

@@ -24,6 +24,7 @@ class GuestDisks:
     def __init__(self, core: AgentCore, copies: VmCopies) -> None:
         self._core = core
         self._copies = copies
+        self._free_s: dict[int, float] = {}  # until which syncs use up the limits, by VM
         self._context = copy_context()  # so that a write hangs and dies with a simulated host
 
     def write(self, host: str, vm: int, done: Callable[[float | None], None]) -> None:
@@ -53,6 +54,8 @@ class GuestDisks:
                 late = min(late + (failure.code() in TOO_LATE), DOUBLINGS)
                 await clock.sleep(RETRY_GAP * limit_s)
             else:
-                await clock.sleep(max(0.0, began_s + cost_s(volume.qos, _SYNC_BYTES) - clock.now()))
+                if share_s := cost_s(volume.qos, _SYNC_BYTES):
+                    self._free_s[vm] = max(self._free_s.get(vm, 0.0), began_s) + share_s
+                    await clock.sleep(max(0.0, self._free_s[vm] - clock.now()))
                 return clock.now() - began_s
         return None
