@@ -17,7 +17,6 @@ from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.patience import patience_of
 from cluster.rpc.callers import Identity, identity_of
 from cluster.rpc.wrapped_channel import WrappedChannel
-from cluster.runtime import wall_clock
 from cluster.runtime.clock import Clock
 from cluster.runtime.embedding import is_embedded
 from cluster.runtime.network import Plane, Registration
@@ -90,7 +89,7 @@ class _OwnChannel(WrappedChannel):
             kwargs["metadata"] = (*self._identity, *(kwargs.get("metadata") or ()))
         if timeout is not None and self._clock is None and is_embedded():
             # gRPC adds a time limit to ``time.time``, which a user's test may have frozen.
-            return limited(method(*args, **kwargs), timeout, LiveClock(wall_clock.unix(), 1.0))
+            return limited(method(*args, **kwargs), timeout, LiveClock.of_wall())
         if timeout is None or self._clock is None:
             return method(*args, timeout=timeout, **kwargs)
         if is_answering_question() and isinstance(self._clock, LiveClock):

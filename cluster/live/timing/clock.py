@@ -40,6 +40,11 @@ class LiveClock:
         self._origin = wall_clock.monotonic() - (wall_clock.unix() - launched_at)
 
     @staticmethod
+    def of_wall() -> LiveClock:
+        """Return a clock of wall seconds from now, for what belongs to no datacenter."""
+        return LiveClock(wall_clock.unix(), 1.0)
+
+    @staticmethod
     def since(origin: Origin, speed: float) -> LiveClock:
         """Return the clock that all processes of the datacenter launched at ``origin`` share."""
         clock = LiveClock(origin.unix_s, speed)

@@ -62,4 +62,4 @@ def test_a_branch_has_the_hosts_of_its_instant(dc: Datacenter, tmp_path: Path) -
 
 def test_an_added_host_sends_the_bandwidths_that_limit_its_programs(dc: Datacenter) -> None:
     changes = SwitchChanges(dc._driver.world.agent("h4").guest_facts).take()
-    assert changes["cards"] == [["h4", "eth0", 10e9], ["h4", "eth1", 10e9]]
+    assert changes["cards"] == [("h4", "eth0", 10e9), ("h4", "eth1", 10e9)]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import time
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -16,6 +15,7 @@ from cluster.live.run.origin import Origin
 from cluster.live.run.process_table import myself
 from cluster.live.run.run_state import RunState
 from cluster.live.timing.clock import LiveClock
+from cluster.runtime import wall_clock
 
 
 @dataclass
@@ -35,8 +35,8 @@ class Machine:
 
     def be(self, patch: pytest.MonkeyPatch) -> None:
         """Use this machine's clocks from now on."""
-        patch.setattr(time, "monotonic", lambda: self.monotonic_s)
-        patch.setattr(time, "time", lambda: self.unix_s)
+        patch.setattr(wall_clock, "monotonic", lambda: self.monotonic_s)
+        patch.setattr(wall_clock, "unix", lambda: self.unix_s)
         patch.setattr(origin, "clock_space", lambda: self.name)
 
 

@@ -23,6 +23,7 @@ from cluster.live.run.processes import (
 )
 from cluster.live.run.role_records import take_role
 from cluster.live.run.run_state import RecordedProcess, RunState
+from cluster.runtime import wall_clock
 
 SLEEP = [sys.executable, "-c", "import time; time.sleep(600)"]
 STUBBORN = [
@@ -118,7 +119,7 @@ def test_who_asks_often_does_not_start_a_ps_each_time(
 ) -> None:
     known = identify(child.pid, "child")
     now_s = time.monotonic()
-    monkeypatch.setattr(time, "monotonic", lambda: now_s)
+    monkeypatch.setattr(wall_clock, "monotonic", lambda: now_s)
     asked_ps.unlink()
     assert all(alive(known) for _ in range(10))
     assert len(asked_ps.read_text().splitlines()) == 1

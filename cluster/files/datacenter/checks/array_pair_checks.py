@@ -55,5 +55,5 @@ def _check_lease(file: DatacenterFile, mistakes: Mistakes) -> None:
             f"{format_duration(lease_s)} can end before the standby of an array has taken over, "
             f"which takes up to {format_duration(gap_s)}, so VMs would freeze; lease >= renewal + "
             f"that time must hold: write at least {format_duration(least_s)} with a renewal of "
-            f"{format_duration(renewal_s)}, or a shorter heartbeat.interval",
+            f"{format_duration(renewal_s)} as storage.renewal, or a shorter heartbeat.interval",
         )

@@ -4,7 +4,6 @@ import itertools
 import os
 import signal
 import subprocess
-import time
 from types import SimpleNamespace
 
 import pytest
@@ -17,6 +16,7 @@ from cluster.live.timing.calendar import Calendar
 from cluster.live.timing.keeper import TimeKeeper
 from cluster.live.timing.members import MemberKind
 from cluster.live.timing.page import Cause, TimePage
+from cluster.runtime import wall_clock
 from tests.support.live_launch import becomes
 
 #: A step and a window: the most time that passes in a stall.
@@ -251,7 +251,7 @@ def test_the_marks_of_the_calendar_are_bounded(machine, monkeypatch):
 def test_time_with_the_present_date_makes_up_for_waits_but_not_for_a_pause(
     machine, monkeypatch, stall_s
 ):
-    monkeypatch.setattr(time, "monotonic", lambda: machine.wall_s)
+    monkeypatch.setattr(wall_clock, "monotonic", lambda: machine.wall_s)
     machine.page.keep_date()
     machine.stall(stall_s)
     machine.run(stall_s / 2 + 1.0)
