@@ -151,7 +151,8 @@ def _options(request: pytest.FixtureRequest) -> dict[str, Any]:
         if only is None and not (hasattr(request, "param") and request.param in seeds):
             raise _misuse(
                 "seeds: they are needed when tests are collected; make 'datacenter' an argument "
-                "of the test or of a fixture, and write the marker as a decorator or pytestmark"
+                "of the test or of a fixture, and write the marker as a decorator or pytestmark. "
+                "Methods of a unittest.TestCase can only have one seed"
             )
     options["source"] = _beside(request.path.parent, options.get("source", "demo"))
     options["seed"] = getattr(request, "param", options.get("seed")) if only is None else only

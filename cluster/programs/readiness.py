@@ -49,14 +49,19 @@ def explain_unready(guest: GuestRow, places: ProgramPlaces) -> str:
     return f"the program of {guest['vm']} is not ready: {', '.join(facts)}"
 
 
+def _rests(guest: Guest) -> bool:
+    """Return whether its VM is off, or was paused before the program began, as in a saved state."""
+    state = guest.status.state
+    return state is GuestState.OFF or (state is GuestState.PAUSED and guest.machine is None)
+
+
 def _is_decided(guest: Guest) -> bool:
-    is_off = guest.status.state is GuestState.OFF
-    return is_off or guest.program.is_ready or guest.program.is_hopeless
+    return _rests(guest) or guest.program.is_ready or guest.program.is_hopeless
 
 
 def _has_failed(guest: Guest) -> bool:
     program = guest.program
-    if guest.status.state is GuestState.OFF:
+    if _rests(guest):
         return False
     if guest.spec.ready is not None:
         return not program.was_ready or not (program.is_ready or program.exit_code == 0)

@@ -286,6 +286,17 @@ def test_a_program_that_fails_at_its_start_is_a_warning():
         Datacenter.simulate(FILE | {"vms": [broken]}, run_programs=True).close()
 
 
+def test_a_resume_does_not_wait_for_the_program_of_a_paused_vm(tmp_path):
+    skip_without_namespaces()
+    with Datacenter.simulate(FILE | {"vms": [vm("app", ECHO, "h1")]}, run_programs=True) as dc:
+        dc.vms["app"].pause()
+        dc.save_state(tmp_path / "paused")
+    with Datacenter.simulate(tmp_path / "paused", run_programs=True) as dc:  # it would warn
+        dc.vms["app"].resume()
+        dc.programs.wait_until_ready()
+        assert shell(dc.vms["app"], "hostname") == "app"
+
+
 def test_a_state_from_when_data_had_its_real_path_resumes(tmp_path):
     skip_without_namespaces()
     old, folder = "/gone/run-20260101-000000-1/programs", tmp_path / "programs"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from functools import partial
 from typing import Literal, overload
 
@@ -14,7 +15,7 @@ from cluster.api.handles.tasks import Task, submitted
 from cluster.api.operations import host_resources
 from cluster.api.operations import hosts as operations
 from cluster.api.operations.black_boxes import black_box
-from cluster.api.operations.faults import crash_host
+from cluster.api.operations.faults import crash_host, explain_escape
 from cluster.api.operations.host_gpus import list_gpus
 from cluster.api.operations.hosts import host_details, host_row
 from cluster.api.operations.rows import Row
@@ -322,7 +323,10 @@ class Hosts(Collection[Host]):
             cpu_generation=cpu_generation,
             boot=boot,
         )
+        warning = self._driver.read(partial(explain_escape, host=name))
         task = submitted(self._driver, order, wait)
+        if warning:
+            warnings.warn(warning, RuntimeWarning, stacklevel=2)
         return self[name] if wait else task
 
     def gpus(self) -> Records[HostGpus]:

@@ -18,7 +18,8 @@ from cluster.runtime.faults import HealResult, StartedFault
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import BMC
 from fusion.chaos.faults.given import parameters
-from fusion.chaos.faults.kinds import DISK_LOSSES, FaultKind
+from fusion.chaos.faults.kinds import DISK_LOSSES, FaultKind, PartyRole
+from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, InvalidInput, NotFound
 
@@ -51,6 +52,22 @@ async def inject(connection: Connection, wanted: Fault) -> StartedFault:
 async def active_faults(connection: Connection) -> list[Row]:
     """Return the active faults with their effects, whoever has started them."""
     return [status_row(each) for each in await connection.faults.under_way()]
+
+
+async def explain_escape(connection: Connection, host: str) -> str:
+    """Return a warning if faults of the links to all hosts would not reach a new ``host``."""
+    try:
+        active = await connection.faults.under_way(examined=False)
+        hosts = (await connection.faults.offer()).names[PartyRole.HOST] if active else ()
+    except FusionError:  # a connection by address has no faults
+        return ""
+    names = ", ".join(
+        each.name
+        for each in active
+        if isinstance(links := each.fault.parameters, LinkFault)
+        and {*hosts} <= {*each.fault.targets, *links.peers}
+    )
+    return names and f"the links of {host} are not affected by {names}, which began before it"
 
 
 async def heal(connection: Connection, name: str = "") -> list[HealResult]:

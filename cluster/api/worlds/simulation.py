@@ -97,6 +97,8 @@ class Simulation(Driver):
         self._due: deque[CallStep] = deque()
         self._listeners: dict[int, Callable[[Answer], None]] = {}
         self._numbers = count(1)
+        #: The search of an interrupted ``run_skipping``, with the span that it had left.
+        self._search: tuple[QuietTime, float, float] | None = None
         self._was_answered = False
         self._violations: list[Violation] = []
         self._watch = Watch(world, self._violations.append)
@@ -219,8 +221,18 @@ class Simulation(Driver):
         if self.run_folder is not None:
             raise Refused("skip_quiet: real programs need real time; leave it out")
         until_s = self.now() + duration_s
-        quiet = self.in_turn(lambda: QuietTime(self.world, until_s))
-        self.run_until(until_s, quiet)
+        match self._search:
+            case quiet, from_s, to_s if from_s == self.now() and math.isclose(to_s, until_s):
+                until_s = to_s  # a new search would watch anew, and so skip other spans
+                quiet.clear_account()
+            case _:
+                quiet = self.in_turn(lambda: QuietTime(self.world, until_s))
+        self._search = None
+        try:
+            self.run_until(until_s, quiet)
+        except BaseException:
+            self._search = quiet, self.world.loop.now_s, until_s
+            raise
         return quiet.account()
 
     def _run_slice(self, until_s: float, quiet: QuietTime | None) -> None:

@@ -63,6 +63,11 @@ class QuietTime:
         earlier = (Obstacle(*each) for each in self._exact_s.items())
         return SkippedTime.of(self._skipped_s, (*earlier, rest))
 
+    def clear_account(self) -> None:
+        """Let the account begin now. What it finds stays the same."""
+        self._skipped_s, self._seen_s = 0.0, self._world.loop.now_s
+        self._exact_s.clear()
+
     def find(self, until_s: float = math.inf) -> Skip | None:
         """Return the skip that can begin now and ends before ``until_s``, if there is one.
 

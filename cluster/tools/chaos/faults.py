@@ -28,6 +28,7 @@ from fusion.spec import Datacenter, PresentDatacenter
 Elapsed = Callable[[], float]
 
 _BUSY = "another fault there excluded it"
+_ADDED = "it was added after the fault had begun"
 
 
 def all_planned_faults(experiment: Experiment, datacenter: Datacenter) -> tuple[PlannedFault, ...]:
@@ -182,6 +183,10 @@ class RunFaults:
         await self._examine(episode)
         if episode.health is not None and episode.health.has_ended:
             episode.unhealed = f"it was over before its time ({episode.health.detail})."
+        if episode.peers and planned.peers is None:
+            ends = {*episode.targets, *episode.peers}
+            added = (host.name for host in self._present().hosts if host.name not in ends)
+            episode.spared |= dict.fromkeys(added, _ADDED)
         episode.ended_s = now_s()
         handle, episode.handle = episode.handle, ""
         try:

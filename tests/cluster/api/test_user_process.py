@@ -107,6 +107,35 @@ def test_an_interrupted_operation_goes_on(dc):
         assert run_to(dc, 60.0) == run_to(undisturbed, 60.0)
 
 
+def test_interrupted_skipping_goes_on_as_if_undisturbed(dc, monkeypatch):
+    run_slice = dc._driver._run_slice
+
+    def press(*arguments):
+        run_slice(*arguments)
+        if until_s - 3595 < dc.now < until_s - 3570:
+            raise KeyboardInterrupt
+
+    monkeypatch.setattr(dc._driver, "_run_slice", press)
+    until_s, interruptions = dc.now + 3600, 0
+    while dc.now < until_s:
+        try:
+            dc.run(until_s - dc.now, skip_quiet=True)
+        except KeyboardInterrupt:
+            interruptions += 1
+    with Datacenter.simulate(FILE) as undisturbed:
+        assert undisturbed.run(3600, skip_quiet=True).skipped_s > 0
+        assert interruptions
+        assert dc.digest == undisturbed.digest
+
+
+def test_a_host_that_escapes_a_fault_is_warned_of(dc):
+    with dc.fault("slow_link", "cna-1", peers="vrm", latency="1ms"):
+        dc.hosts.add("first")
+    slow = dc.fault("slow_link", "cna-1", latency="1ms")
+    with pytest.warns(RuntimeWarning, match=f"links of second are not affected by {slow.name}"):
+        dc.hosts.add("second")
+
+
 def test_the_instants_of_garbage_collections_change_nothing():
     def digest(threshold):
         gc.set_threshold(threshold)

@@ -66,6 +66,15 @@ def test_a_fault_of_a_removed_host_is_inconclusive(tmp_path: Path) -> None:
     assert carry_out(loaded(tmp_path, faults=faults)).verdict.judgement == "inconclusive"
 
 
+@pytest.mark.parametrize(("peers", "missed"), [({}, ("h4",)), ({"peers": "vrm"}, ())])
+def test_a_host_that_is_added_during_a_fault_of_all_links_is_missed(peers, missed, tmp_path):
+    fault = {"kind": "slow_link", "targets": "h2", "at": 1, "lasts": 6, "latency": "1ms"} | peers
+    keys = {"orders": ORDERS[:1], "duration": 8, "expectations": ["violations == 0"]}
+    evidence = carry_out(loaded(tmp_path, faults=[fault], **keys))
+    assert evidence.run.faults[0].missed == missed
+    assert evidence.verdict.judgement == ("inconclusive" if missed else "pass")
+
+
 def test_a_fault_cannot_precede_its_host(tmp_path: Path) -> None:
     fault = {"kind": "host_crash", "targets": "h4", "lasts": 2}
     loaded(tmp_path, faults=[fault | {"at": 3}])
