@@ -70,7 +70,7 @@ class Probes:
         with suppress(TimeoutError):
             async with asyncio.timeout(BEGIN_WITHIN_S):
                 for guest in guests:
-                    await guest.until(lambda guest=guest: guest.program.is_ready)  # type: ignore[misc]
+                    await guest.until(lambda it=guest.program: it.is_ready or it.is_done)  # type: ignore[misc]
 
     async def _repeat(self, index: int, spec: ProbeSpec) -> None:
         supervisor, figures = self._supervisor, self._figures[index]

@@ -25,6 +25,9 @@ CANNOT_START = 127
 #: Time between two attempts of ``ready``, and the limit of each.
 _READY_EVERY_S, _READY_TIMEOUT_S = 0.1, 5.0
 
+#: Time in which a program without the key ``ready`` shows that it fails at its start.
+_TRIAL_S = 0.5
+
 #: Starts after which a launch no longer waits for a program that keeps ending.
 _TRIES = 3
 
@@ -65,6 +68,12 @@ class Program:
         """Whether it has ended for good, or again and again."""
         again = self._guest.spec.restart.follows(self.exit_code or 0)
         return self._has_ended and (self.starts >= _TRIES or not again)
+
+    @property
+    def is_done(self) -> bool:
+        """Whether it has ended with success, and owes no answer to ``ready``."""
+        owes_answer = self._guest.spec.ready is not None and not self.was_ready
+        return self._has_ended and self.exit_code == 0 and not owes_answer
 
     def start(self, machine: Machine) -> None:
         self._tasks.append(self._supervisor.spawn(self._keep_running(machine)))
@@ -141,6 +150,8 @@ class Program:
             await guest.until(lambda: guest.executes)
             while await attempt(contact, machine, addresses, _READY_TIMEOUT_S):
                 await self._execute_for(_READY_EVERY_S)
+        else:
+            await self._execute_for(_TRIAL_S)
         if not self._stops:
             self.is_ready = self.was_ready = True
             guest.note("ready", "has a program that is ready")

@@ -20,9 +20,6 @@ if TYPE_CHECKING:
     from cluster.programs.server import Request
     from cluster.programs.supervisor import Supervisor
 
-#: Time in which a program without the key ``ready`` shows that it fails at its start.
-_TRIAL_S = 0.5
-
 
 async def wait_until_ready(supervisor: Supervisor, request: Request) -> str:
     """Return a message on the programs that have failed, or take more than ``timeout_s``."""
@@ -31,8 +28,6 @@ async def wait_until_ready(supervisor: Supervisor, request: Request) -> str:
         async with asyncio.timeout(request.arguments["timeout_s"]):
             for guest in guests:
                 await guest.until(partial(_is_decided, guest))
-    if any(guest.spec.ready is None for guest in guests):
-        await asyncio.sleep(_TRIAL_S)
     if not (failed := [guest.describe() for guest in guests if _has_failed(guest)]):
         return ""
     others = [guest["vm"] for guest in failed[1:]]
@@ -56,13 +51,8 @@ def _rests(guest: Guest) -> bool:
 
 
 def _is_decided(guest: Guest) -> bool:
-    return _rests(guest) or guest.program.is_ready or guest.program.is_hopeless
+    return not _has_failed(guest) or guest.program.is_hopeless
 
 
 def _has_failed(guest: Guest) -> bool:
-    program = guest.program
-    if _rests(guest):
-        return False
-    if guest.spec.ready is not None:
-        return not program.was_ready or not (program.is_ready or program.exit_code == 0)
-    return not program.is_ready if program.exit_code is None else program.exit_code != 0
+    return not (_rests(guest) or guest.program.is_ready or guest.program.is_done)

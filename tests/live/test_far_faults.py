@@ -302,6 +302,7 @@ def test_a_silent_machine_is_named_and_its_faults_end(healthy):
         unplugged.plug_back()
         owner.kill()
     assert (refused.returncode, unplugged.address in refused.stderr) == (2, True), refused.stderr
+    becomes(lambda: {each.fusion("status").stderr for each in healthy}, {""}, PATIENCE_S)
     assert column(head, "id", "chaos", "status") == []
 
 

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from cluster import Datacenter
+from cluster import Datacenter, WaitTimeout
 from cluster.programs.client import SupervisorClient
 from cluster.programs.init import DATA
 from cluster.simulated.world.saved_states import WorldState
@@ -277,6 +277,16 @@ def test_ip_mac_binding_stops_a_floating_address(dc):
     becomes(lambda: answers(dc, "one"), {"one"})
     dc.net.port_groups["front"].set(ip_mac_binding=False)
     shell(one, f"ip addr del {FLOATING}/32 dev eth0")
+
+
+def test_a_program_that_keeps_failing_after_a_reboot_is_not_ready():
+    skip_without_namespaces()
+    app = vm("app", "", "h1")
+    app["program"] = {"run": ["sh", "-c", "mkdir lock && exec sleep 600; sleep 0.1; exit 1"]}
+    with Datacenter.simulate(FILE | {"vms": [app]}, run_programs=True) as dc:
+        dc.vms["app"].reboot()
+        with pytest.raises(WaitTimeout):
+            dc.programs.wait_until_ready(timeout=3)
 
 
 def test_a_program_that_fails_at_its_start_is_a_warning():

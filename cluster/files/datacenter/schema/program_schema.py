@@ -127,7 +127,7 @@ class Program(Entry):
     program with a relative path is searched beside the datacenter file."""
     ready: Ready | None = None
     """Check that the program serves, tried inside the VM: one of `tcp`, `http` and `run`. Default:
-    ready once started."""
+    ready after half a second."""
     restart: Literal["always", "on-failure", "never"] = "on-failure"
     """Whether the program is restarted after it has ended by itself."""
     restart_delay: DurationOrZero = 1.0
