@@ -63,6 +63,9 @@ These affect the messages between the targets and their peers, and have three mo
 | `direction` | `both` | `both`, `out` or `in`, seen from the targets |
 | `planes` | all | the networks: `management`, `storage`, `migration`, `service` (`--plane`) |
 
+The peers are those that exist when the fault begins. If a host is added during a fault without
+`peers`, an experiment is inconclusive, and the library warns.
+
 Random faults of a datacenter file have [keys of their own](datacenter-file.md#faults) for these.
 
 Latency, loss and cuts affect migrations, but `bandwidth` does not slow them down, and is refused if
