@@ -7,6 +7,7 @@ import os
 import signal
 import subprocess
 import sys
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -112,7 +113,8 @@ class LocalPods:
             if one.parent in inside:
                 inside.add(one.pid)
         for pid in inside:
-            os.kill(pid, signal.SIGKILL)
+            with suppress(ProcessLookupError):  # it has ended since the listing
+                os.kill(pid, signal.SIGKILL)
         process.wait()
 
     def close(self) -> None:
