@@ -181,6 +181,25 @@ def test_a_role_that_crashes_is_dead_at_once(run: RunState, child: RecordedProce
     with_injector(run, play)
 
 
+def test_a_role_crashes_again_before_its_process_is_back(run):
+    fault = Fault(FaultKind.VRM_CRASH, 0.0, 1.0, ("cna-01",))
+
+    async def play(injector):
+        healing = asyncio.create_task(injector.heal(await injector.inject(fault)))
+        second = asyncio.create_task(injector.inject(fault))
+        await asyncio.sleep(0)  # both have begun
+        replace(run, processes=(identify(restarted.pid, "cna-01"),)).save()
+        await healing
+        assert (await injector.health(await second)).acting
+        assert restarted.wait() == -signal.SIGKILL
+
+    with subprocess.Popen(SLEEP) as restarted:
+        try:
+            with_injector(run, play)
+        finally:
+            restarted.kill()
+
+
 def test_a_damaged_record_is_told_with_its_file(run: RunState) -> None:
     book = FaultRegistry(Path(run.folder))
     written = book.add(WrittenFault("", HANG, None, ()))
