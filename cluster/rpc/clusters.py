@@ -5,11 +5,20 @@ from __future__ import annotations
 from cluster.rpc import balancing, convert
 from cluster.rpc.v1 import vrm_pb2
 from fusion.policy.availability.admission import kept_free
-from fusion.spec import Admission, ClusterSpec, IsolationResponse, Placement, StorageFault
+from fusion.spec import (
+    Admission,
+    ClusterSpec,
+    IsolationResponse,
+    Placement,
+    Quorum,
+    StorageFault,
+    UnprotectedVms,
+)
 
 
 def cluster_to_message(cluster: ClusterSpec) -> vrm_pb2.Cluster:
     """Return a message with the settings of ``cluster``, without its figures."""
+    quorum = cluster.quorum
     return vrm_pb2.Cluster(
         name=cluster.name,
         placement=cluster.placement,
@@ -27,6 +36,12 @@ def cluster_to_message(cluster: ClusterSpec) -> vrm_pb2.Cluster:
         migration=convert.migration_to_message(cluster.migration),
         balancing=balancing.balancing_to_message(cluster.balancing),
         power=balancing.power_to_message(cluster.power),
+        isolation_delay_s=cluster.isolation_delay_s,
+        storage_fault_delay_s=cluster.storage_fault_delay_s,
+        keeps_unprotected_vms=cluster.unprotected_vms is UnprotectedVms.KEEP,
+        quorum=quorum
+        and vrm_pb2.Cluster.Quorum(watchdog_s=quorum.watchdog_s, arbiter=quorum.arbiter),
+        restart_ratio=cluster.restart_ratio,
     )
 
 
@@ -64,4 +79,17 @@ def cluster_from_message(message: vrm_pb2.Cluster, admission: Admission) -> Clus
             if message.HasField("power")
             else default.power
         ),
+        isolation_delay_s=(
+            message.isolation_delay_s if message.HasField("isolation_delay_s") else None
+        ),
+        storage_fault_delay_s=message.storage_fault_delay_s,
+        unprotected_vms=(
+            UnprotectedVms.KEEP if message.keeps_unprotected_vms else UnprotectedVms.STOP
+        ),
+        quorum=(
+            Quorum(message.quorum.watchdog_s, message.quorum.arbiter)
+            if message.HasField("quorum")
+            else None
+        ),
+        restart_ratio=message.restart_ratio,
     )

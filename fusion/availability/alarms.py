@@ -188,6 +188,20 @@ ALARMS.register(
     cleared_by=_HOST_BACK,
 )
 ALARMS.register(
+    "host.no-quorum",
+    ERROR,
+    "a host reaches at most half of the votes of its cluster, so it takes no VMs",
+    level=Level.CRITICAL,
+    cleared_by=("host.no-quorum", *_HOST_BACK),
+)
+ALARMS.register(
+    "host.watchdog-reset",
+    ERROR,
+    "the watchdog has reset a host with HA VMs, which had no quorum or hung",
+    level=Level.CRITICAL,
+    cleared_by=_NEW_HOST,
+)
+ALARMS.register(
     "host.storage-less",
     ERROR,
     "a host does not reach an array",
@@ -503,6 +517,13 @@ ALARMS.register(
 ALARMS.register("volume.delete", WARNING, "volumes of deleted VMs remain for now")
 ALARMS.register("datacenter.resume", ERROR, "VMs did not start again at a resume")
 ALARMS.register("datacenter.resumed", WARNING, "the last writes before a resume may be missing")
+ALARMS.register(
+    "vrm.management-down",
+    ERROR,
+    "management is down: operators cannot change anything, and DRS and schedules rest",
+    level=Level.CRITICAL,
+    cleared_by=("vrm.management-down",),
+)
 ALARMS.register("vrm.restarted", WARNING, "the VRM was restarted")
 ALARMS.register(
     "vrm.takeover", WARNING, "the standby VRM has taken over from a node that stopped responding"

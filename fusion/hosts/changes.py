@@ -103,6 +103,7 @@ def new_host(datacenter: Datacenter, change: HostChange) -> HostSpec:
         cluster=change.cluster,
         rack=change.rack,
         memory_ratio=member.memory_ratio,
+        restart_ratio=member.restart_ratio,
         vcpus_per_core=member.vcpus_per_core,
         numa=replace(member.numa, nodes=change.numa_nodes or like.numa.nodes),
         start=True,

@@ -75,6 +75,7 @@ class Changeable(Enum):
 CHANGEABLE: dict[str, Changeable] = {
     "cpu": Changeable.ALWAYS,
     "ha": Changeable.ALWAYS,
+    "autostart": Changeable.ALWAYS,
     "restart_priority": Changeable.ALWAYS,
     "hibernation": Changeable.ALWAYS,
     "memory_reservation_bytes": Changeable.ALWAYS,

@@ -129,6 +129,7 @@ class VmFields(Fields):
     shutdown_s: float
     #: Whether high availability restarts it after a failure.
     ha: bool
+    autostart: bool
     restart_priority: RestartPriority
     memory_reservation_bytes: int
     memory_profile: str | None

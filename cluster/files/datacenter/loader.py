@@ -12,6 +12,7 @@ from typing import Any
 
 from cluster.files.datacenter.checks import checks
 from cluster.files.datacenter.checks.fault_tolerance_checks import unprotected
+from cluster.files.datacenter.checks.platform_checks import fragile_quorums
 from cluster.files.datacenter.expansion.expansion import expand
 from cluster.files.datacenter.expansion.plan import (
     HostPlan,
@@ -20,6 +21,7 @@ from cluster.files.datacenter.expansion.plan import (
     host_plans,
     vm_plans,
 )
+from cluster.files.datacenter.expansion.platform_expansion import with_platform
 from cluster.files.datacenter.expansion.traces import TraceFinder
 from cluster.files.datacenter.reading import document
 from cluster.files.datacenter.reading.lines import WrittenFile
@@ -81,16 +83,35 @@ def load_checked(
     datasets: Path | None = None,
     policy: str | None = None,
     replaced: Mapping[str, Any] | None = None,
+    inherited: Mapping[str, Any] | None = None,
 ) -> tuple[Datacenter, CheckedFile | None]:
-    """Return the datacenter as ``load`` does, and its file unless that is in resolved form."""
+    """Return the datacenter as ``load`` does, and its file unless that is in resolved form.
+
+    ``inherited`` has values for keys that the file leaves out.
+    """
     text, _ = _read(source)
     if is_resolved(text):
         found = read_resolved(text, source, speed=speed, policy=policy, replaced=replaced or {})
         return found, None
-    checked = check_file(source, speed=speed, datasets=datasets, policy=policy, replaced=replaced)
+    checked = check_file(
+        source,
+        speed=speed,
+        datasets=datasets,
+        policy=policy,
+        replaced=replaced,
+        inherited=inherited,
+    )
     datacenter = checked.expand()
     if checked.file.second_site is not None:
         from cluster.files.datacenter.sites import with_second_site
+
+        def load_site(site: str) -> Datacenter:
+            """The site has the first one's platform, unless its file names one that may stay."""
+            read = partial(load_checked, site, speed=speed, datasets=datasets, policy=policy)
+            platform = {"platform": checked.file.platform}
+            if "platform" in (replaced or ()):
+                return read(replaced=platform)[0]
+            return read(inherited=platform)[0]
 
         with checked.written.adding_lines():
             datacenter = with_second_site(
@@ -98,7 +119,7 @@ def load_checked(
                 checked.file.second_site,
                 checked.file.site_groups,
                 Path(source).parent,
-                partial(load, speed=speed, datasets=datasets, policy=policy),
+                load_site,
             )
     return datacenter, checked
 
@@ -135,7 +156,8 @@ class CheckedFile:
             found = programs(self.file.probes, self.vms, self.folder)
             found = replace(found, environment=tuple(self.file.client_environment.items()))
             datacenter = with_programs(datacenter, found)
-        return replace(datacenter, notes=(*datacenter.notes, *unprotected(datacenter)))
+        notes = *datacenter.notes, *unprotected(datacenter), *fragile_quorums(datacenter)
+        return replace(datacenter, notes=notes)
 
 
 def check_file(
@@ -145,6 +167,7 @@ def check_file(
     datasets: Path | None = None,
     policy: str | None = None,
     replaced: Mapping[str, Any] | None = None,
+    inherited: Mapping[str, Any] | None = None,
 ) -> CheckedFile:
     """Return the file that ``load`` would expand, with the same arguments and mistakes."""
     text, folder = _read(source)
@@ -158,7 +181,7 @@ def check_file(
     places = [place.absolute() for place in (folder, datasets, Path()) if place is not None]
     tree, found = document.parse(text, source)
     with written.adding_lines():
-        file = _validate(tree, list(found), source, replaced or {})
+        file = with_platform(_validate(tree, list(found), source, replaced or {}, inherited or {}))
         if speed is not None:
             file = file.changed(speed=speed)
         mistakes = Mistakes()
@@ -177,7 +200,11 @@ def check_file(
 
 
 def _validate(
-    tree: object, mistakes: list[str], source: str, replaced: Mapping[str, Any]
+    tree: object,
+    mistakes: list[str],
+    source: str,
+    replaced: Mapping[str, Any],
+    inherited: Mapping[str, Any],
 ) -> DatacenterFile:
     written: dict[str, str] = {}
     if isinstance(tree, dict) and "question" in tree:
@@ -185,7 +212,7 @@ def _validate(
             [f"{source} is an experiment; run it with 'fusion chaos run {source}'"]
         )
     if isinstance(tree, dict):
-        tree = {"datacenter": Path(source).stem, **tree, **replaced}
+        tree = {"datacenter": Path(source).stem, **inherited, **tree, **replaced}
         written = _with_first_names(tree)
         if too_large := excesses(tree):
             raise DatacenterFileError(too_large)

@@ -71,7 +71,8 @@ def _loaded(source: str, load: Callable[[str], Datacenter]) -> Datacenter:
 
 def _equal_site(first: Datacenter, name: str) -> Datacenter:
     """Return a datacenter with the hosts and arrays of ``first``, and no VMs."""
-    first = replace(without_guest_clusters(first), programs=None)
+    manager = replace(first.manager, vms=())
+    first = replace(without_guest_clusters(first), programs=None, manager=manager)
     return replace(
         first, name=name, vms=(), clients=(), services=(), traffic=Traffic(), faults=None, notes=()
     )

@@ -11,6 +11,7 @@ from cluster.files.datacenter.checks.array_pair_checks import check_array_pairs
 from cluster.files.datacenter.checks.fault_tolerance_checks import check_pairs
 from cluster.files.datacenter.checks.gpu_checks import check_gpus
 from cluster.files.datacenter.checks.migration_checks import check_migration
+from cluster.files.datacenter.checks.platform_checks import check_quorums, check_vrm_vms
 from cluster.files.datacenter.checks.storage_checks import check_storage
 from cluster.files.datacenter.expansion.hibernation_expansion import hibernation_plan
 from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, VmPlan
@@ -97,12 +98,14 @@ def check(
     check_array_pairs(file, hosts, RESERVED, mistakes)
     check_migration(file, hosts, vms, mistakes)
     check_gpus(hosts, vms, mistakes)
+    check_vrm_vms(file, vms, mistakes)
     _check_rare_keys(file, hosts, vms, mistakes)
     # If a host group is invalid, the capacity of its cluster is unknown.
     if len(hosts) == len(file.hosts):
         check_pairs(hosts, vms, mistakes)
+        check_quorums(file, hosts, mistakes)
         rooms = _rooms(hosts)
-        overcommitted = {each.name for each in file.clusters if each.memory_overcommit is not None}
+        overcommitted = {each.name for each in file.clusters if each.overcommits}
         for vm_plan in vms:
             _check_nodes(vm_plan, hosts, mistakes)
             _check_vm(

@@ -12,6 +12,7 @@ from cluster.files.datacenter.expansion.fault_tolerance_expansion import pair_se
 from cluster.files.datacenter.expansion.hibernation_expansion import hibernation_plan
 from cluster.files.datacenter.expansion.migration_expansion import memory, migration
 from cluster.files.datacenter.expansion.plan import HostPlan, VmPlan
+from cluster.files.datacenter.expansion.platform_expansion import guest_fault_response
 from cluster.files.datacenter.expansion.storage_expansion import (
     admission,
     array,
@@ -78,6 +79,9 @@ def expand(
         ),
         notes=notes_of(vms),
         standby_vrm=file.vrm.standby,
+        platform=file.platform,
+        manager=spec.Manager(file.vrm.needed_for_ha, tuple(file.vrm.vms), file.vrm.takeover),
+        on_guest_fault=guest_fault_response(file),
     )
     if not file.guest_clusters:
         return datacenter
@@ -128,6 +132,7 @@ def notes_of(vms: Sequence[VmPlan]) -> tuple[str, ...]:
 
 def cluster_of(cluster: schema.Cluster) -> spec.ClusterSpec:
     """Return the specification of a cluster."""
+    overcommit, quorum = cluster.memory_overcommit or MemoryOvercommit(), cluster.quorum
     return spec.ClusterSpec(
         name=cluster.name,
         placement=spec.Placement(cluster.placement),
@@ -135,13 +140,18 @@ def cluster_of(cluster: schema.Cluster) -> spec.ClusterSpec:
         balancing=balancing(cluster.drs),
         power=power(cluster.power_management),
         rules=tuple(map(rule, cluster.rules)),
-        memory_overcommit=cluster.memory_overcommit is not None,
-        memory_ratio=(cluster.memory_overcommit or MemoryOvercommit()).ratio,
+        memory_overcommit=cluster.overcommits,
+        memory_ratio=overcommit.ratio if cluster.overcommits else spec.DEFAULT_MEMORY_RATIO,
+        restart_ratio=overcommit.higher_restart_ratio,
         cpu_baseline=cluster.cpu_baseline,
         policy=cluster.policy or "",
         admission=admission(cluster.admission),
         isolation_response=spec.IsolationResponse(cluster.isolation_response),
         storage_fault=spec.StorageFault(cluster.storage_fault),
+        isolation_delay_s=cluster.isolation_delay,
+        storage_fault_delay_s=cluster.storage_fault_delay,
+        unprotected_vms=spec.UnprotectedVms(cluster.unprotected_vms),
+        quorum=quorum and spec.Quorum(quorum.watchdog, quorum.arbiter),
         restarts_per_host=cluster.restarts_per_host,
         protected_vms_per_host=cluster.protected_vms_per_host,
         protected_vcpus_per_host=cluster.protected_vcpus_per_host,
@@ -153,7 +163,7 @@ def hosts_of(plan: HostPlan, clusters: Sequence[schema.Cluster]) -> Iterator[spe
     """Yield the hosts of a group."""
     group = plan.group
     cluster = next(each for each in clusters if each.name == plan.cluster)
-    overcommit = cluster.memory_overcommit
+    overcommit = cluster.memory_overcommit or MemoryOvercommit(ratio=1.0)
     dom0 = spec.Dom0(vcpus=group.dom0.vcpus, memory_bytes=group.dom0.memory)
     gpus = group.gpus
     nics = tuple(spec.Nic(nic.name, nic.link, tuple(nic.planes)) for nic in group.nics)
@@ -177,8 +187,8 @@ def hosts_of(plan: HostPlan, clusters: Sequence[schema.Cluster]) -> Iterator[spe
             networks=tuple(group.networks or ()),
             boot_s=group.boot,
             start=group.start,
-            memory_ratio=(1.0 if overcommit is None else overcommit.ratio)
-            * (cluster.limits.memory / 100),
+            memory_ratio=overcommit.ratio * (cluster.limits.memory / 100),
+            restart_ratio=overcommit.higher_restart_ratio * (cluster.limits.memory / 100),
             vcpus_per_core=cluster.limits.vcpus_per_core,
             numa=HostNuma(group.numa_nodes, cluster.host_numa, cluster.guest_numa),
             threads_per_core=group.threads_per_core,

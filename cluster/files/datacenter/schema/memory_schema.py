@@ -47,11 +47,26 @@ def _ratio(value: object) -> object:
     return value
 
 
+Ratio = Annotated[Number, Limits(1, MOST_MEMORY_RATIO), Before(_ratio, PercentText)]
+
+
 class MemoryOvercommit(Entry):
-    ratio: Annotated[Number, Limits(1, MOST_MEMORY_RATIO), Before(_ratio, PercentText)] = (
-        DEFAULT_MEMORY_RATIO
-    )
+    ratio: Ratio = DEFAULT_MEMORY_RATIO
     """Memory of the VMs as a multiple of the memory of their host. `200%` is the same as `2`."""
+    restart_ratio: Ratio | None = None
+    """A higher ratio for failovers alone. Reservations must still fit. Default: `ratio`."""
+
+    def check(self) -> None:
+        if self.restart_ratio is not None and self.restart_ratio < self.ratio:
+            raise InvalidInput(
+                f"restart_ratio {self.restart_ratio:g} is below ratio {self.ratio:g}; write at "
+                "least that, or leave it out"
+            )
+
+    @property
+    def higher_restart_ratio(self) -> float:
+        """The ratio for failovers; 0 unless it is above ``ratio``."""
+        return self.restart_ratio if self.restart_ratio and self.restart_ratio > self.ratio else 0.0
 
 
 OvercommitOrSwitch = Annotated[MemoryOvercommit | None, switch("setting", "{ratio: 1.5}")]

@@ -14,11 +14,15 @@ from cluster.files.datacenter.schema.readers import Before, Limits
 from cluster.files.datacenter.schema.values import (
     MAX_COUNT,
     Duration,
+    DurationOrZero,
     Name,
     Number,
     PercentAboveZero,
     Whole,
     given,
+    listed,
+    lower,
+    switch,
 )
 from cluster.files.datacenter.schema.vm_schema import Flavour, VmGroup
 from fusion import spec
@@ -72,6 +76,14 @@ class ClusterLimits(Entry):
     """Number of vCPUs that VMs may have for each physical core. Default: no limit."""
 
 
+class Quorum(Entry):
+    watchdog: Duration = spec.Quorum().watchdog_s
+    """Time without the quorum after which a host with HA VMs resets. It must be shorter than
+    `storage.lease`."""
+    arbiter: bool = False
+    """Gives the arbiter a vote, like a QDevice in Proxmox."""
+
+
 class Cluster(Entry):
     name: Name
     """Name of the cluster."""
@@ -109,9 +121,20 @@ class Cluster(Entry):
     `none`."""
     isolation_response: Literal["leave-running", "stop"] = "leave-running"
     """Action on the VMs of a host that is isolated from the network."""
+    isolation_delay: DurationOrZero | None = None
+    """With `isolation_response: stop`: time after which the HA VMs of an isolated host fail over,
+    if another host can take them. Default: the host stops all its VMs at once."""
     storage_fault: Literal["wait", "restart"] = "wait"
     """VMs whose host has lost their storage pause when their lease ends. Then they `wait` for the
     storage, or `restart` on another host."""
+    storage_fault_delay: DurationOrZero = 0.0
+    """With `storage_fault: restart`: time without the storage before VMs restart."""
+    unprotected_vms: Literal["stop", "keep"] = "stop"
+    """Action on VMs without HA when their host seems dead. With `keep`, they continue if it
+    returns."""
+    quorum: Annotated[Quorum | None, switch("setting", "{watchdog: 60s}")] = None
+    """Hosts work only while they reach more than half of the cluster: `true`, or its settings. See
+    `fusion docs availability`. Default: `false`."""
     restarts_per_host: Annotated[Whole, Limits(1, 1000)] = 8
     """Number of VMs that boot on one host at a time after other hosts have failed."""
     protected_vms_per_host: Annotated[Whole, Limits(1, 1000)] = 4
@@ -126,15 +149,32 @@ class Cluster(Entry):
     """Limits on the use of each host. No VM starts on a host, or migrates to it, if it would exceed
     them."""
 
+    @property
+    def overcommits(self) -> bool:
+        """Whether memory is overcommitted in normal operation, and not only by failovers."""
+        settings = self.memory_overcommit
+        return settings is not None and (settings.ratio > 1 or not settings.higher_restart_ratio)
+
 
 class Vrm(Entry):
     standby: bool = False
     """Adds a standby VRM that takes over when the active one fails. See `fusion docs vrm-pair`."""
+    needed_for_ha: bool = True
+    """Whether restarts wait while management is down. `false` is FusionCompute's host autonomy."""
+    vms: Annotated[list[Name], Before(listed, str)] = []
+    """VMs in which the VRM runs. Management is down while none of them runs."""
+    takeover: DurationOrZero = spec.Manager().takeover_s
+    """Time until another of `vms` has taken over from one that is lost."""
 
 
 class DatacenterFile(Entry):
     datacenter: Name
     """Name of the datacenter. Default: the name of the file without its ending."""
+    platform: Annotated[Literal["none", "vsphere", "proxmox", "fusioncompute"], Before(lower)] = (
+        "none"
+    )
+    """Real platform whose timers and responses to failures are the defaults of other keys. See
+    `fusion docs platforms`."""
     seed: Annotated[Whole, Limits(0, 2**63 - 1)] = 1
     """Seed of everything that is random: the same seed gives the same bursts of load."""
     speed: Annotated[Number, Limits(above=0)] = 1.0

@@ -114,6 +114,9 @@ class VmGroup(Entry):
     ha: bool = True
     """Whether the VM restarts on another host when its host fails, provided that its cluster has
     `ha`."""
+    autostart: bool = False
+    """Whether a VM that HA does not restart starts again when its own host has rebooted, like
+    `onboot` in Proxmox."""
     restart_priority: Literal["high", "medium", "low"] = "medium"
     """Order of the restarts after a host has failed."""
     memory_profile: str = DEFAULT_PROFILE

@@ -125,6 +125,8 @@ class Hooks:
     )
     #: Moves that balancing carries out, with those that have yet to be requested.
     planned_moves: Question[[], Mapping[Vm, Host]] = field(default_factory=lambda: Question(dict))
+    #: Whether management is down, and HA needs it to start a VM.
+    awaits_management: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
     #: Whether a VM has to be prepared, at the epoch of its start and before its host gets it.
     needs_preparation: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
     #: Prepares VMs; returns by number the reasons for which some cannot start.

@@ -1,0 +1,68 @@
+"""Rules for the quorum of clusters, and for the VMs in which the VRM runs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, VmPlan
+from cluster.files.datacenter.expansion.storage_expansion import lease_and_renewal_s
+from cluster.files.datacenter.schema.mistakes import did_you_mean
+from cluster.files.datacenter.schema.schema import DatacenterFile
+from fusion.policy.availability.quorum import least_hosts
+from fusion.spec import Datacenter, Quorum
+from fusion.units import format_duration
+
+
+def check_quorums(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mistakes) -> None:
+    """Add a mistake for each quorum that could not work."""
+    lease_s, _ = lease_and_renewal_s(file)
+    for index, cluster in enumerate(file.clusters):
+        if cluster.quorum is None:
+            continue
+        quorum = Quorum(cluster.quorum.watchdog, cluster.quorum.arbiter)
+        if lease_s <= quorum.watchdog_s:
+            mistakes.add(
+                "storage.lease",
+                f"{format_duration(lease_s)} can end before the watchdog of cluster {cluster.name} "
+                f"has reset a host, which takes {format_duration(quorum.watchdog_s)}; "
+                "lease > quorum.watchdog must hold: write a longer lease, or a shorter watchdog",
+            )
+        on = [it.group.start for it in hosts if it.cluster == cluster.name for _ in it.names]
+        if on and sum(on) < (least := least_hosts(quorum, len(on))):
+            mistakes.add(
+                f"clusters[{index}].quorum",
+                f"cluster {cluster.name} needs {least} of its {len(on)} hosts for a quorum, but "
+                f"launches with {sum(on)}; start more hosts, or write quorum: false",
+            )
+
+
+def fragile_quorums(datacenter: Datacenter) -> Iterator[str]:
+    """Yield a warning for each cluster whose quorum ends with the loss of one host."""
+    for cluster in datacenter.clusters:
+        if cluster.quorum is None:
+            continue
+        on = [host.start for host in datacenter.hosts if host.cluster == cluster.name]
+        if sum(on) == least_hosts(cluster.quorum, len(on)) > 1:
+            remedy = "start more hosts" if not all(on) else "add a host, or quorum: {arbiter: true}"
+            yield (
+                f"cluster {cluster.name} loses its quorum with any one host: the others then reset "
+                f"if they have VMs with HA, and nothing restarts; {remedy}"
+            )
+
+
+def check_vrm_vms(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistakes) -> None:
+    """Add the mistakes of ``vrm.vms``."""
+    if not file.vrm.vms:
+        if "takeover" in file.vrm.given:
+            mistakes.add("vrm.takeover", "this has no effect without vrm.vms; leave it out")
+        return
+    if file.vrm.standby:
+        mistakes.add("vrm.vms", "a VRM in VMs has a second VM as its standby; leave out standby")
+    if len(set(file.vrm.vms)) < len(file.vrm.vms):
+        mistakes.add("vrm.vms", "a VM is named twice; name each once")
+    plans = {name: plan for plan in vms for name in plan.names}
+    unknown = [name for name in file.vrm.vms if name not in plans]
+    for name in unknown if len(vms) == len(file.vms) else ():
+        mistakes.add("vrm.vms", f"there is no VM {name!r}; {did_you_mean(name, plans, 'there is')}")
+    if not unknown and not any(plans[name].group.start for name in file.vrm.vms):
+        mistakes.add("vrm.vms", "none of these VMs starts, so nobody could start one later")

@@ -1,0 +1,63 @@
+"""Defaults of a file's platform, for the keys that the file leaves out."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from cluster.files.datacenter.expansion.storage_expansion import (
+    RENEWALS_PER_LEASE,
+    lease_and_renewal_s,
+)
+from cluster.files.datacenter.schema.schema import DatacenterFile, Heartbeat
+from cluster.files.datacenter.schema.vm_schema import VmGroup
+from fusion.availability.platforms import PLATFORMS, Default
+from fusion.vms.guest_faults.faults import GuestFaultResponse
+
+
+def with_platform(file: DatacenterFile) -> DatacenterFile:
+    """Return ``file`` with the defaults of its platform; written keys win."""
+    filled = file
+    for path, default in _defaults(file).items():
+        filled = _filled(filled, path.split("."), default.value)
+    return file if filled is file else _fitted(filled, file)
+
+
+def guest_fault_response(file: DatacenterFile) -> GuestFaultResponse:
+    """Return the response for VMs that are created later, and name none."""
+    default = _defaults(file).get("vms.on_guest_fault")
+    return GuestFaultResponse(VmGroup.on_guest_fault if default is None else str(default.value))
+
+
+def _defaults(file: DatacenterFile) -> Mapping[str, Default]:
+    return PLATFORMS[file.platform].defaults if file.platform in PLATFORMS else {}
+
+
+def _filled(entry: Any, path: Sequence[str], value: object) -> Any:
+    """Return an entry, or a list of entries, with ``value`` where ``path`` is not written."""
+    if entry is None:  # the file has switched these settings off
+        return None
+    if isinstance(entry, list):
+        return [_filled(each, path, value) for each in entry]
+    key, *below = path
+    if below:
+        return entry.changed(**{key: _filled(getattr(entry, key), below, value)})
+    return entry if key in entry.given else entry.changed(**{key: entry.reader(key)(value)})
+
+
+def _fitted(filled: DatacenterFile, written: DatacenterFile) -> DatacenterFile:
+    """Fit the platform's timers, which are for heartbeats of a second, to the written ones."""
+    storage, heartbeat = filled.storage, filled.heartbeat
+    if "misses" not in written.heartbeat.given:
+        misses = max(math.ceil(heartbeat.misses / heartbeat.interval), Heartbeat.misses)
+        heartbeat = heartbeat.changed(misses=min(misses, heartbeat.misses))
+    if storage.lease is not None and storage.renewal is not None:
+        _, own_s = lease_and_renewal_s(written)
+        if written.storage.lease is not None:
+            storage = storage.changed(renewal=min(storage.renewal, own_s))
+        else:
+            renewal_s = max(storage.renewal, own_s)
+            lease_s = max(storage.lease, RENEWALS_PER_LEASE * renewal_s)
+            storage = storage.changed(lease=lease_s, renewal=renewal_s)
+    return filled.changed(storage=storage, heartbeat=heartbeat)

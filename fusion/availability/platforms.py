@@ -1,0 +1,79 @@
+"""Defaults of real platforms for the keys of a datacenter file, each with its source.
+
+A platform is nothing but this table: the loader fills in the keys that a file leaves out, and no
+role tests the name.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+#: Value of the key ``platform`` for the emulator's own defaults.
+NO_PLATFORM = "none"
+
+ASSUMED = "assumed"
+_DEEPDIVE = "vSphere HA Deepdive"
+_AVAILABILITY = "vSphere Availability guide"
+_EXPORT = "a real RVTools export"
+_MANUAL = "Proxmox VE manual"
+_SIMULATOR = "test simulator of pve-ha-manager 5.2.0"
+_SDK = "Java SDK for FusionCompute R6"
+
+
+@dataclass(frozen=True, slots=True)
+class Default:
+    """A value as a file would write it."""
+
+    value: object
+    source: str
+
+
+@dataclass(frozen=True, slots=True)
+class Platform:
+    """A product, and its ``defaults`` by the path of their keys."""
+
+    title: str
+    defaults: Mapping[str, Default]
+
+
+PLATFORMS: Mapping[str, Platform] = {
+    "vsphere": Platform(
+        "vSphere",
+        {
+            "storage.lease": Default("30s", _DEEPDIVE),
+            "storage.renewal": Default("3s", _DEEPDIVE),
+            "heartbeat.misses": Default(10, _DEEPDIVE),
+            "clusters.restarts_per_host": Default(32, _DEEPDIVE),
+            "clusters.isolation_delay": Default("60s", _DEEPDIVE),
+            "clusters.storage_fault_delay": Default("320s", _DEEPDIVE),
+            "clusters.unprotected_vms": Default("keep", ASSUMED),
+            "clusters.memory_overcommit": Default({"ratio": 1}, ASSUMED),
+            "clusters.memory_overcommit.restart_ratio": Default(3, ASSUMED),
+            "hosts.boot": Default("5m", ASSUMED),
+            "vms.on_guest_fault": Default("leave", _EXPORT),
+            "vrm.needed_for_ha": Default(False, _AVAILABILITY),
+        },
+    ),
+    "proxmox": Platform(
+        "Proxmox VE",
+        {
+            "storage.lease": Default("125s", _SIMULATOR),
+            "storage.renewal": Default("5s", _SIMULATOR),
+            "clusters.restarts_per_host": Default(1000, ASSUMED),
+            "clusters.quorum": Default({"watchdog": "60s"}, _MANUAL),
+            "clusters.unprotected_vms": Default("keep", ASSUMED),
+            "hosts.boot": Default("2m", ASSUMED),
+            "vms.on_guest_fault": Default("leave", ASSUMED),
+            "vrm.needed_for_ha": Default(False, _MANUAL),
+        },
+    ),
+    "fusioncompute": Platform(
+        "FusionCompute",
+        {
+            "hosts.boot": Default("5m", ASSUMED),
+            "vms.on_guest_fault": Default("leave", _SDK),
+            "vrm.needed_for_ha": Default(True, _SDK),
+        },
+    ),
+}
