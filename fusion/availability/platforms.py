@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from fusion.errors import InvalidInput
+
 #: Value of the key ``platform`` for the emulator's own defaults.
 NO_PLATFORM = "none"
 
@@ -77,3 +79,13 @@ PLATFORMS: Mapping[str, Platform] = {
         },
     ),
 }
+
+
+def platform_named(written: str) -> str:
+    """Return the value of the key ``platform`` for a name in any case. Raises ``InvalidInput``."""
+    name = written.lower()
+    if name not in (*PLATFORMS, NO_PLATFORM):
+        raise InvalidInput(
+            f"{written!r} is no platform; write {', '.join(PLATFORMS)} or {NO_PLATFORM}"
+        )
+    return name

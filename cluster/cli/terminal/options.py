@@ -7,6 +7,7 @@ from typing import Annotated
 
 import typer
 
+from fusion.availability.platforms import platform_named
 from fusion.errors import InvalidInput
 from fusion.units import (
     parse_percent,
@@ -89,6 +90,25 @@ Policy = Annotated[
         metavar="PATH.py:NAME",
         help="Your own placement policy or agent, used for all clusters instead of their "
         "configured policy.",
+    ),
+]
+
+
+def _platform(written: str) -> str:
+    try:
+        return platform_named(written)
+    except InvalidInput as problem:
+        raise typer.BadParameter(str(problem)) from None
+
+
+PlatformName = Annotated[
+    str | None,
+    typer.Option(
+        "--platform",
+        metavar="NAME",
+        parser=_platform,
+        help="Platform whose timers and responses to failures apply, in place of the file's: "
+        "vsphere, proxmox, fusioncompute, or none for the emulator's own.",
     ),
 ]
 
