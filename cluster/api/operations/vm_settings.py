@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
+from copy import deepcopy
 from dataclasses import dataclass
 from enum import StrEnum
 
@@ -102,11 +103,11 @@ def new_vm(
         numa=binding(numa, pin_cpus, cpus, virtual_nodes),
         guest_system=GuestSystem.LINUX if guest is None else _guest(guest),
         auto_scale=None if auto_scale is None else _scale_bounds(auto_scale),
-        on_guest_fault=(
-            GuestFaultResponse.RESTART if on_guest_fault is None else _response(on_guest_fault)
-        ),
     )
-    return vm_to_message(spec)
+    message = deepcopy(vm_to_message(spec))
+    if on_guest_fault is not None:  # otherwise the VRM sets that of its platform
+        message.on_guest_fault = GUEST_FAULT_RESPONSES[_response(on_guest_fault)]
+    return message
 
 
 @dataclass(frozen=True, slots=True)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Coroutine, Sequence, Set
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence, Set
 from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import Any, Protocol
@@ -134,6 +134,27 @@ class PowerSupply:
         async with slot.changing:
             await self._switch_off(slot, host)
             return await self._switch_on(slot, host)
+
+    def has_power(self, host: str, incarnation: int) -> bool:
+        slot = None if self._closed else self._slots.get(host)
+        return slot is not None and slot.on.get(host) == incarnation
+
+    async def reset_expired(self, hosts: Mapping[str, int], cut: Callable[[str], None]) -> None:
+        """See ``cluster.roles.watchdogs.WatchedPower``."""
+        slot = self._slot(next(iter(hosts)))
+        async with slot.changing:
+            expired = [host for host in hosts if self.has_power(host, hosts[host])]
+            if expired and len(expired) == len(slot.on) and slot.process is not None:
+                process, slot.process = slot.process, None
+                await process.kill()
+            for host in expired if slot.process is not None else ():
+                await self._switches_of(slot).off(host)
+            for host in expired:
+                self._losses.add(host, slot.on.pop(host, hosts[host]), self._now_s())
+                cut(host)
+            for host in expired:
+                with suppress(FusionError):  # it is logged, and the host stays wanted
+                    await self._switch_on(slot, host)
 
     def lost_ago_s(self, host: str, incarnation: int) -> float | None:
         """Return the emulated time since an incarnation lost its power, ``None`` if unknown."""

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+import asyncio
+from collections.abc import Callable, Coroutine, Mapping
+from typing import Any
 
 from cluster.live.actors.stores import LiveStores
 from cluster.live.launch.own_services import OwnServices
@@ -16,8 +18,9 @@ from cluster.live.launch.terms import Terms
 from cluster.live.launch.watch import LaunchWatch
 from cluster.live.run.layout import ProcessLayout
 from cluster.live.run.progress import LaunchProgress, LaunchStep
+from cluster.roles.watchdogs import Watchdogs
 from cluster.runtime.incarnations import Incarnations
-from fusion.spec import Datacenter, LaunchedDatacenter
+from fusion.spec import Datacenter, LaunchedDatacenter, PresentDatacenter
 
 
 class Supervision:
@@ -50,8 +53,20 @@ class Supervision:
             record.clock.now,
         )
         self._racks = Racks(
-            datacenter, layout, record, self.supply, self._processes.change_hosts, machines=machines
+            datacenter, layout, record, self.supply, self._change_hosts, machines=machines
         )
+        self._resets: set[asyncio.Task[None]] = set()  # the loop keeps no strong reference
+        self._watchdogs = Watchdogs(datacenter, self.supply, record.clock, self._start_reset)
+        self.services.besides_power.append(self._watchdogs)
+
+    def _change_hosts(self, datacenter: PresentDatacenter) -> None:
+        self._processes.change_hosts(datacenter)
+        self._watchdogs.change_hosts(datacenter)
+
+    def _start_reset(self, reset: Coroutine[Any, Any, None]) -> None:
+        task = asyncio.create_task(reset)
+        self._resets.add(task)
+        task.add_done_callback(self._resets.discard)
 
     async def adopt_hosts(self, running: Mapping[str, LiveActor]) -> None:
         """Take over the processes of hosts among those that are ``running``."""

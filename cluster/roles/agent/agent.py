@@ -18,6 +18,7 @@ from cluster.roles.agent.guest_faults.guest_watch import GuestWatch
 from cluster.roles.agent.hibernation.orders import ImageOrders
 from cluster.roles.agent.host.core import AgentCore
 from cluster.roles.agent.host.surroundings import Surroundings
+from cluster.roles.agent.isolation import quorum
 from cluster.roles.agent.isolation.isolation import IsolationMonitor
 from cluster.roles.agent.isolation.peer_service import PeerService
 from cluster.roles.agent.memory.reclaim import MemoryReclaim
@@ -114,6 +115,7 @@ class Agent:
             black_boxes.build(core, box_files, self.copies, storage.renewals)
         _watch_guests(core, self.copies, storage.renewals)
         self._isolation = _build_isolation(core, self.copies)
+        self._quorums = quorum.build(core, self.copies)
         self._vm_network = vm_network.build(core, self.copies, firewall)
         #: The distributed switch on these hosts; read-only.
         self.switches = self._vm_network.switches
@@ -245,6 +247,8 @@ class Agent:
     def judge_quiet(self, outlook: Outlook) -> None:
         """Add the conditions of these hosts for a skip of quiet time."""
         self._host_group.judge_quiet(outlook)
+        for watch in self._quorums:
+            watch.judge_quiet(outlook)
         if self.traffic is not None:
             self.traffic.judge_quiet(outlook)
         if self.networks.captures.active:
@@ -374,6 +378,8 @@ class Agent:
                 background.keep_running("reporting to the VRM", self._reporter.keep_reporting)
                 if self._core.surroundings.arrays:
                     self._keep_leases()
+                for watch in self._quorums:
+                    background.keep_running("counting votes", watch.keep_counting)
                 self._vm_network.keep_running()
                 if self.members is not None:
                     background.keep_running("following members", self.members.keep_following)

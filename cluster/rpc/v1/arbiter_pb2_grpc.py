@@ -95,3 +95,78 @@ class Arbiter(object):
             timeout,
             metadata,
             _registered_method=True)
+
+
+class ArbiterVoteStub(object):
+    """Vote of the arbiter in a cluster with a quorum, for hosts that lack exactly one.
+    """
+
+    def __init__(self, channel):
+        """Constructor.
+
+        Args:
+            channel: A grpc.Channel.
+        """
+        self.Vote = channel.unary_unary(
+                '/fusion.v1.ArbiterVote/Vote',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_arbiter__pb2.VoteRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_arbiter__pb2.VoteReply.FromString,
+                _registered_method=True)
+
+
+class ArbiterVoteServicer(object):
+    """Vote of the arbiter in a cluster with a quorum, for hosts that lack exactly one.
+    """
+
+    def Vote(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+
+def add_ArbiterVoteServicer_to_server(servicer, server):
+    rpc_method_handlers = {
+            'Vote': grpc.unary_unary_rpc_method_handler(
+                    servicer.Vote,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_arbiter__pb2.VoteRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_arbiter__pb2.VoteReply.SerializeToString,
+            ),
+    }
+    generic_handler = grpc.method_handlers_generic_handler(
+            'fusion.v1.ArbiterVote', rpc_method_handlers)
+    server.add_generic_rpc_handlers((generic_handler,))
+    server.add_registered_method_handlers('fusion.v1.ArbiterVote', rpc_method_handlers)
+
+
+ # This class is part of an EXPERIMENTAL API.
+class ArbiterVote(object):
+    """Vote of the arbiter in a cluster with a quorum, for hosts that lack exactly one.
+    """
+
+    @staticmethod
+    def Vote(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.ArbiterVote/Vote',
+            cluster_dot_rpc_dot_v1_dot_arbiter__pb2.VoteRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_arbiter__pb2.VoteReply.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)

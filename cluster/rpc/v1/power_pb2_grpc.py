@@ -377,3 +377,122 @@ class Racks(object):
             timeout,
             metadata,
             _registered_method=True)
+
+
+class WatchdogsStub(object):
+    """Watchdogs of hosts in clusters with a quorum, which the launcher serves.
+    """
+
+    def __init__(self, channel):
+        """Constructor.
+
+        Args:
+            channel: A grpc.Channel.
+        """
+        self.Feed = channel.unary_unary(
+                '/fusion.v1.Watchdogs/Feed',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_power__pb2.FeedRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_power__pb2.FeedReply.FromString,
+                _registered_method=True)
+        self.ReadWatchdogs = channel.unary_unary(
+                '/fusion.v1.Watchdogs/ReadWatchdogs',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_power__pb2.PowerListRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_power__pb2.WatchdogLog.FromString,
+                _registered_method=True)
+
+
+class WatchdogsServicer(object):
+    """Watchdogs of hosts in clusters with a quorum, which the launcher serves.
+    """
+
+    def Feed(self, request, context):
+        """States a count of votes. With a quorum, it begins the time of the watchdogs anew.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ReadWatchdogs(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+
+def add_WatchdogsServicer_to_server(servicer, server):
+    rpc_method_handlers = {
+            'Feed': grpc.unary_unary_rpc_method_handler(
+                    servicer.Feed,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_power__pb2.FeedRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_power__pb2.FeedReply.SerializeToString,
+            ),
+            'ReadWatchdogs': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReadWatchdogs,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_power__pb2.PowerListRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_power__pb2.WatchdogLog.SerializeToString,
+            ),
+    }
+    generic_handler = grpc.method_handlers_generic_handler(
+            'fusion.v1.Watchdogs', rpc_method_handlers)
+    server.add_generic_rpc_handlers((generic_handler,))
+    server.add_registered_method_handlers('fusion.v1.Watchdogs', rpc_method_handlers)
+
+
+ # This class is part of an EXPERIMENTAL API.
+class Watchdogs(object):
+    """Watchdogs of hosts in clusters with a quorum, which the launcher serves.
+    """
+
+    @staticmethod
+    def Feed(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.Watchdogs/Feed',
+            cluster_dot_rpc_dot_v1_dot_power__pb2.FeedRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_power__pb2.FeedReply.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ReadWatchdogs(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.Watchdogs/ReadWatchdogs',
+            cluster_dot_rpc_dot_v1_dot_power__pb2.PowerListRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_power__pb2.WatchdogLog.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)

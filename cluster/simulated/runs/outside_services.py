@@ -38,6 +38,7 @@ def serve_outside(world: SimulatedWorld) -> None:
             cast(grpc.aio.Server, handlers),
             FaultServer(FaultService(faults, site.network(_SENDER))),
             _PowerService(site),
+            site.host_watchdogs,
         )
         # Handlers run in the context of their server, which must not be that of the caller.
         site.fabric.add(Context().run(ServedMethods, site.fabric, BMC, BMC, handlers))

@@ -5,6 +5,7 @@ from collections.abc import Callable
 from contextlib import AbstractAsyncContextManager
 
 from cluster.simulated.time.loop import VirtualLoop
+from cluster.simulated.time.party import NO_PARTY
 
 
 class SimulatedClock:
@@ -58,6 +59,13 @@ class SteadyClock(SimulatedClock):
     @property
     def skipped_s(self) -> float:
         return self._loop.skipped_s
+
+
+class HardwareClock(SteadyClock):
+    """Steady clock of no process. Its callbacks move with a skip, and do not limit it."""
+
+    def call_later(self, duration_s: float, callback: Callable[[], object]) -> asyncio.TimerHandle:
+        return self._loop.call_later(duration_s, callback, context=NO_PARTY)
 
 
 class _Timeout:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from typing import Any, NamedTuple
 
@@ -180,6 +181,32 @@ class SimulatedPowerSupply:
     async def reset(self, host: str) -> int:
         await self.off(host)
         return await self.on(host)
+
+    def has_power(self, host: str, incarnation: int) -> bool:
+        return self.powered.get(host, False) and self.incarnations[host] == incarnation
+
+    async def reset_expired(self, hosts: Mapping[str, int], cut: Callable[[str], None]) -> None:
+        """See ``cluster.roles.watchdogs.WatchedPower``."""
+        cuts = {host: self._cuts[host] for host in hosts if self.has_power(host, hosts[host])}
+        first = next(iter(hosts))
+        others = (spec.name for spec in self.chassis(first).hosts if spec.name not in cuts)
+        process, is_shared = self.process(first), any(self.requested[host] for host in others)
+        if process is not None and not is_shared:
+            process.kill()
+
+        async def reset(host: str) -> None:
+            if is_shared:
+                await self._request_switch(host, lambda stub: stub.Off)
+            if self.has_power(host, hosts[host]):
+                self._note_loss(host)
+                cut(host)
+            if self.requested[host] and self._cuts[host] == cuts[host]:
+                with suppress(Refused, NotFound):  # its power was cut as it came on
+                    await self.on(host)
+
+        for result in await asyncio.gather(*map(reset, cuts), return_exceptions=True):
+            if result is not None:
+                raise result
 
     def crash(self, host: str) -> None:
         """Kill the process of ``host`` with all its hosts, including those that are starting."""

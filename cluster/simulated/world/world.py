@@ -16,12 +16,13 @@ from cluster.roles.active_standby.node import PairTimes
 from cluster.roles.active_standby.vrm_node import VRM_NODE_NAMES, logged
 from cluster.roles.active_standby.witness import WitnessService
 from cluster.roles.agent.agent import Agent
-from cluster.roles.agent.isolation.peer_service import answer_pings
+from cluster.roles.agent.isolation.peer_service import ArbiterVote, answer_pings
 from cluster.roles.gateway.gateway import Gateway
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.volumes.copies import COPY
 from cluster.roles.vrm.vrm import OpenStore, Vrm
+from cluster.roles.watchdogs import Watchdogs
 from cluster.rpc.services import add_services
 from cluster.runtime.hooks import Event
 from cluster.runtime.logged_stores import LoggedStore
@@ -34,7 +35,7 @@ from cluster.simulated.network.names import names_of
 from cluster.simulated.network.network import SimulatedNetwork
 from cluster.simulated.network.site_line import SiteLine
 from cluster.simulated.network.wires import Quality, Wires
-from cluster.simulated.time.clock import SimulatedClock
+from cluster.simulated.time.clock import HardwareClock, SimulatedClock
 from cluster.simulated.time.loop import VirtualLoop
 from cluster.simulated.time.trace import Trace
 from cluster.simulated.world.active_standby import SimulatedPair
@@ -137,6 +138,9 @@ class SimulatedWorld:
             for host in chassis.hosts:
                 self.fabric.place(host.name, chassis.name)
         self.supply.hosts_changed.follow(self._change_hosts)
+        self.host_watchdogs = Watchdogs(
+            datacenter, self.supply, HardwareClock(self.loop), self.spawn
+        )
         self._arbiter: Server | None = None
         self._arbiters_down = 0
         #: World of the other datacenter, and the line between both.
@@ -279,6 +283,9 @@ class SimulatedWorld:
 
     async def _start_roles(self) -> None:
         await self._start_arbiter()
+        has_quorum = any(cluster.quorum for cluster in self.datacenter.clusters)
+        if has_quorum and BMC not in self.fabric.services:  # the server for operators has them too
+            await self.network(BMC).serve(BMC, lambda it: add_services(it, self.host_watchdogs))
         for array in self.datacenter.arrays:
             with suppress(FusionError):  # a fault killed it during its start
                 await self.start_array(array.name)
@@ -305,6 +312,7 @@ class SimulatedWorld:
 
     def _register_arbiter(self, server: grpc.aio.Server) -> None:
         answer_pings(server)
+        add_services(server, ArbiterVote(HardwareClock(self.loop)))
         if self.vrm_pair is not None or self.storage.pairs:
             add_services(server, self.witness)
 
@@ -447,6 +455,7 @@ class SimulatedWorld:
 
     def _change_hosts(self, datacenter: PresentDatacenter, host: str) -> None:
         self.datacenter = datacenter
+        self.host_watchdogs.change_hosts(datacenter)
         self.fabric.limit_names(names_of(datacenter))
         self.fabric.population += 1
 

@@ -4,6 +4,14 @@ from __future__ import annotations
 
 from fusion.spec import Quorum
 
+#: Least number of counts within the time of a watchdog, so that a few late ones reset no host.
+LEAST_ROUNDS = 6
+
+
+def round_s(quorum: Quorum, renewal_s: float) -> float:
+    """Return the time between two counts of the votes."""
+    return min(renewal_s, quorum.watchdog_s / LEAST_ROUNDS)
+
 
 def majority(quorum: Quorum, hosts: int) -> int:
     """Return the least number of votes that is more than half of all."""
@@ -13,3 +21,8 @@ def majority(quorum: Quorum, hosts: int) -> int:
 def least_hosts(quorum: Quorum, hosts: int) -> int:
     """Return how many of ``hosts`` have the quorum if they reach each other, and the arbiter."""
     return majority(quorum, hosts) - quorum.arbiter
+
+
+def spare_votes(quorum: Quorum | None, hosts: int, on: int) -> int:
+    """Return how many of the hosts that are ``on`` can go off without ending the quorum."""
+    return on if quorum is None else max(on - least_hosts(quorum, hosts), 0)

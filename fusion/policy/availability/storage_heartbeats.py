@@ -46,6 +46,10 @@ class HeartbeatReading:
         ages_s = self.age_s[self._places(arrays), row]
         return float(ages_s.max(initial=0.0, where=ages_s < LONG_AGO_S))
 
+    def has_rebooted(self, row: int) -> bool:
+        """Return whether an array has renewals of a later incarnation of a host."""
+        return some(self.age_s[:, row] == LONG_AGO_S)
+
     def late(self, row: int, limit_s: float) -> tuple[str, ...]:
         """Return the arrays on which the last renewal of a host is older than ``limit_s``.
 

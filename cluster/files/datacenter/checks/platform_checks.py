@@ -9,6 +9,7 @@ from cluster.files.datacenter.expansion.storage_expansion import lease_and_renew
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from fusion.policy.availability.quorum import least_hosts
+from fusion.policy.balancing.settings import Automation
 from fusion.spec import Datacenter, Quorum
 from fusion.units import format_duration
 
@@ -42,7 +43,14 @@ def fragile_quorums(datacenter: Datacenter) -> Iterator[str]:
         if cluster.quorum is None:
             continue
         on = [host.start for host in datacenter.hosts if host.cluster == cluster.name]
-        if sum(on) == least_hosts(cluster.quorum, len(on)) > 1:
+        least = least_hosts(cluster.quorum, len(on))
+        saves_power = cluster.power.automation is not Automation.OFF
+        if saves_power and max(cluster.power.least_hosts, 2) <= least < sum(on):
+            yield (
+                f"power management may leave cluster {cluster.name} {least} hosts, and it then "
+                f"loses its quorum with any one of them; have it keep {least + 1} hosts on"
+            )
+        elif sum(on) == least > 1:
             remedy = "start more hosts" if not all(on) else "add a host, or quorum: {arbiter: true}"
             yield (
                 f"cluster {cluster.name} loses its quorum with any one host: the others then reset "

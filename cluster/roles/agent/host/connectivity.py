@@ -12,6 +12,29 @@ from cluster.runtime.hooks import Event
 _NEVER = (0, -math.inf)
 
 
+class SilentHosts:
+    """Hosts that withhold one kind of messages."""
+
+    def __init__(self) -> None:
+        self._hosts: frozenset[str] = frozenset()
+        self._last: tuple[Mapping[str, int], Mapping[str, int]] | None = None
+
+    def set(self, among: Iterable[str], silent: Iterable[str]) -> bool:
+        """Name the ``silent`` ones ``among`` some hosts; return whether that is a change."""
+        before, self._hosts = self._hosts, self._hosts.difference(among).union(silent)
+        if is_change := self._hosts != before:
+            self._last = None
+        return is_change
+
+    def others(self, powered: Mapping[str, int]) -> Mapping[str, int]:
+        """Return the other ``powered`` hosts: the same object for as long as they stay the same."""
+        if not self._hosts:
+            return powered
+        if self._last is None or self._last[0] is not powered:
+            self._last = powered, {it: n for it, n in powered.items() if it not in self._hosts}
+        return self._last[1]
+
+
 class Connectivity:
     """Last answers of the VRM and of each array to each host, and the isolated hosts.
 
@@ -41,6 +64,8 @@ class Connectivity:
         self.vrm_silence_possible = Signal()
         #: Hosts that reach neither VRM, nor peers, nor arbiter, by incarnation; their own decision.
         self.isolated: dict[str, int] = {}
+        #: Hosts without the quorum of their cluster, and those of them that have HA VMs.
+        self.not_reporting, self.not_renewing = SilentHosts(), SilentHosts()
         #: Called with the instant of each answer of the VRM, and with each peer that answers.
         self.on_vrm_answer = Event[[float]]()
         self.on_peer_answer = Event[[str]]()

@@ -9,7 +9,7 @@ from fusion.availability.guest_clusters.spec import GuestClusterSpec
 from fusion.hosts.chassis import chassis_of
 from fusion.networks.switching.config import NetworkConfig
 from fusion.networks.traffic.specification import NO_TRAFFIC, Traffic, TrafficIndex
-from fusion.spec import Datacenter, IsolationResponse
+from fusion.spec import ClusterSpec, Datacenter, IsolationResponse
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,6 +33,7 @@ class Surroundings:
     traffic_index: TrafficIndex = NO_TRAFFIC
     process_of: Mapping[str, str] = field(default_factory=dict)  # by host
     guest_clusters: tuple[GuestClusterSpec, ...] = ()
+    quorums: tuple[ClusterSpec, ...] = ()  # clusters that have one
 
     @staticmethod
     def of(datacenter: Datacenter) -> Surroundings:
@@ -49,8 +50,11 @@ class Surroundings:
                 for cluster in datacenter.clusters
             },
             isolation_response={
-                cluster.name: cluster.isolation_response for cluster in datacenter.clusters
+                cluster.name: cluster.isolation_response
+                for cluster in datacenter.clusters
+                if cluster.isolation_delay_s is None  # otherwise the VRM responds
             },
+            quorums=tuple(cluster for cluster in datacenter.clusters if cluster.quorum is not None),
             gateway=bool(datacenter.clients),
             sample=datacenter.sample,
             network=datacenter.network,

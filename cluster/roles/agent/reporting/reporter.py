@@ -83,7 +83,8 @@ class Reporter:
         back_off_s = FIRST_BACK_OFF * self._interval_s
         while True:
             self._membership.changed.clear()
-            incarnations = self._membership.unregistered_among(self._host_group.powered)
+            quorate = self._connectivity.not_reporting.others(self._host_group.powered)
+            incarnations = self._membership.unregistered_among(quorate)
             if not incarnations:
                 await self._membership.changed.wait()
             elif await self._register(incarnations):
@@ -147,7 +148,8 @@ class Reporter:
 
     async def _report(self, time_limit_s: float, *, prompt: bool = False) -> None:
         host_group = self._host_group
-        incarnations, sessions = self._membership.registered_among(host_group.powered)
+        quorate = self._connectivity.not_reporting.others(host_group.powered)
+        incarnations, sessions = self._membership.registered_among(quorate)
         if not incarnations:
             return
         snapshot = host_group.snapshot()

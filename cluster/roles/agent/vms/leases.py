@@ -173,12 +173,13 @@ class LeaseRenewals:
 
     async def _renew(self, array: str, answered: Callable[[], None]) -> None:
         """Renew once. The time limit is a lease: a later answer would be of no use."""
-        powered, sent_s = self._host_group.powered, self._clock.now()
+        powered = self._connectivity.not_renewing.others(self._host_group.powered)
+        sent_s = self._clock.now()
         if not powered:
             answered()
             return
         self._connectivity.expect_answers(array, powered, sent_s)
-        request, sent = self._request(array)
+        request, sent = self._request(array, powered)
         self._disk_loads.add_to(request, array)
         self.on_request(request, array)
         try:
@@ -204,9 +205,11 @@ class LeaseRenewals:
         self.on_answer(array)
         self.on_full_datastores(array, reply.full)
 
-    def _request(self, array: str) -> tuple[storage_pb2.RenewRequest, Sequence[VmCopy]]:
+    def _request(
+        self, array: str, powered: Mapping[str, int]
+    ) -> tuple[storage_pb2.RenewRequest, Sequence[VmCopy]]:
         """Return a renewal and its copies, those of the last one if nothing changed."""
-        powered, isolated = self._host_group.powered, self._connectivity.isolated
+        isolated = self._connectivity.isolated
         sources = self._copies.active(), powered, isolated
         if array in self._last:
             before, request, sent = self._last[array]
@@ -216,7 +219,7 @@ class LeaseRenewals:
                     request = deepcopy(request)
                     self._last[array] = before, request, sent
                 return request, sent
-        sent = [one for one in sources[0] if array in one.until_s]
+        sent = [one for one in sources[0] if array in one.until_s and one.host in powered]
         row_of = {host: row for row, host in enumerate(powered)}
         request = storage_pb2.RenewRequest(
             host=powered,

@@ -82,6 +82,7 @@ class ComputeParts:
             self.placer,
             self.availability.restarts,
             resync,
+            kept=self.availability.detection.kept,
             retry_s=datacenter.renewal_s,
             check_cards=self.networks.check_cards,
             cards_changed=self.networks.connect_cards,

@@ -8,11 +8,13 @@ from dataclasses import dataclass
 from cluster.roles.vrm.agents.agents import Agents
 from cluster.roles.vrm.availability.announcements import RestartAnnouncements
 from cluster.roles.vrm.availability.black_boxes import LostBlackBoxes
+from cluster.roles.vrm.availability.delays import FailoverDelays
 from cluster.roles.vrm.availability.down_metrics import DownMetrics
 from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.availability.failure_detection import FailureDetection
 from cluster.roles.vrm.availability.fencing import Fencing
 from cluster.roles.vrm.availability.host_power import RETURN_INTERVALS, HostPower
+from cluster.roles.vrm.availability.kept_vms import KeptVms
 from cluster.roles.vrm.availability.liveness import Liveness
 from cluster.roles.vrm.availability.pending_losses import PendingLosses
 from cluster.roles.vrm.availability.power_losses import LossInstants
@@ -21,6 +23,7 @@ from cluster.roles.vrm.availability.restart_room import RestartRoom
 from cluster.roles.vrm.availability.state_resolver import VmStateResolver
 from cluster.roles.vrm.availability.storage_access import StorageAccess
 from cluster.roles.vrm.availability.storage_heartbeats import StorageHeartbeats
+from cluster.roles.vrm.availability.watchdog_events import WatchdogEvents
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Cause
 from cluster.roles.vrm.inventory.records import Host, Vm
@@ -84,8 +87,10 @@ def build(
     )
     # A host is found dead by the time that the last of its leases has ended.
     silence_s = lease_s - renewal_s
+    delays = FailoverDelays(core, renewal_s)
     storage = StorageAccess(
         core,
+        delays=delays,
         arrays=tuple(agents.arrays.specs),
         availability=failover,
         renewal_s=renewal_s,
@@ -100,6 +105,8 @@ def build(
         ),
         availability=failover,
         storage=storage,
+        kept=KeptVms(core, availability=failover),
+        delays=delays,
         renewal_s=renewal_s,
         limit_s=silence_s,
         isolation_s=datacenter.heartbeat_misses * core.interval_s,
@@ -113,6 +120,8 @@ def build(
     room = RestartRoom(core, placer=placer, pending=pending, restarts=restarts)
     failover.on_start.follow(LostBlackBoxes(core, datacenter, network).note_failover)
     DownMetrics(core).publish()
+    if any(cluster.quorum for cluster in datacenter.clusters):
+        WatchdogEvents(core, network, renewal_s)
     core.published.gauge(
         "fusion_vrm_restarts_waiting",
         "VMs that are fenced and wait for a restart or for capacity",

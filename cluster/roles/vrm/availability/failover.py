@@ -192,7 +192,11 @@ class HighAvailability:
         Heartbeats end up to an interval earlier, and a restart of the VRM forgets them.
         """
         lost_s = await self.power_losses.of(failover.from_host, failover.incarnation)
-        if lost_s is not None:
+        if lost_s is None:
+            return
+        # A watchdog cuts the power of a host that may have hung since its last heartbeat.
+        quorum = self.core.inventory.cluster(failover.vm.spec.cluster).quorum
+        if quorum is None or not 0 <= failover.last_seen_s < lost_s - quorum.watchdog_s / 2:
             self.core.failovers.correct_last_seen(failover, lost_s)
 
     def _end_fencing(self, failover: Failover) -> None:

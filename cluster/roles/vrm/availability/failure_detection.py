@@ -4,13 +4,16 @@ from __future__ import annotations
 
 from dataclasses import KW_ONLY, dataclass
 
+from cluster.roles.vrm.availability.delays import FailoverDelays
 from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.kept_vms import KeptVms
 from cluster.roles.vrm.availability.liveness import REPORTING, among
+from cluster.roles.vrm.availability.pending_losses import why_not_restarted
 from cluster.roles.vrm.availability.storage_access import StorageAccess
 from cluster.roles.vrm.availability.storage_heartbeats import StorageHeartbeats, last_seen_s
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Cause
-from cluster.roles.vrm.inventory.records import Host
+from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.runtime.quiet import Skip
 from fusion.arrays import Bools, places
@@ -38,6 +41,8 @@ class FailureDetection:
     heartbeats: StorageHeartbeats
     availability: HighAvailability
     storage: StorageAccess
+    kept: KeptVms
+    delays: FailoverDelays
     renewal_s: float
     limit_s: float
     isolation_s: float  # least time without the VRM after which a host can be isolated
@@ -46,10 +51,13 @@ class FailureDetection:
         self._began_s = self._due_s = self.core.clock.now()
         #: Last sign of life of each silent host before it reported its isolation.
         self._in_contact_s: dict[Host, float] = {}
+        #: Last instant at which a cluster had an isolated host, and no normal one.
+        self._without_hosts_s: dict[str, float] = {}
         self.core.hooks.skip.follow(self._skip)
 
     def _skip(self, skip: Skip) -> None:
         self._due_s = skip.moved(self._due_s)
+        self._without_hosts_s = {it: skip.moved(at_s) for it, at_s in self._without_hosts_s.items()}
 
     async def watch(self) -> None:
         """Read and judge the storage heartbeats at every renewal, until cancelled."""
@@ -74,6 +82,7 @@ class FailureDetection:
                 lacking[host.row] = True
             for host in self._hosts(REPORTING[state] & lacking):
                 self.storage.judge(host, reading, reports=True)
+        self.kept.judge(reading)
 
     def _hosts(self, rows: Bools) -> list[Host]:
         return [self.core.inventory.hosts[row] for row in places(rows).tolist()]
@@ -85,30 +94,56 @@ class FailureDetection:
         match verdict:
             case HostVerdict.DEAD if may_run := self.storage.may_run(host, reading):
                 # Nothing could fence these anyway. The others have no leases left.
-                lost = [
-                    vm
-                    for vm in self.core.inventory.vms_on(host)
-                    if vm.spec.volumes and vm not in may_run
-                ]
+                lost = [vm for vm in self._lost_with(host) if vm.spec.volumes and vm not in may_run]
                 self.availability.fail_over(host, Cause.DEAD, seen_s, lost)
             case HostVerdict.DEAD:
                 self.core.inventory.host_states.apply_event(host, HostEvent.FAILED)
                 self._report(host, "dead", reading)
                 self.core.hooks.host_dead(host)
                 self.core.failovers.attribute_to_death(host, seen_s)
-                self.availability.fail_over(host, Cause.DEAD, seen_s)
+                self.availability.fail_over(host, Cause.DEAD, seen_s, self._lost_with(host))
             case HostVerdict.CUT_OFF if not self._renewed_after_reports(host, reading):
                 pass  # it may have died right after its last renewal
             case HostVerdict.ISOLATED | HostVerdict.CUT_OFF:
                 if host.state is not HostState.ISOLATED:
                     self.core.inventory.host_states.apply_event(host, HostEvent.ISOLATED)
                     self._report(host, "isolated", reading)
-                if verdict is HostVerdict.ISOLATED and self._stops(host):
-                    self.availability.fail_over(host, Cause.ISOLATED, self._halted_s(host, seen_s))
-                else:
-                    self.storage.judge(host, reading, reports=False)
+                self._judge_isolated(host, verdict, reading, seen_s)
             case _:  # no array answers, so nothing can be fenced either
                 pass
+
+    def _lost_with(self, host: Host) -> list[Vm]:
+        return [vm for vm in self.core.inventory.vms_on(host) if not self.kept.keeps(vm)]
+
+    def _judge_isolated(
+        self, host: Host, verdict: HostVerdict, reading: HeartbeatReading, seen_s: float
+    ) -> None:
+        inventory = self.core.inventory
+        cluster = inventory.cluster(host.spec.cluster)
+        if verdict is HostVerdict.ISOLATED and cluster.isolation_response is IsolationResponse.STOP:
+            if cluster.isolation_delay_s is None:
+                self.availability.fail_over(host, Cause.ISOLATED, self._halted_s(host, seen_s))
+                return
+            if self._has_waited(host, cluster.isolation_delay_s):
+                vms = [vm for vm in inventory.vms_on(host) if not why_not_restarted(inventory, vm)]
+                self.availability.fail_over(host, Cause.ISOLATED, seen_s, vms)
+        self.storage.judge(host, reading, reports=False)
+
+    def _has_waited(self, host: Host, delay_s: float) -> bool:
+        """Return whether ``host`` has been isolated for ``delay_s`` while another was normal.
+
+        Otherwise the first host to return from an outage of the network would take all VMs.
+        """
+        cluster, now_s = host.spec.cluster, self.core.clock.now()
+        if not any(it.state is HostState.NORMAL for it in self.core.inventory.hosts_of(cluster)):
+            self._without_hosts_s[cluster] = now_s
+            return False
+        since_s = max(self.core.inventory.last_report_s(host), self._began_s)
+        in_contact_s = self._in_contact_s.get(host, since_s)
+        if in_contact_s > since_s + 2 * (self.isolation_s + self.renewal_s):
+            since_s = in_contact_s  # at first, it had lost only the VRM
+        since_s = max(since_s, self._without_hosts_s.get(cluster, since_s))
+        return self.delays.has_passed(delay_s, now_s - since_s)
 
     def _renewed_after_reports(self, host: Host, reading: HeartbeatReading) -> bool:
         """Return whether ``host`` renewed leases after its next report had been due."""
@@ -124,10 +159,6 @@ class FailureDetection:
         reported_s = self.core.inventory.last_report_s(host)
         earliest_s = reported_s + self.isolation_s if reported_s >= 0 else self._began_s
         return min(seen_s, max(earliest_s, self._in_contact_s.get(host, earliest_s)))
-
-    def _stops(self, host: Host) -> bool:
-        cluster = self.core.inventory.cluster(host.spec.cluster)
-        return cluster.isolation_response is IsolationResponse.STOP
 
     # Events
 

@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable, Sequence
 from dataclasses import KW_ONLY, dataclass
 
+from cluster.roles.vrm.availability.delays import FailoverDelays
 from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.availability.pending_losses import LATE
 from cluster.roles.vrm.availability.storage_heartbeats import last_seen_s
@@ -16,6 +17,7 @@ from cluster.roles.vrm.tasks.events import Severity
 from fusion.hosts.states import HostState
 from fusion.policy.availability.storage_heartbeats import HeartbeatReading
 from fusion.spec import StorageFault
+from fusion.units import format_duration
 
 
 @dataclass(eq=False)
@@ -30,6 +32,7 @@ class StorageAccess:
     _: KW_ONLY
     arrays: Sequence[str]
     availability: HighAvailability
+    delays: FailoverDelays
     renewal_s: float
     limit_s: float
     returned: Callable[[], None]
@@ -122,9 +125,13 @@ class StorageAccess:
             self.returned()
 
     def _strategy(self, host: Host) -> str:
-        match self.core.inventory.cluster(host.spec.cluster).storage_fault:
+        cluster = self.core.inventory.cluster(host.spec.cluster)
+        match cluster.storage_fault:
             case StorageFault.WAIT:
                 return "VMs whose lease ends there wait, paused, until it is back"
+            case StorageFault.RESTART if cluster.storage_fault_delay_s:
+                delay = format_duration(cluster.storage_fault_delay_s)
+                return f"VMs whose lease ends there are restarted elsewhere if that lasts {delay}"
             case StorageFault.RESTART:
                 return "VMs whose lease ends there are restarted elsewhere"
 
@@ -138,6 +145,9 @@ class StorageAccess:
             for vm in self.core.inventory.vms_on(host)
             if vm.spec.ha
             and self._cannot_run(vm, host, reports=reports)
+            and self.delays.has_passed(
+                cluster.storage_fault_delay_s, self._missed_s(vm, host, reading)
+            )
             and self._runs_elsewhere(vm, host, reading)
         ]
         by_instant: dict[float, list[Vm]] = {}
@@ -145,6 +155,16 @@ class StorageAccess:
             by_instant.setdefault(self._ran_until_s(vm, host, reading), []).append(vm)
         for lost_s, vms in by_instant.items():
             self.availability.fail_over(host, Cause.STORAGE_LESS, lost_s, vms)
+
+    def _missed_s(self, vm: Vm, host: Host, reading: HeartbeatReading) -> float:
+        """Return for how long ``host`` has missed an array of ``vm``.
+
+        If only the answers are lost, the host reports that a lease later.
+        """
+        reported = self._reported.get(host, {})
+        since_s = min(reported.get(array, math.inf) for array in vm.spec.arrays)
+        by_report_s = self.core.clock.now() - since_s + self.limit_s
+        return max(reading.oldest_s(host.row, vm.spec.arrays), by_report_s)
 
     def _ran_until_s(self, vm: Vm, host: Host, reading: HeartbeatReading) -> float:
         """Return the end of the lease of ``vm``, or the last sign of life of a silent ``host``.

@@ -16,6 +16,7 @@ from cluster.roles.vrm.inventory.records import Host, Vm
 from fusion.base.names import format_names
 from fusion.errors import InvalidInput, Refused
 from fusion.hosts.states import TRANSITIONS, HostEvent, HostState
+from fusion.policy.availability.quorum import spare_votes
 from fusion.spec import ClusterSpec
 
 #: VMs that a refusal names at most.
@@ -114,10 +115,20 @@ class HostChecks:
             host.state in silent or host in awaited for host in hosts
         ):
             return 0
-        return self.admission.spares(cluster)
+        spares = self.admission.spares(cluster)
+        return spares if cluster.quorum is None else min(spares, self._spare_votes(cluster))
+
+    def _spare_votes(self, cluster: ClusterSpec, leaving: Host | None = None) -> int:
+        hosts = self.core.inventory.hosts_of(cluster.name)
+        on = sum(host is leaving or (host.reachable and not host.switched_off) for host in hosts)
+        return spare_votes(cluster.quorum, len(hosts), on)
 
     def check_spare(self, host: Host) -> None:
-        """Raise ``Refused`` if admission control needs ``host``, or a VM is about to get it."""
+        """Raise ``Refused`` if admission control or the quorum needs ``host``, or a VM is about to
+        get it.
+        """
+        if not self._spare_votes(self.core.inventory.cluster(host.spec.cluster), host):
+            raise Refused(f"cluster {host.spec.cluster} has no quorum without host {host.name}")
         if host in self.awaited.hosts():
             raise Refused(f"host {host.name} is about to get VMs that no other host could take")
         self.admission.check_without(host)

@@ -112,11 +112,17 @@ class VrmStore:
     def read(self, statement: str, values: Sequence[object] = ()) -> list[tuple[Any, ...]]:
         return self._connection.execute(statement, tuple(values)).fetchall()
 
-    def raise_counter(self, key: str, by: int = 1) -> int:
-        """Raise the durable counter ``key`` (0 at first) and return its new value."""
+    def counter(self, key: str) -> int:
+        """Return the value of the durable counter ``key``, 0 at first."""
         if self._counters is None:
             self._counters = dict(self.read("SELECT key, value FROM meta"))
-        value = self._counters[key] = self._counters.get(key, 0) + by
+        return self._counters.get(key, 0)
+
+    def raise_counter(self, key: str, by: int = 1) -> int:
+        """Raise the durable counter ``key``, and return its new value."""
+        value = self.counter(key) + by
+        assert self._counters is not None
+        self._counters[key] = value
         self.write("INSERT OR REPLACE INTO meta VALUES (?, ?)", (key, value))
         return value
 

@@ -7,12 +7,14 @@ from dataclasses import dataclass
 
 from cluster.roles.vrm.agents.agents import Agents
 from cluster.roles.vrm.availability.admission_control import AdmissionControl
+from cluster.roles.vrm.availability.kept_vms import KeptVms
 from cluster.roles.vrm.availability.restart_queue import RestartQueue
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.networks.build import CheckCards
 from cluster.roles.vrm.placement.placer import Placer
+from cluster.roles.vrm.vms.autostart import Autostart
 from cluster.roles.vrm.vms.configuration import VmConfiguration
 from cluster.roles.vrm.vms.lifecycle import VmLifecycle
 from cluster.roles.vrm.vms.starter import VmStarter
@@ -36,6 +38,7 @@ def build(
     restarts: RestartQueue,
     resync: HostResync,
     *,
+    kept: KeptVms,
     retry_s: float,
     check_cards: CheckCards,
     cards_changed: Callable[[Vm], object],
@@ -66,8 +69,10 @@ def build(
         admission=admission,
         resync=resync,
         restarts=restarts,
+        kept=kept,
         check_cards=check_cards,
     )
+    Autostart(core, lifecycle)
     core.published.gauge(
         "fusion_vrm_vms_to_restart",
         "VMs with settings that they get at their next restart",

@@ -7,6 +7,7 @@ from typing import TypeAlias
 
 from cluster.roles.vrm.agents.client import AgentClient, AgentUnavailable
 from cluster.roles.vrm.availability.admission_control import AdmissionControl
+from cluster.roles.vrm.availability.kept_vms import KeptVms
 from cluster.roles.vrm.availability.restart_queue import RestartQueue
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
@@ -63,6 +64,7 @@ class VmLifecycle:
     admission: AdmissionControl
     resync: HostResync
     restarts: RestartQueue
+    kept: KeptVms
     check_cards: CheckCards
 
     def create(
@@ -134,8 +136,20 @@ class VmLifecycle:
         self.core.tasks.succeed(task)
         return None
 
-    def start(self, vm: Vm, request_id: str, only_on: Host | None = None) -> Task:
-        """Start a VM, on any host that can take it or ``only_on`` one."""
+    def start(
+        self,
+        vm: Vm,
+        request_id: str,
+        only_on: Host | None = None,
+        *,
+        after_failure: Desired = Desired.STOPPED,
+    ) -> Task:
+        """Start a VM, on any host that can take it or ``only_on`` one.
+
+        If the start fails, the VM's desired state is that ``after_failure``.
+        """
+        if self.kept.is_kept(vm):
+            return self._start_kept(vm, request_id, only_on)
         check_not_migrating(vm, self.core.migrations)
         _check_awake(vm)
         next_state(vm.title, vm.state, VmAction.START)
@@ -149,9 +163,26 @@ class VmLifecycle:
                 raise Refused(f"VM {vm.title} does not start: {why}")
         operation = self._begin("vm.start", vm, VmAction.START, request_id, name_of(only_on))
         operation.only_on = only_on
-        operation.desired_before = Desired.STOPPED  # after a failure, it stays stopped
+        operation.desired_before = after_failure
         self.core.spawn(self._start(operation))
         return operation.task
+
+    def _start_kept(self, vm: Vm, request_id: str, only_on: Host | None) -> Task:
+        """Fence a VM that was left on a host which seems dead, and then start it."""
+        self.core.hooks.check_startable(vm)
+        with self.core.store.transaction():
+            self.kept.take(vm)
+            task = self.core.tasks.open(START, vm.id, vm.name, request_id, mode=name_of(only_on))
+        self.core.spawn(self._start_fenced(vm, task))
+        return task
+
+    async def _start_fenced(self, vm: Vm, task: Task) -> None:
+        if (failover := self.core.failovers.open_for(vm)) is not None:
+            await self.core.tasks.wait_until_ended(failover.task)
+        if vm.abandoned and not vm.deleted:
+            self.repeat(vm, VmAction.START, task)
+        else:
+            self.core.tasks.fail(task, f"VM {vm.title} is {vm.state} by a later request")
 
     async def _start(self, operation: VmOperation) -> None:
         vm = operation.vm
@@ -166,6 +197,8 @@ class VmLifecycle:
 
     def stop(self, vm: Vm, mode: Mode, request_id: str) -> Task:
         """Stop a VM; if it waits for a restart after the loss of its host, cancel that."""
+        if self.kept.is_kept(vm):
+            self.kept.take(vm)
         failover = self._waiting_failover(vm)
         if failover is not None:
             return self._cancel_failover(vm, failover, request_id)

@@ -1,0 +1,144 @@
+"""Quorum: a host without the majority of its cluster falls silent, and its watchdog resets it."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+
+import grpc
+
+from cluster.roles.agent.host.core import AgentCore
+from cluster.roles.agent.host.schedule import IntervalSchedule, Signal
+from cluster.roles.agent.isolation.votes import FIRST_LIMIT, VoteCount
+from cluster.roles.agent.vms.vm_copies import VmCopies
+from cluster.rpc.v1.power_pb2 import FeedRequest
+from cluster.rpc.v1.power_pb2_grpc import WatchdogsStub
+from cluster.runtime.log import Logger
+from cluster.runtime.network import Plane, Stubs
+from cluster.runtime.parties import BMC
+from cluster.runtime.quiet import Outlook
+from fusion.policy.availability.quorum import round_s
+from fusion.spec import ClusterSpec
+
+log = Logger(__name__)
+
+
+class QuorumWatch:
+    """Applies the quorum of ``cluster`` to its hosts in this process, which share their links.
+
+    Without the quorum they neither register nor report. Those with HA VMs are armed: they also stop
+    renewing their leases, and no longer feed their watchdogs.
+    """
+
+    def __init__(self, core: AgentCore, copies: VmCopies, cluster: ClusterSpec) -> None:
+        assert cluster.quorum is not None
+        self._core = core
+        self._copies = copies
+        self._cluster = cluster
+        self._watchdog_s = cluster.quorum.watchdog_s
+        self._round_s = round_s(cluster.quorum, core.surroundings.renewal_s)
+        self._votes = VoteCount(core, cluster.name, cluster.quorum, self._round_s)
+        self._watchdogs = Stubs(core.network, WatchdogsStub, Plane.BMC)
+        self._specs = {it.name: it for it in core.host_group.specs if it.cluster == cluster.name}
+        self._armed: dict[str, int] = {}  # incarnations
+        self._is_quorate = False
+        self._is_launching = True
+        self._hurries_until_s = core.clock.now() + self._watchdog_s
+        self._seen_copies = copies.active()
+        self._changed = Signal()
+        core.host_group.booted.follow(lambda _: self._changed.set())
+        core.host_group.viewed.follow(lambda _: self._note_copies())
+        self._withhold()
+
+    async def keep_counting(self) -> None:
+        """Count the votes in every round, and more often while a watchdog may run out."""
+        clock = self._core.clock
+        rounds = IntervalSchedule(clock.now(), self._round_s)
+        while True:
+            await self._count()
+            now_s, again_s = clock.now(), math.inf
+            if self._votes.has_enough_hosts:
+                self._hurries_until_s = now_s + self._watchdog_s
+            elif now_s < self._hurries_until_s:
+                again_s = now_s + FIRST_LIMIT * self._round_s
+            if rounds.due_s <= now_s + FIRST_LIMIT * self._round_s:
+                rounds.advance(now_s)
+            await self._changed.wait_until(clock, min(rounds.due_s, again_s))
+
+    def judge_quiet(self, outlook: Outlook) -> None:
+        """Keep time from being skipped while a watchdog runs out."""
+        outlook.intervals_s.add(self._round_s)
+        if self._armed and not self._is_quorate:
+            outlook.refuse("a watchdog runs out")
+
+    async def _count(self) -> None:
+        hosts = self._powered()
+        votes = await self._votes.count(hosts) if hosts else 0
+        is_quorate = votes >= self._votes.needed
+        if hosts and self._is_launching:
+            self._is_launching = not is_quorate and self._await_launch(hosts)
+            is_quorate |= self._is_launching
+        if hosts and self._is_quorate and not is_quorate:
+            log.warning("quorum lost", hosts=[*hosts], votes=votes, needed=self._votes.needed)
+        guarding = self._with_ha_vms()
+        self._armed = {
+            host: incarnation
+            for host, incarnation in hosts.items()
+            if host in guarding or (not is_quorate and self._armed.get(host) == incarnation)
+        }
+        self._is_quorate = is_quorate
+        self._withhold()
+        if hosts:
+            await self._feed(hosts, votes)
+
+    def _await_launch(self, hosts: Mapping[str, int]) -> bool:
+        """Return whether ``hosts`` are empty ones of a launch, whose peers may start later."""
+        launched = all(self._specs[host].is_launched(number) for host, number in hosts.items())
+        return launched and not any(copy.host in hosts for copy in self._copies.active())
+
+    def _withhold(self) -> None:
+        connectivity, is_silent = self._core.connectivity, not self._is_quorate
+        connectivity.not_renewing.set(self._specs, self._armed if is_silent else ())
+        if connectivity.not_reporting.set(self._specs, self._specs if is_silent else ()):
+            self._core.requests.membership.changed.set()
+
+    async def _feed(self, hosts: Mapping[str, int], votes: int) -> None:
+        request = FeedRequest(
+            cluster=self._cluster.name,
+            hosts=hosts,
+            incarnations=hosts.values(),
+            armed=self._armed,
+            quorate=self._is_quorate,
+            votes=votes,
+        )
+        try:
+            reply = await self._watchdogs[BMC].Feed(request, timeout=self._round_s)
+        except grpc.aio.AioRpcError as failure:
+            log.warning("the watchdog does not answer", reason=failure.details())
+        else:
+            self._votes.voters = tuple(reply.voters)
+
+    def _note_copies(self) -> None:
+        """Arm a host with its first HA VM at once, since it may hang before the next round."""
+        if self._copies.active() is not self._seen_copies:
+            self._seen_copies = self._copies.active()
+            if len(self._armed) < len(self._specs) and self._with_ha_vms() - self._armed.keys():
+                self._changed.set()
+
+    def _powered(self) -> dict[str, int]:
+        return {host: n for host, n in self._core.host_group.powered.items() if host in self._specs}
+
+    def _with_ha_vms(self) -> set[str]:
+        found: set[str] = set()
+        for copy in self._copies.active() if self._cluster.ha else ():
+            if copy.host not in found and copy.host in self._specs:
+                spec = self._core.host_group.spec_of(copy.host, copy.vm)
+                if spec is not None and spec.ha:
+                    found.add(copy.host)
+        return found
+
+
+def build(core: AgentCore, copies: VmCopies) -> list[QuorumWatch]:
+    """Return a watch for each cluster with a quorum that has hosts in this process."""
+    here = {spec.cluster for spec in core.host_group.specs}
+    return [QuorumWatch(core, copies, it) for it in core.surroundings.quorums if it.name in here]

@@ -1,0 +1,27 @@
+"""Delays before failovers, which no timer stands for."""
+
+from __future__ import annotations
+
+import math
+
+from cluster.roles.vrm.core import Core
+from cluster.runtime.quiet import Outlook
+
+
+class FailoverDelays:
+    """Keeps time from being skipped during a delay. Each is asked about once in ``renewal_s``."""
+
+    def __init__(self, core: Core, renewal_s: float) -> None:
+        self._clock = core.clock
+        self._renewal_s = renewal_s
+        self._waits_until_s = -math.inf
+        core.hooks.judge_quiet.follow(self._judge_quiet)
+
+    def has_passed(self, delay_s: float, waited_s: float) -> bool:
+        if waited_s < delay_s:
+            self._waits_until_s = self._clock.now() + 2 * self._renewal_s
+        return waited_s >= delay_s
+
+    def _judge_quiet(self, outlook: Outlook) -> None:
+        if self._clock.now() <= self._waits_until_s:
+            outlook.refuse("a failover waits for the end of its delay")

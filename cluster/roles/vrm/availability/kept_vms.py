@@ -1,0 +1,74 @@
+"""VMs without HA that stay on a host which seems dead, since nothing would replace them."""
+
+from __future__ import annotations
+
+from dataclasses import KW_ONLY, dataclass
+
+from cluster.roles.vrm.availability.failover import HighAvailability
+from cluster.roles.vrm.availability.liveness import among
+from cluster.roles.vrm.availability.pending_losses import why_not_restarted
+from cluster.roles.vrm.availability.storage_heartbeats import last_seen_s
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.failover_log import Cause
+from cluster.roles.vrm.inventory.image_orders import image_task
+from cluster.roles.vrm.inventory.records import Desired, Host, Vm
+from fusion.arrays import places
+from fusion.hosts.states import HostState
+from fusion.policy.availability.storage_heartbeats import HeartbeatReading
+from fusion.spec import UnprotectedVms
+
+_DEAD = among(HostState.FAULTY)
+
+
+@dataclass(eq=False)
+class KeptVms:
+    """With ``unprotected_vms: keep``, such VMs are unknown until their host returns.
+
+    They are fenced after all once their copies have surely ended, or when an operator starts or
+    stops them.
+    """
+
+    core: Core
+    _: KW_ONLY
+    availability: HighAvailability
+
+    def keeps(self, vm: Vm) -> bool:
+        """Return whether ``vm`` stays on a host that seems dead."""
+        if not self._may_stay(vm):
+            return False
+        return vm.desired is Desired.RUNNING and bool(why_not_restarted(self.core.inventory, vm))
+
+    def is_kept(self, vm: Vm) -> bool:
+        """Return whether ``vm`` was left on a host that seems dead."""
+        return vm.host is not None and vm.host.state is HostState.FAULTY and self._may_stay(vm)
+
+    def take(self, vm: Vm) -> None:
+        """Begin to fence a VM that is kept."""
+        assert vm.host is not None
+        self.availability.fail_over(
+            vm.host, Cause.DEAD, self.core.inventory.last_report_s(vm.host), [vm]
+        )
+
+    def judge(self, reading: HeartbeatReading) -> None:
+        """Take the VMs whose host has lost its power."""
+        figures = self.core.inventory.host_figures
+        for row in places(_DEAD[figures.state] & (figures.vms > 0)).tolist():
+            host = self.core.inventory.hosts[row]
+            if any(map(self.is_kept, self.core.inventory.vms_on(host))):
+                self.core.spawn(self._take_ended(host, reading))
+
+    async def _take_ended(self, host: Host, reading: HeartbeatReading) -> None:
+        incarnation, seen_s = host.incarnation, last_seen_s(self.core, host, reading)
+        lost_s = await self.availability.power_losses.of(host, incarnation)
+        has_ended = lost_s is not None or reading.has_rebooted(host.row)
+        kept = filter(self.is_kept, self.core.inventory.vms_on(host))
+        vms = [vm for vm in kept if has_ended or not self.keeps(vm)]
+        if vms and host.incarnation == incarnation:
+            self.availability.fail_over(host, Cause.DEAD, seen_s, vms)
+
+    def _may_stay(self, vm: Vm) -> bool:
+        """Return whether its cluster keeps VMs, and no other procedure decides where ``vm`` is."""
+        if self.core.inventory.cluster(vm.spec.cluster).unprotected_vms is not UnprotectedVms.KEEP:
+            return False
+        moves = self.core.migrations.active(vm) or image_task(vm) or vm.pair is not None
+        return bool(vm.spec.volumes) and not (moves or vm.failing_over or vm.awaits_resume)

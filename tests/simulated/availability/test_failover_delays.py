@@ -1,0 +1,81 @@
+"""Delays before failovers, beside the outcomes and times of vSphere."""
+
+import pytest
+
+from tests.support.platform_estates import between, cut, running, simulate, starts
+
+ALL = ["vm-1", "vm-2", "vm-3"]
+STOP, RESTART = {"isolation_response": "stop"}, {"storage_fault": "restart"}
+CLIENT = [{"vms": "vm-1", "every": "1s"}]
+
+
+def test_vms_of_a_dead_host_start_after_half_a_minute():
+    with simulate("vsphere") as dc:
+        at_s = dc.now
+        dc.fault("host_crash", "h1")
+        dc.run("40s")
+        assert between(18, 35, starts(dc, at_s)) == ["vm-1"]
+
+
+@pytest.mark.parametrize("phase_s", range(3))
+def test_only_ha_vms_of_an_isolated_host_stop_after_the_delay(phase_s):
+    plain = {"plain": {"ha": False, "initial_host": "h1"}}
+    with simulate("vsphere", cluster=STOP, vms=plain, clients=CLIENT) as dc:
+        dc.run(phase_s)
+        at_s = dc.now
+        cut(dc, "h1", duration="110s")
+        dc.run("120s")
+        assert between(60, 95, starts(dc, at_s)) == ["vm-1"]
+        assert 55 <= dc.failovers[0].last_answer_s - at_s <= 70
+        assert running(dc) == ["plain", *ALL]
+
+
+@pytest.mark.parametrize("lasts_s", [[55], [120, 120, 120], [120, 150, 170]])
+def test_nothing_stops_without_a_whole_delay_beside_a_normal_host(lasts_s):
+    with simulate("vsphere", cluster=STOP, clients=CLIENT) as dc:
+        for number, each_s in enumerate(lasts_s, start=1):
+            cut(dc, f"h{number}", duration=each_s)
+        dc.run(max(lasts_s) + 20)
+        (client,) = dc.clients
+        assert not dc.failovers
+        assert client.longest_gap_s < 1.5
+
+
+def test_the_delay_begins_with_the_isolation_and_not_with_the_loss_of_the_vrm():
+    with simulate("vsphere", cluster=STOP, vrm={"needed_for_ha": True}) as dc:
+        cut(dc, "h1", peers="vrm")
+        dc.run("80s")
+        at_s = dc.now
+        cut(dc, "h1")
+        dc.run("120s")
+        assert between(85, 110, starts(dc, at_s)) == ["vm-1"]
+
+
+@pytest.mark.parametrize("direction", ["both", "in"])
+def test_vms_without_storage_start_after_the_delay_also_in_skipped_time(direction):
+    with simulate("vsphere", cluster=RESTART) as dc:
+        at_s = dc.now
+        dc.fault("partition", "h1", planes="storage", direction=direction)
+        dc.run("2d", skip_quiet=True)
+        assert between(315, 355, starts(dc, at_s)) == ["vm-1"]
+
+
+@pytest.mark.parametrize("lasts_s", [60, 310])
+def test_vms_continue_if_the_storage_returns_within_the_delay(lasts_s):
+    with simulate("vsphere", cluster=RESTART, clients=CLIENT) as dc:
+        dc.run("5s")
+        dc.fault("partition", "h1", planes="storage", duration=lasts_s)
+        dc.run(lasts_s + 30)
+        (client,) = dc.clients
+        assert not dc.failovers
+        assert lasts_s <= client.longest_gap_s <= lasts_s + 10
+
+
+@pytest.mark.parametrize("platform", ["vsphere", "proxmox", "fusioncompute", "none"])
+def test_a_hung_guest_is_left_alone_on_real_platforms(platform):
+    with simulate(platform, clients=CLIENT) as dc:
+        dc.run("3s")
+        dc.fault("guest_hang", "vm-1")
+        dc.run("70s")
+        (client,) = dc.clients
+        assert (client.longest_gap_s > 65) == (platform != "none")

@@ -1,0 +1,207 @@
+"""Quorum and watchdog, beside the outcomes and times of Proxmox VE."""
+
+import pytest
+
+from cluster import Datacenter
+from tests.support.platform_estates import between, cut, resets, running, simulate, starts
+
+ALL = ["vm-1", "vm-2", "vm-3"]
+ARBITER = {"quorum": {"arbiter": True}}
+CLIENT = [{"vms": "vm-1", "every": "1s"}]
+
+
+def alarms(dc):
+    return {alarm.name for alarm in dc.alarms}
+
+
+@pytest.mark.parametrize("packed", [1, 2, 3])
+def test_vms_of_a_dead_host_start_after_two_minutes(packed):
+    with simulate("proxmox", hosts_per_actor=packed) as dc:
+        at_s = dc.now
+        dc.fault("host_crash", "h1")
+        dc.run("150s")
+        assert between(115, 135, starts(dc, at_s)) == ["vm-1"]
+        assert (resets(dc), running(dc)) == ({}, ALL)
+
+
+@pytest.mark.parametrize("phase_s", range(5))
+def test_a_host_that_is_cut_off_resets_before_its_vms_start(phase_s):
+    with simulate("proxmox") as dc:
+        dc.run(phase_s)
+        at_s = dc.now
+        cut(dc, "h1", duration="150s")
+        dc.run("140s")
+        assert between(50, 70, resets(dc, at_s)) == ["h1"]
+        assert between(115, 135, starts(dc, at_s)) == ["vm-1"]
+        assert {"host.no-quorum", "host.watchdog-reset"} <= alarms(dc)
+        dc.run("60s")
+        assert (dc.hosts["h1"].state, alarms(dc)) == ("normal", set())
+
+
+@pytest.mark.parametrize("kind", ["partition", "host_hang"])
+@pytest.mark.parametrize(("lasts_s", "reset"), [(50, []), (62, ["h1"])])
+def test_only_an_interruption_longer_than_the_watchdog_resets(kind, lasts_s, reset):
+    with simulate("proxmox") as dc:
+        dc.fault(kind, "h1", duration=lasts_s)
+        dc.run("200s")
+        assert ([*resets(dc)], len(starts(dc)), running(dc)) == (reset, len(reset), ALL)
+        assert dc.hosts["h1"].state == "normal"
+
+
+def test_clients_lose_only_the_time_of_a_short_cut():
+    with simulate("proxmox", clients=CLIENT) as dc:
+        dc.run("5s")
+        dc.fault("partition", "h1", duration="30s")
+        dc.run("60s")
+        (client,) = dc.clients
+        assert 30 <= client.longest_gap_s <= 35
+
+
+def test_the_outage_of_a_hung_host_begins_before_its_reset():
+    with simulate("proxmox") as dc:
+        at_s = dc.now
+        dc.fault("host_hang", "h1")
+        dc.run("140s")
+        assert dc.failovers[0].last_seen_s == pytest.approx(at_s, abs=1.5)
+
+
+def test_all_hosts_reset_without_their_network_and_vms_return_after_the_boot():
+    plain = {"ha": False, "initial_host": "h2"}
+    with simulate("proxmox", vms={"auto": plain | {"autostart": True}, "plain": plain}) as dc:
+        at_s = dc.now
+        cut(dc, "h1", "h2", "h3", duration="120s")
+        dc.run("210s")
+        assert between(50, 70, resets(dc, at_s)) == ["h1", "h2", "h3"]
+        assert between(170, 200, starts(dc, at_s)) == ALL
+        assert (running(dc), dc.vms["auto"].host) == (["auto", *ALL], "h2")
+        assert 170 <= dc.events.matching("vm.start")[-1].time_s - at_s <= 200
+
+
+@pytest.mark.parametrize("packed", [1, 2, 5])
+@pytest.mark.parametrize(
+    ("hosts", "off", "dead", "left"), [(2, 0, ["h1"], ["h2"]), (4, 1, ["h1", "h3"], ["h2", "h4"])]
+)
+def test_a_minority_resets_and_nothing_runs_until_a_repair(hosts, off, dead, left, packed):
+    with simulate("proxmox", hosts, off=off, hosts_per_actor=packed) as dc:
+        at_s = dc.now
+        faults = [dc.fault("host_crash", host) for host in dead]
+        dc.run("1h", skip_quiet=True)
+        assert between(50, 70, resets(dc, at_s)) == left
+        assert (starts(dc), running(dc)) == ({}, [])
+        faults[0].heal()
+        dc.run("160s")
+        assert len(running(dc)) == hosts
+
+
+@pytest.mark.parametrize(
+    ("off", "cluster", "reset"), [(1, {}, ["h1", "h2", "h3", "h4"]), (0, ARBITER, ["h3", "h4"])]
+)
+def test_equal_halves_reset_unless_the_arbiter_votes_for_one(off, cluster, reset):
+    with simulate("proxmox", 4, off=off, cluster=cluster) as dc:
+        at_s = dc.now
+        dc.fault("partition", "h1", "h2", peers=["h3", "h4"], planes="management")
+        dc.run("80s")
+        assert between(50, 70, resets(dc, at_s)) == reset
+
+
+@pytest.mark.parametrize("number", [1, 2])
+def test_either_of_two_hosts_goes_on_with_the_arbiter(number):
+    with simulate("proxmox", 2, cluster=ARBITER) as dc:
+        at_s = dc.now
+        dc.fault("host_crash", f"h{number}")
+        dc.run("140s")
+        assert between(115, 135, starts(dc, at_s)) == [f"vm-{number}"]
+        assert not resets(dc)
+        assert not dc.events.matching("host.no-quorum")
+
+
+def test_the_arbiter_does_not_vote_for_a_first_host_that_is_alone():
+    with simulate("proxmox", cluster=ARBITER) as dc:
+        dc.fault("partition", "h1", peers=["h2", "h3"])
+        dc.run("80s")
+        assert [*resets(dc)] == ["h1"]
+
+
+@pytest.mark.parametrize("keys", [{"vms": {"vm-1": {"ha": False}}}, {"cluster": {"ha": False}}])
+def test_a_host_without_ha_vms_runs_on(keys):
+    with simulate("proxmox", clients=CLIENT, **keys) as dc:
+        cut(dc, "h1")
+        dc.run("150s")
+        (client,) = dc.clients
+        assert (resets(dc), len(dc.failovers)) == ({}, 0)
+        assert client.longest_gap_s < 1.5
+        assert "host.no-quorum" in alarms(dc)
+
+
+def test_of_packed_hosts_only_those_with_ha_vms_reset():
+    with simulate("proxmox", 5, hosts_per_actor=2, vms={"vm-2": {"ha": False}}) as dc:
+        cut(dc, "h1", duration="140s")
+        dc.run("200s")
+        assert ([*resets(dc)], [*starts(dc)], len(running(dc))) == (["h1"], ["vm-1"], 5)
+
+
+@pytest.mark.parametrize(("ha", "reset", "at_s"), [(True, ["h1", "h2"], 60), (False, ["h1"], 95)])
+def test_a_hung_process_is_killed_only_if_all_its_hosts_reset(ha, reset, at_s):
+    with simulate("proxmox", 5, hosts_per_actor=2, vms={"vm-2": {"ha": ha}}) as dc:
+        began_s = dc.now
+        dc.fault("host_hang", "h1", duration="90s")
+        dc.run("260s")
+        assert between(at_s - 10, at_s + 10, resets(dc, began_s)) == reset
+        assert len(running(dc)) == 5
+        assert {host.state for host in dc.hosts} == {"normal"}
+
+
+def test_a_host_that_dies_after_it_lost_the_quorum_stays_off():
+    with simulate("proxmox") as dc:
+        cut(dc, "h1", duration="40s")
+        dc.run("30s")
+        dc.fault("host_crash", "h1")
+        dc.run("200s")
+        assert (resets(dc), dc.hosts["h1"].state) == ({}, "faulty")
+
+
+def test_an_added_host_votes_once_it_has_booted():
+    with simulate("proxmox", 1) as dc:
+        dc.hosts.add("h2")
+        dc.run("10s")
+        assert not dc.events.matching("host.no-quorum")
+        dc.fault("host_crash", "h2")
+        dc.run("70s")
+        assert [*resets(dc)] == ["h1"]
+
+
+def test_a_removed_host_has_no_vote():
+    with simulate("proxmox", 3, off=1) as dc:
+        dc.hosts["h4"].remove()
+        dc.fault("host_crash", "h3")
+        dc.run("150s")
+        assert (resets(dc), running(dc)) == ({}, ALL)
+
+
+def test_power_management_keeps_a_majority_on():
+    saving = {"drs": {"interval": "1m"}, "power_management": True}
+    with simulate("proxmox", 5, cluster=saving) as dc:
+        dc.run("12m")
+        assert sum(host.state == "normal" for host in dc.hosts) == 3
+        assert (resets(dc), len(running(dc))) == ({}, 5)
+
+
+def test_the_watchdog_survives_skipped_time_and_a_resume(tmp_path):
+    with simulate("proxmox") as dc:
+        assert dc.run("2d", skip_quiet=True).skipped_s > 0.99 * 2 * 86_400
+        dc.save(tmp_path / "state")
+    with Datacenter.simulate(tmp_path / "state") as dc:
+        at_s = dc.now
+        dc.fault("host_hang", "h2")
+        dc.run("1h", skip_quiet=True)
+        assert between(50, 70, resets(dc, at_s)) == ["h2"]
+        assert running(dc) == ALL
+
+
+def test_a_reset_is_reported_once_across_restarts_of_the_vrm():
+    with simulate("proxmox", vrm={"needed_for_ha": True}) as dc:
+        cut(dc, "h1")
+        for _ in range(2):
+            dc.fault("vrm_crash", duration="65s")
+            dc.run("75s")
+        assert len(dc.events.matching("host.watchdog-reset")) == 1
