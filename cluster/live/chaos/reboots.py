@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import Sequence
 
 from cluster.live.actors.power import LivePower
-from cluster.live.chaos.machines import is_on
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.run_state import RecordedProcess
 from cluster.runtime.injector import Health
@@ -19,7 +18,6 @@ class Reboots:
     """Reboots: one request per host, which power control completes even if this process ends."""
 
     def __init__(self, network: Network, book: FaultRegistry) -> None:
-        self._network = network
         self._power = LivePower(network)
         self._book = book
 
@@ -28,8 +26,9 @@ class Reboots:
         return ()
 
     async def begin(self, written: WrittenFault) -> None:
+        off = await self._power.without_power()
         for host in written.fault.targets:
-            if not await is_on(self._network, host):
+            if host in off:
                 raise Refused(f"{host} has no power, and cannot be rebooted; power it on")
         await asyncio.gather(*(self._reboot(written, host) for host in written.fault.targets))
 

@@ -426,7 +426,7 @@ class Agent:
             self._snapshots,
             GuestHolds(self.migrations.context, self._snapshots),
         )
-        peers = PeerService(self._host_group)
+        peers = PeerService(self._host_group, self._quorums)
         add_services(server, service, power, snapshots, self.guest_service, peers)
         self.services.register(server)
         self.migrations.register(server)

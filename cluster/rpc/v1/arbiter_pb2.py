@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1c\x63luster/rpc/v1/arbiter.proto\x12\tfusion.v1\"#\n\x0bPingRequest\x12\x14\n\x0c\x63ounts_votes\x18\x01 \x01(\x08\"\x1a\n\tPingReply\x12\r\n\x05hosts\x18\x01 \x03(\t\"=\n\x0bVoteRequest\x12\x0f\n\x07\x63luster\x18\x01 \x01(\t\x12\x0c\n\x04rank\x18\x02 \x01(\r\x12\x0f\n\x07valid_s\x18\x03 \x01(\x01\"\x1c\n\tVoteReply\x12\x0f\n\x07granted\x18\x01 \x01(\x08\x32?\n\x07\x41rbiter\x12\x34\n\x04Ping\x12\x16.fusion.v1.PingRequest\x1a\x14.fusion.v1.PingReply2C\n\x0b\x41rbiterVote\x12\x34\n\x04Vote\x12\x16.fusion.v1.VoteRequest\x1a\x14.fusion.v1.VoteReplyb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1c\x63luster/rpc/v1/arbiter.proto\x12\tfusion.v1\"4\n\x0bPingRequest\x12\x14\n\x0c\x63ounts_votes\x18\x01 \x01(\x08\x12\x0f\n\x07\x63hanged\x18\x02 \x01(\t\"\x1a\n\tPingReply\x12\r\n\x05hosts\x18\x01 \x03(\t\"=\n\x0bVoteRequest\x12\x0f\n\x07\x63luster\x18\x01 \x01(\t\x12\x0c\n\x04rank\x18\x02 \x01(\r\x12\x0f\n\x07valid_s\x18\x03 \x01(\x01\"\x1c\n\tVoteReply\x12\x0f\n\x07granted\x18\x01 \x01(\x08\x32?\n\x07\x41rbiter\x12\x34\n\x04Ping\x12\x16.fusion.v1.PingRequest\x1a\x14.fusion.v1.PingReply2C\n\x0b\x41rbiterVote\x12\x34\n\x04Vote\x12\x16.fusion.v1.VoteRequest\x1a\x14.fusion.v1.VoteReplyb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -32,15 +32,15 @@ _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'cluster.rpc.v1.arbiter_pb2'
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
   _globals['_PINGREQUEST']._serialized_start=43
-  _globals['_PINGREQUEST']._serialized_end=78
-  _globals['_PINGREPLY']._serialized_start=80
-  _globals['_PINGREPLY']._serialized_end=106
-  _globals['_VOTEREQUEST']._serialized_start=108
-  _globals['_VOTEREQUEST']._serialized_end=169
-  _globals['_VOTEREPLY']._serialized_start=171
-  _globals['_VOTEREPLY']._serialized_end=199
-  _globals['_ARBITER']._serialized_start=201
-  _globals['_ARBITER']._serialized_end=264
-  _globals['_ARBITERVOTE']._serialized_start=266
-  _globals['_ARBITERVOTE']._serialized_end=333
+  _globals['_PINGREQUEST']._serialized_end=95
+  _globals['_PINGREPLY']._serialized_start=97
+  _globals['_PINGREPLY']._serialized_end=123
+  _globals['_VOTEREQUEST']._serialized_start=125
+  _globals['_VOTEREQUEST']._serialized_end=186
+  _globals['_VOTEREPLY']._serialized_start=188
+  _globals['_VOTEREPLY']._serialized_end=216
+  _globals['_ARBITER']._serialized_start=218
+  _globals['_ARBITER']._serialized_end=281
+  _globals['_ARBITERVOTE']._serialized_start=283
+  _globals['_ARBITERVOTE']._serialized_end=350
 # @@protoc_insertion_point(module_scope)

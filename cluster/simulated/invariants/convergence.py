@@ -20,6 +20,7 @@ from cluster.simulated.invariants.site_history import cannot_answer, copied_vms
 from cluster.simulated.invariants.vrm_pair import check_standby_vrm
 from fusion.fleet.view import FleetView
 from fusion.hosts.states import HostState
+from fusion.policy.availability.quorum import least_hosts
 from fusion.policy.balancing.settings import Automation
 from fusion.policy.hibernation_plan import NO_PLAN
 from fusion.spec import CpuQos
@@ -51,6 +52,7 @@ class Convergence(Invariant):
             report(text="everything has healed, and there is no VRM")
             return
         busy = _balanced(scene, scene.facts) | _planned(scene, scene.facts)
+        busy |= _without_quorum(scene, scene.facts)
 
         def report_settled(*entities: str, text: str, at_s: float | None = None) -> None:
             if not any(entity in busy for entity in entities):
@@ -97,6 +99,18 @@ def _planned(scene: Scene, facts: VrmInspection) -> dict[str, None]:
         if any((vm_id(vm.number), kind) in begun for kind in kinds):
             found |= dict.fromkeys(filter(None, (vm_id(vm.number), vm.host)))
     return found
+
+
+def _without_quorum(scene: Scene, facts: VrmInspection) -> dict[str, None]:
+    """Return the hosts and VMs of clusters in which operators have left too few hosts on."""
+    found: list[str] = []
+    for cluster in scene.datacenter.clusters:
+        hosts = [host.name for host in scene.datacenter.hosts if host.cluster == cluster.name]
+        on = sum(scene.world.supply.requested[host] for host in hosts)
+        if cluster.quorum is not None and on < least_hosts(cluster.quorum, len(hosts)):
+            found += hosts
+            found += [vm_id(vm.number) for vm in facts.vms() if vm.spec.cluster == cluster.name]
+    return dict.fromkeys(found)
 
 
 def _check_tasks(scene: Scene, facts: VrmInspection, report: Report) -> None:

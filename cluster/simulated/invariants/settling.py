@@ -39,6 +39,10 @@ def settling_s(datacenter: Datacenter) -> float:
     hosts_s = max((host.boot_s for host in datacenter.hosts), default=0.0)
     settling_s = KEEPALIVE_S + SETTLING_INTERVALS * datacenter.heartbeat_interval_s + boots_s
     settling_s += hosts_s
+    if any(cluster.quorum for cluster in datacenter.clusters):
+        settling_s += hosts_s  # of those that reset while the last hosts of a majority booted
+    if datacenter.manager.vms:
+        settling_s += datacenter.manager.takeover_s + boots_s
     if not datacenter.arrays:
         return settling_s
     failover_s = 2 * datacenter.lease_s + datacenter.renewal_s + LONGEST_BACK_OFF_S

@@ -90,7 +90,9 @@ def test_faults_of_other_hosts_are_not_felt() -> None:
     assert hosts.befell == []
 
 
-class Machine(power_pb2_grpc.PowerServicer, agent_pb2_grpc.AgentServicer):
+class Machine(
+    power_pb2_grpc.PowerServicer, power_pb2_grpc.PowerLogServicer, agent_pb2_grpc.AgentServicer
+):
     """Power control, and the agents of powered hosts: incarnations by name."""
 
     def __init__(self) -> None:
@@ -100,7 +102,10 @@ class Machine(power_pb2_grpc.PowerServicer, agent_pb2_grpc.AgentServicer):
 
     def register(self, server: Any) -> None:
         add_services(server, self)
-        add_services(server, self)
+
+    @unary
+    async def ListOff(self, request: Any) -> power_pb2.PowerList:
+        return power_pb2.PowerList(hosts=self.last.keys() - self.on.keys())
 
     @unary
     async def On(self, request: Any) -> power_pb2.PowerReply:

@@ -104,6 +104,24 @@ def test_equal_halves_reset_unless_the_arbiter_votes_for_one(off, cluster, reset
         assert between(50, 70, resets(dc, at_s)) == reset
 
 
+@pytest.mark.parametrize("side", [range(1, 9), range(2, 17, 2), (3, 4, 5, 6, 7, 12, 13, 17)])
+def test_each_host_of_a_large_minority_resets_in_time(side):
+    with simulate("proxmox", 17) as dc:
+        hosts = sorted(f"h{number}" for number in side)
+        at_s, others = dc.now, [host.name for host in dc.hosts if host.name not in hosts]
+        dc.fault("partition", *hosts, peers=others)
+        dc.run("75s")
+        assert between(50, 70, resets(dc, at_s)) == hosts
+
+
+def test_all_hosts_notice_the_death_that_ends_a_large_quorum():
+    with simulate("proxmox", 9, off=8) as dc:
+        at_s = dc.now
+        dc.fault("host_crash", "h9")
+        dc.run("75s")
+        assert len(between(50, 70, resets(dc, at_s))) == 8
+
+
 @pytest.mark.parametrize("number", [1, 2])
 def test_either_of_two_hosts_goes_on_with_the_arbiter(number):
     with simulate("proxmox", 2, cluster=ARBITER) as dc:
@@ -189,7 +207,7 @@ def test_power_management_keeps_a_majority_on():
 def test_the_watchdog_survives_skipped_time_and_a_resume(tmp_path):
     with simulate("proxmox") as dc:
         assert dc.run("2d", skip_quiet=True).skipped_s > 0.99 * 2 * 86_400
-        dc.save(tmp_path / "state")
+        dc.save_state(tmp_path / "state")
     with Datacenter.simulate(tmp_path / "state") as dc:
         at_s = dc.now
         dc.fault("host_hang", "h2")

@@ -10,6 +10,7 @@ from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context
 from pathlib import Path
 
+from tests.support.generated.capabilities import capabilities
 from tests.support.generated.checking import check
 from tests.support.generated.findings import Findings
 from tests.support.generated.generator import generate
@@ -25,8 +26,21 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--no-shrink", action="store_true", help="only list the failures")
     parser.add_argument("--refusals", action="store_true", help="list refusals with their reasons")
     parser.add_argument("--show", action="store_true", help="print the plans, and run nothing")
+    parser.add_argument(
+        "--with",
+        dest="wanted",
+        action="append",
+        default=[],
+        choices=capabilities(),
+        metavar="NAME",
+        help="give the plans of all seeds this capability",
+    )
     given = parser.parse_args(arguments)
-    plans = {name: plan for some in given.plans for name, plan in some.items()}
+    plans = {
+        name: it if isinstance(it, Plan) else generate(it, *given.wanted)
+        for some in given.plans
+        for name, it in some.items()
+    }
     if given.show:
         print(*plans.values(), sep="---\n", end="")
         return 0
@@ -49,10 +63,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
     return 1 if failed or reach.shortfalls() else 0
 
 
-def _read_plans(word: str) -> dict[str, Plan]:
+def _read_plans(word: str) -> dict[str, Plan | int]:
     if found := re.fullmatch(r"(\d+)(?:\.\.(\d+))?", word):
         if seeds := range(int(found[1]), int(found[2] or found[1]) + 1):
-            return {f"seed {seed}": generate(seed) for seed in seeds}
+            return {f"seed {seed}": seed for seed in seeds}
     elif Path(word).is_file():
         return {word: Plan.read(Path(word))}
     raise argparse.ArgumentTypeError(f"{word!r} is no seed, no range such as 1..500, and no file")

@@ -215,6 +215,49 @@ no-restarts:
   not_with: [admission, fault-tolerance, guest-faults]
   file: !one [{vms: [{name: $vm, ha: false}]}, {clusters: [{name: main, ha: false}]}]
 
+platforms:
+  share: 0.06
+  not_with: [leases]  # which are shorter than the watchdog
+  file: {platform: !one [vsphere, proxmox, fusioncompute]}
+  faults:
+    - {fault: !one [host_crash, host_hang], target: $host, lasts: [70, 140]}
+    - {fault: partition, target: $host, planes: [management], lasts: [70, 140]}
+
+quorum:
+  share: 0.06
+  not_with: [leases]
+  file:
+    clusters: [{name: main, quorum: {watchdog: 9s, arbiter: !one [false, false, true]}}]
+    storage: {renewal: 3s, lease: 18s}
+  faults: [{fault: !one [host_crash, host_hang], target: "h[12]"}]
+
+failover-delays:
+  share: 0.06
+  file:
+    clusters: [{name: main, isolation_response: stop, isolation_delay: 10s, storage_fault: restart, storage_fault_delay: 15s}]
+
+unprotected-vms:
+  share: 0.06
+  not_with: [fault-tolerance, guest-faults]
+  file:
+    clusters: [!some {name: main, unprotected_vms: keep}]
+    vms: [{name: "[wd]*-1", ha: false, autostart: !one [true, true, false]}]
+
+room-for-restarts:
+  share: 0.06
+  file:
+    clusters: [{name: main, memory_overcommit: {ratio: 1, restart_ratio: 2}}]
+    hosts: [{name: "h*", memory: !one [12GiB, 32GiB]}]
+
+host-autonomy:
+  share: 0.06
+  file: {vrm: {needed_for_ha: false}}
+
+vrm-in-vms:
+  share: 0.06
+  not_with: [vrm-pair, stopped-vms, second-site]
+  file: {vrm: {vms: [db-2, web-2], takeover: 10s}}
+
 admission:
   file:
     clusters:

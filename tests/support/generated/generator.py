@@ -26,12 +26,14 @@ _SORTS = (
 )
 
 
-def generate(seed: int) -> Plan:
+def generate(seed: int, *wanted: str) -> Plan:
     """Return a plan with few capabilities, since one capability can hide the defect of another."""
     random = Random(seed)
     ((_, check, further_steps),) = random.choices(_SORTS, [weight for weight, *_ in _SORTS])
     traits = ["resume" if it.resume else "skipping" for it in further_steps]
     selection = Selection("experiment" if check is Check.EXPERIMENT else "library", *traits)
+    for name in wanted:
+        selection.add(capabilities()[name])
     script = draw_script(selection, random)
     for step in further_steps:
         insert_step(script, step, random)

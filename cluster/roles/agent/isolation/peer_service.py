@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 import grpc
 
 from cluster.roles.agent.host.host_group import HostGroup
+from cluster.roles.agent.isolation.quorum import QuorumWatch
 from cluster.rpc.errors import Silent, unary
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import arbiter_pb2, arbiter_pb2_grpc
@@ -14,13 +17,16 @@ from cluster.runtime.clock import Clock
 class PeerService(arbiter_pb2_grpc.ArbiterServicer):
     """Answers while any host of this process is on."""
 
-    def __init__(self, host_group: HostGroup) -> None:
+    def __init__(self, host_group: HostGroup, quorums: Sequence[QuorumWatch]) -> None:
+        self._quorums = quorums
         self._host_group = host_group
 
     @unary
     async def Ping(self, request: arbiter_pb2.PingRequest) -> arbiter_pb2.PingReply:
         if not self._host_group.powered:
             raise Silent("no host here has power")
+        for watch in self._quorums if request.changed else ():
+            watch.note_change(request.changed)
         return arbiter_pb2.PingReply(hosts=self._host_group.powered if request.counts_votes else ())
 
 

@@ -65,6 +65,12 @@ class QuorumWatch:
                 rounds.advance(now_s)
             await self._changed.wait_until(clock, min(rounds.due_s, again_s))
 
+    def note_change(self, cluster: str) -> None:
+        """Count again, as a peer of ``cluster`` requests. Without a majority, each round does."""
+        if cluster == self._cluster.name and self._votes.has_enough_hosts:
+            self._votes.is_outdated = True
+            self._changed.set()
+
     def judge_quiet(self, outlook: Outlook) -> None:
         """Keep time from being skipped while a watchdog runs out."""
         outlook.intervals_s.add(self._round_s)

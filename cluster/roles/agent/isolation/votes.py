@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
 
 import grpc
@@ -16,17 +16,22 @@ from fusion.errors import NotFound
 from fusion.policy.availability.quorum import majority
 from fusion.spec import Quorum
 
-#: Time limits in rounds: for the peers that answered last time, and then for all others.
+#: Peers that are pinged in every round: the next ones in a ring, and one of the others in turn.
+NEIGHBOURS = 3
+
+#: Time limits in rounds: for these, and for a count of all peers.
 FIRST_LIMIT, SECOND_LIMIT = 0.2, 0.4
 
 #: Rounds for which the arbiter keeps its vote for a side that no longer asks.
 CLAIM_ROUNDS = 2.0
 
-_PING = pb.PingRequest(counts_votes=True)
-
 
 class VoteCount:
-    """Pings only as many peers as a majority needs, since pings grow with the square of hosts."""
+    """Counts all peers only after a change, since that grows with the square of the hosts.
+
+    Each death and each partition breaks the ring on every side. The host before the break counts
+    again, and has all that it reaches do the same.
+    """
 
     def __init__(self, core: AgentCore, cluster: str, quorum: Quorum, round_s: float) -> None:
         self._cluster = cluster
@@ -36,7 +41,11 @@ class VoteCount:
         self._own = {spec.name for spec in core.host_group.specs}
         self._peers = Stubs(core.network, ArbiterStub)
         self._arbiters = Stubs(core.network, ArbiterVoteStub)
-        self._usual: list[str] = []  # processes that made the last majority
+        self._members: dict[str, tuple[str, ...]] = {}  # by process, in the order of the ring
+        self._counted_with: object = None
+        self._rounds = 0
+        #: Whether a peer has found a change since the last count.
+        self.is_outdated = False
         #: Hosts that have a vote, in the order in which the arbiter prefers them.
         self.voters: Sequence[str] = core.surroundings.hosts_of[cluster]
         #: Whether the last count found a majority without the arbiter.
@@ -47,34 +56,49 @@ class VoteCount:
         return majority(self._quorum, len(self.voters))
 
     async def count(self, here: Collection[str]) -> int:
-        """Return the votes of the hosts ``here`` and of those they reach, up to a majority."""
-        reached = set(here)
-        usual = await self._ping(self._usual, reached, FIRST_LIMIT)
-        if len(reached) < self.needed:
-            missing = (host for host in self.voters if not (host in reached or host in self._own))
-            others = dict.fromkeys(self._process_of.get(host, host) for host in missing)
-            usual += await self._ping(others, reached, SECOND_LIMIT)
+        """Return the votes of the hosts ``here``, and of those that they reach."""
+        has_changed = not self.has_enough_hosts or self._counted_with != (here, self.voters)
+        has_changed = has_changed or not (self.is_outdated or await self._are_neighbours_there())
+        if has_changed or self.is_outdated:
+            self.is_outdated, self._counted_with = False, (here, self.voters)
+            request = pb.PingRequest(
+                counts_votes=True, changed=self._cluster if has_changed else ""
+            )
+            self._members = await self._ping(self._ring(), request, SECOND_LIMIT)
+        reached = set(here).union(*self._members.values()).intersection(self.voters)
         self.has_enough_hosts = len(reached) >= self.needed
-        self._usual = [*dict.fromkeys(usual)] if self.has_enough_hosts else []
         decides = self._quorum.arbiter and len(reached) + 1 == self.needed
         return len(reached) + (decides and await self._ask_arbiter(reached))
 
-    async def _ping(self, peers: Collection[str], reached: set[str], limit: float) -> list[str]:
-        """Add the voters in the processes ``peers`` to ``reached``; return those that count."""
-        calls, counted = {}, []
+    async def _are_neighbours_there(self) -> bool:
+        peers = [*self._members]
+        peers, others = peers[:NEIGHBOURS], peers[NEIGHBOURS:]
+        self._rounds += 1
+        if others:
+            peers.append(others[self._rounds % len(others)])
+        found = await self._ping(peers, pb.PingRequest(counts_votes=True), FIRST_LIMIT)
+        return all(found.get(peer) == self._members[peer] for peer in peers)
+
+    def _ring(self) -> Iterable[str]:
+        """Return the processes of all other voters, beginning with those after this one."""
+        own = next((rank for rank, host in enumerate(self.voters) if host in self._own), 0)
+        hosts = (it for it in (*self.voters[own:], *self.voters[:own]) if it not in self._own)
+        return dict.fromkeys(self._process_of.get(host, host) for host in hosts)
+
+    async def _ping(
+        self, peers: Iterable[str], request: pb.PingRequest, limit: float
+    ) -> dict[str, tuple[str, ...]]:
+        """Return the voters that are on in each of the processes ``peers``, if it has any."""
+        calls, found = {}, {}
         for peer in peers:
             with suppress(NotFound):  # the address of a new host is not known yet
-                calls[peer] = self._peers[peer].Ping(_PING, timeout=limit * self._round_s)
-        voters, needed = frozenset(self.voters), self.needed
+                calls[peer] = self._peers[peer].Ping(request, timeout=limit * self._round_s)
+        voters = frozenset(self.voters)
         for peer, call in calls.items():
-            try:
-                reply = await call
-            except grpc.aio.AioRpcError:
-                continue
-            if len(reached) < needed:
-                reached |= voters.intersection(reply.hosts)
-                counted.append(peer)
-        return counted
+            with suppress(grpc.aio.AioRpcError):
+                if hosts := tuple(filter(voters.__contains__, (await call).hosts)):
+                    found[peer] = hosts
+        return found
 
     async def _ask_arbiter(self, side: Collection[str]) -> bool:
         ranks = (rank for rank, host in enumerate(self.voters) if host in side)

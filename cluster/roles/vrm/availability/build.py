@@ -121,7 +121,7 @@ def build(
     failover.on_start.follow(LostBlackBoxes(core, datacenter, network).note_failover)
     DownMetrics(core).publish()
     if any(cluster.quorum for cluster in datacenter.clusters):
-        WatchdogEvents(core, network, renewal_s)
+        WatchdogEvents(core, network, every_s=renewal_s / 2)
     core.published.gauge(
         "fusion_vrm_restarts_waiting",
         "VMs that are fenced and wait for a restart or for capacity",

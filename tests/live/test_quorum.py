@@ -1,0 +1,47 @@
+"""Quorum and watchdog with real processes."""
+
+import pytest
+
+from cluster import Datacenter
+from tests.support import shared_ray
+from tests.support.platform_estates import between, cut, estate, resets, running, starts
+
+pytestmark = [pytest.mark.live, pytest.mark.timeout(600)]
+
+SPEED = 20
+
+
+@pytest.fixture(autouse=True)
+def own_home(tmp_path, monkeypatch):
+    for name, value in {"FUSION_HOME": str(tmp_path / "home"), **shared_ray.variables()}.items():
+        monkeypatch.setenv(name, value)
+
+
+def wait_for_all(dc):
+    dc.wait_until(lambda: {host.state for host in dc.hosts} == {"normal"}, timeout="10m")
+    dc.wait_until(lambda: len(running(dc)) == len(dc.vms), timeout="5m")
+
+
+@pytest.mark.parametrize("kind", ["host_crash", "cut", "host_hang"])
+def test_vms_start_after_two_minutes_and_a_living_host_resets_before(kind):
+    with Datacenter.launch(estate("proxmox"), speed=SPEED) as dc:
+        (fault,) = cut(dc, "h1") if kind == "cut" else [dc.fault(kind, "h1")]
+        at_s = fault.began_s
+        dc.wait_until(lambda: starts(dc), timeout="5m")
+        print(kind, resets(dc, at_s), starts(dc, at_s))
+        assert between(50, 70, resets(dc, at_s)) == ([] if kind == "host_crash" else ["h1"])
+        assert between(115, 135, starts(dc, at_s)) == ["vm-1"]
+        fault.heal()
+        dc.fault("host_crash", "h1").heal()  # it has power while it boots, so it gets that back
+        wait_for_all(dc)
+
+
+@pytest.mark.parametrize("packed", [1, 2])
+def test_the_survivor_of_two_hosts_resets(packed):
+    with Datacenter.launch(estate("proxmox", 2, hosts_per_actor=packed), speed=SPEED) as dc:
+        with dc.fault("host_crash", "h1") as fault:
+            dc.run("200s")
+            print(resets(dc, fault.began_s))
+            assert between(50, 70, resets(dc, fault.began_s)) == ["h2"]
+            assert (starts(dc), running(dc)) == ({}, [])
+        wait_for_all(dc)
