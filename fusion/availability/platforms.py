@@ -19,6 +19,7 @@ _DEEPDIVE = "vSphere HA Deepdive"
 _AVAILABILITY = "vSphere Availability guide"
 _EXPORT = "a real RVTools export"
 _MANUAL = "Proxmox VE manual"
+_API = "Proxmox VE API reference"
 _SIMULATOR = "test simulator of pve-ha-manager 5.2.0"
 _SDK = "Java SDK for FusionCompute R6"
 
@@ -64,9 +65,9 @@ PLATFORMS: Mapping[str, Platform] = {
             "storage.renewal": Default("5s", _SIMULATOR),
             "clusters.restarts_per_host": Default(1000, ASSUMED),
             "clusters.quorum": Default({"watchdog": "60s"}, _MANUAL),
-            "clusters.unprotected_vms": Default("keep", ASSUMED),
+            "clusters.unprotected_vms": Default("keep", _MANUAL),
             "hosts.boot": Default("2m", ASSUMED),
-            "vms.on_guest_fault": Default("leave", ASSUMED),
+            "vms.on_guest_fault": Default("leave", _API),
             "vrm.needed_for_ha": Default(False, _MANUAL),
         },
     ),

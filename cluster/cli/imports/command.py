@@ -12,8 +12,9 @@ import typer
 
 from cluster.cli.terminal import output
 from cluster.cli.terminal.notation import DateOrder, DecimalMark
-from cluster.cli.terminal.options import Json
+from cluster.cli.terminal.options import Json, PlatformName
 from cluster.files.output_files import STANDARD_OUTPUT, title_of, whole_file
+from fusion.availability.platforms import NO_PLATFORM
 from fusion.errors import InvalidInput
 from fusion.units import format_count, format_size
 
@@ -67,6 +68,7 @@ def import_estate(
             help="Encoding of CSV files without a byte-order mark; default: UTF-8 or cp1252.",
         ),
     ] = None,
+    platform: PlatformName = None,
     decimal_mark: DecimalMark = None,
     date_order: DateOrder = None,
     force: Annotated[bool, typer.Option("--force", help="Overwrite FILE if it exists.")] = False,
@@ -75,7 +77,7 @@ def import_estate(
     """Create a datacenter file from a vSphere or Proxmox inventory, or from traces.
 
     VMs start on the hosts on which they ran. Values that the export lacks are assumed, and marked
-    as assumptions in the file.
+    as assumptions in the file. The file names the platform of the export, whose timers then apply.
     """
     if json and str(file) == STANDARD_OUTPUT:
         raise InvalidInput("--json: standard output has the datacenter file; name a file instead")
@@ -110,16 +112,17 @@ def import_estate(
         if loads:
             raise _without_hosts(source, file)
         with _loads_recognised(source, file):
-            made = draft(source, file)
+            made = draft(source, file, platform or NO_PLATFORM)
         _write(file, made.text, force=force)
-        _report(file, json, {"notes": list(made.summary)}, made.summary)
+        facts = {"platform": platform or NO_PLATFORM, "timers": made.timers}
+        _report(file, json, {"notes": list(made.summary), **facts}, (*made.summary, made.timers))
         return
     measured = None
     if loads:
         notation = Notation.named(encoding, decimal_mark, date_order)
         measured = LoadFiles(loads, file.with_name(f"{file.stem}-loads"), load_unit, notation)
     with _loads_recognised(source, file):
-        imported = import_export(source, table or (), encoding, measured)
+        imported = import_export(source, table or (), encoding, measured, platform)
     traces = measured.traces(imported.inventory) if measured else ()
     _write(file, imported.text, traces, force=force)
     for sentence in warnings(imported.inventory):
@@ -169,7 +172,8 @@ def _report(file: Path, json: bool, document: dict[str, Any], sentences: Iterabl
 
 
 def _document(imported: Imported) -> dict[str, Any]:
-    from cluster.files.importers.totals import totals
+    from cluster.files.importers.platforms import timers
+    from cluster.files.importers.totals import left_out, totals
 
     inventory = imported.inventory
     return {
@@ -179,6 +183,9 @@ def _document(imported: Imported) -> dict[str, Any]:
             {"reason": each.reason, "source": each.source, "rows": each.rows}
             for each in inventory.skipped.values()
         ],
+        "platform": inventory.platform,
+        "timers": timers(inventory),
+        "left_out": list(left_out(inventory)),
         "assumptions": list(inventory.assumptions),
         "differences": inventory.differences,
         "pinned": [vm.name for vm in inventory.vms if vm.is_pinned],
@@ -188,14 +195,17 @@ def _document(imported: Imported) -> dict[str, Any]:
 
 
 def _sentences(imported: Imported) -> Iterator[str]:
-    from cluster.files.importers.totals import pinned, reduced, skipped
+    from cluster.files.importers.platforms import timers
+    from cluster.files.importers.totals import left_out, pinned, reduced, skipped
 
     yield _summary(imported.inventory)
     if imported.joined is not None:
         yield from imported.joined.sentences()
     yield from (f"left out: {sentence}" for sentence in skipped(imported.inventory))
+    yield from (f"left out: {sentence}" for sentence in left_out(imported.inventory))
     yield from reduced(imported.exported, imported.inventory)
     yield from pinned(imported.inventory)
+    yield f"platform: {imported.inventory.platform}; {timers(imported.inventory)}"
     yield from (f"assumed: {sentence}" for sentence in imported.inventory.assumptions)
     count = sum(map(len, imported.renamed.values()))
     if count:

@@ -6,7 +6,7 @@ from collections import Counter
 
 from cluster.files.importers.inventory import Cluster, Datastore, Host, Inventory, Vm, Volume
 from fusion.base.plausible import GUEST_MEMORY
-from fusion.spec import MOST_MEMORY_RATIO
+from fusion.spec import LEAST_RESERVATION, MOST_MEMORY_RATIO
 from fusion.units import TIB, format_size
 
 #: Volumes of one VM that the datacenter file allows.
@@ -41,6 +41,7 @@ def fit(inventory: Inventory) -> None:
         _fit_cpu(vm)
         _fit_volumes(vm)
     _overcommit(inventory)
+    _fit_reservations(inventory)
     _fit_datastores(inventory)
     _assume_places(inventory)
     unknown = sum(vm.start and vm.percent is None for vm in inventory.vms)
@@ -105,6 +106,25 @@ def _overcommit(inventory: Inventory) -> None:
     for cluster in inventory.clusters:
         if cluster.memory_ratio > 1:
             cluster.remarks.append("memory is overcommitted on a host in the export")
+
+
+def _fit_reservations(inventory: Inventory) -> None:
+    """Name the memory reservations that the emulator raises, and leave out those with which
+    running VMs would no longer fit on their host, the smallest first.
+    """
+    reserving = [vm for vm in inventory.vms if vm.reservation_bytes]
+    least, taken = f"{100 * LEAST_RESERVATION:.0f} %", Counter[Host]()
+    for vm in sorted(reserving, key=lambda vm: -vm.reservation_bytes / vm.memory_bytes):
+        vm.reservation_bytes = min(vm.reservation_bytes, vm.memory_bytes)
+        raised_bytes = max(vm.reservation_bytes, round(LEAST_RESERVATION * vm.memory_bytes))
+        if vm.start and vm.host is not None:
+            if taken[vm.host] + raised_bytes > vm.host.memory_bytes:
+                vm.reservation_bytes = 0
+                inventory.leave_out(vm, f"memory reservations that do not fit at {least} or more")
+                continue
+            taken[vm.host] += raised_bytes
+        if raised_bytes > vm.reservation_bytes:
+            inventory.assume_of(vm, f"smaller memory reservations count as {least} of the VM")
 
 
 def _fit_cpu(vm: Vm) -> None:

@@ -16,6 +16,7 @@ from cluster.files.importers.loads.joined import Joined
 from cluster.files.importers.loads.workbooks import has_loads_of_vms
 from cluster.files.importers.names import rename
 from cluster.files.importers.places import apply_places
+from cluster.files.importers.platforms import fit_quorums
 from cluster.files.importers.proxmox import COMMAND, read_resources
 from cluster.files.importers.rvtools.reader import (
     TABLE_OF_LOADS,
@@ -54,9 +55,10 @@ def import_export(
     tables: Sequence[Path] = (),
     encoding: str | None = None,
     loads: LoadFiles | None = None,
+    platform: str | None = None,
 ) -> Imported:
     """Return the datacenter file for the export at ``source``, with the places in ``tables`` and
-    the measured ``loads``.
+    the measured ``loads``. ``platform`` replaces that of the export.
 
     Raises ``InvalidInput`` if it is of no known kind, or has values that cannot be read.
     """
@@ -67,11 +69,14 @@ def import_export(
             apply_places(path, inventory, encoding)
     except OSError as error:
         raise InvalidInput(f"{path} cannot be read: {error.strerror}") from error
+    inventory.platform = platform or inventory.platform
     exported = totals(inventory)
     joined = None if loads is None else loads.join(inventory, encoding)
     inventory.differences += differences(inventory)
     fit(inventory)
     renamed = rename(inventory)
+    fit_quorums(inventory)
+    inventory.state_entries()
     if loads is not None:
         loads.name_traces(inventory)
     return Imported(datacenter_text(inventory), inventory, renamed, exported, joined)

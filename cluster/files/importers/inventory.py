@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeAlias
 
+from fusion.availability.platforms import NO_PLATFORM
+from fusion.base.names import format_names
 from fusion.units import format_count
 
 if TYPE_CHECKING:
@@ -16,7 +19,7 @@ ASSUMED_MHZ = 2500
 #: Place of assumptions on loads, in the section of VMs. Measured loads can replace them.
 ASSUMED_LOADS = "loads"
 
-#: Missing hosts in a sentence.
+#: Names in a sentence.
 _MOST_NAMES = 3
 
 
@@ -34,6 +37,7 @@ class Cluster:
     drs: str = "off"  # off, manual or automatic
     power_management: str = "off"
     stops_isolated_vms: bool = False
+    has_majority: bool = True  # of hosts that are on
     baseline: str = ""
     memory_ratio: float = 1.0  # memory of VMs for each byte of a host, if they may have more
     rules: list[Rule] = field(default_factory=list)
@@ -134,6 +138,8 @@ class Vm:
     networks: tuple[str, ...] = ()
     ha: bool = True
     priority: str = "medium"
+    on_guest_fault: str = ""  # empty: as on the platform
+    reservation_bytes: int = 0
     limit_mhz: int = 0
     reservation_mhz: int = 0
     shares: int = 0
@@ -144,6 +150,20 @@ class Vm:
     def used_mhz(self) -> float:
         """Load in MHz, 0 if it is not known."""
         return (self.percent or 0.0) / 100 * self.vcpus * self.mhz
+
+
+Entry: TypeAlias = Cluster | Host | Vm
+
+_NOUNS = {Cluster: "cluster", Host: "host", Vm: "VM"}
+
+
+def counted(entries: Sequence[Entry]) -> str:
+    """Return the number of entries of each kind, and the first names: ``2 VMs (db, web)``."""
+    return ", ".join(
+        f"{format_count(len(names), noun)} ({format_names(names, _MOST_NAMES)})"
+        for kind, noun in _NOUNS.items()
+        if (names := [each.name for each in entries if type(each) is kind])
+    )
 
 
 @dataclass(slots=True, eq=False)
@@ -162,11 +182,15 @@ class Inventory:
 
     ``assumptions`` are sentences on what it lacks, by the key of the file to which they apply.
     ``differences`` are sentences on sums of the export that its rows contradict.
+    ``left_out`` has the entries with an HA setting that the file lacks, by that setting, and
+    ``assumed_of`` those to which an assumption applies.
     Measured loads begin at ``loads_from``, a date, and have a sample each ``loads_interval_s``.
     """
 
     name: str
     source: str
+    platform: str = NO_PLATFORM
+    has_host_autonomy: bool = False
     clusters: list[Cluster] = field(default_factory=list)
     hosts: list[Host] = field(default_factory=list)
     vms: list[Vm] = field(default_factory=list)
@@ -174,6 +198,8 @@ class Inventory:
     skipped: dict[str, Skipped] = field(default_factory=dict)
     assumptions: dict[str, str] = field(default_factory=dict)
     differences: list[str] = field(default_factory=list)
+    left_out: dict[str, list[Entry]] = field(default_factory=dict)
+    assumed_of: dict[str, list[Entry]] = field(default_factory=dict)
     loads_from: str = ""
     loads_interval_s: float = 0.0
 
@@ -184,6 +210,25 @@ class Inventory:
     def assume(self, key: str, sentence: str) -> None:
         """Record an assumption on the values below ``key``, once."""
         self.assumptions[sentence] = key
+
+    def leave_out(self, entry: Entry, setting: str) -> None:
+        """Record an HA setting of ``entry`` that the file will not have."""
+        self.left_out.setdefault(setting, []).append(entry)
+
+    def assume_of(self, entry: Entry, sentence: str) -> None:
+        """Record an assumption on one entry; ``state_entries`` joins equal ones."""
+        self.assumed_of.setdefault(sentence, []).append(entry)
+
+    def assume_state(self, entry: Host | Vm, state: str) -> None:
+        """Record that ``entry`` has a ``state`` that is neither on nor off."""
+        written = f"the state {state[:40]!r}" if state else "a missing state"
+        self.assume_of(entry, f"{written} counts as {'running' if entry.start else 'stopped'}")
+        entry.remarks.append(f"{state[:40] or 'no state'} in the export")
+
+    def state_entries(self) -> None:
+        """State the assumptions on single entries, once these have their final names."""
+        for sentence, entries in self.assumed_of.items():
+            self.assume(f"{_NOUNS[type(entries[0])].lower()}s", f"{sentence}: {counted(entries)}")
 
     def state_power(self) -> None:
         """State how many hosts have a power that follows from their processors."""

@@ -25,13 +25,22 @@ _GUESTS = ("qemu", "lxc")
 _DISKS = ("images", "rootdir")
 _NUMBERS = ("maxcpu", "maxmem", "maxdisk", "cpu", "vmid", "shared", "template")
 
+#: States of HA resources that are recovered after a failure, that are to be stopped, and that HA
+#: leaves alone.
+_HA_ACTIVE = (
+    *("started", "starting", "request_start", "enabled", "queued"),
+    *("migrate", "relocate", "freeze", "fence", "recovery"),
+)
+_HA_STOPPED = ("stopped", "stopping", "request_stop")
+_HA_OFF = ("", "ignored", "disabled")
+
 Resource = Mapping[str, Any]
 
 
 def read_resources(text: str, source: str) -> Inventory:
     """Return the content of ``text``. Raises ``InvalidInput`` if it is no list of resources."""
     resources = _resources(text, source)
-    inventory = Inventory(source.partition(".")[0], source)
+    inventory = Inventory(source.partition(".")[0], source, "proxmox")
     cluster = Cluster("default")
     nodes = [each for each in resources if each["type"] == "node"]
     inventory.hosts += _hosts(nodes, cluster, inventory)
@@ -45,6 +54,16 @@ def read_resources(text: str, source: str) -> Inventory:
     inventory.state_missing_hosts("write the file as a user who may see all nodes")
     inventory.assume("hosts", f"cores have {ASSUMED_MHZ} MHz, and each thread counts as a core")
     inventory.assume("vms", "VMs have only their first disk, on the largest datastore they can use")
+    inventory.assume(
+        "clusters",
+        "each node has one vote, and there are no HA groups or rules; a QDevice is not in the "
+        "export, so write quorum: {arbiter: true} if you have one",
+    )
+    inventory.assume(
+        "vms",
+        "VMs without HA stay off after a reset of their node, since onboot is not in the export; "
+        "write autostart: true where it is set",
+    )
     if {each.is_local for each in inventory.datastores} == {True, False}:
         inventory.assume(
             "vms",
@@ -113,7 +132,7 @@ def _hosts(nodes: Sequence[Resource], cluster: Cluster, inventory: Inventory) ->
             cores=int(_number(sized, "maxcpu")),
             mhz=ASSUMED_MHZ,
             memory_bytes=int(_number(sized, "maxmem")),
-            start=node.get("status") != "offline",
+            start=_word(node, "status") != "offline",
         )
         if known and "cpu" in node:
             host.stated.used_mhz = _number(node, "cpu") * host.cores * host.mhz
@@ -121,6 +140,10 @@ def _hosts(nodes: Sequence[Resource], cluster: Cluster, inventory: Inventory) ->
             host.stated.used_bytes = _number(node, "mem")
         host.remarks += [] if host.start else ["offline in the export"]
         host.remarks += [] if known else ["assumed size"]
+        if _word(node, "status") not in ("online", "offline"):
+            inventory.assume_state(host, cells.text(node.get("status")))
+        if (state := _word(node, "hastate")) not in ("", "online"):
+            inventory.leave_out(host, f"hastate {state[:40]!r}")
         hosts.append(host)
     return hosts
 
@@ -159,12 +182,12 @@ def _vm(
     if not (vcpus and memory):
         inventory.skip("VMs without a size, whose node is down", inventory.source, vmid, "VM ids")
         return None
-    running = resource.get("status") == "running"
+    running = _word(resource, "status") == "running"
     load = _number(resource, "cpu")
     disk = int(_number(resource, "maxdisk"))
     usable = [each for each in inventory.datastores if each.group in ("", node)]
     datastore = max(usable, key=lambda each: (not each.group, each.capacity_bytes), default=None)
-    return Vm(
+    vm = Vm(
         name=cells.text(resource.get("name")) or f"vm-{vmid}",
         cluster=cluster,
         host=hosts.get(node),
@@ -175,11 +198,27 @@ def _vm(
         start=running,
         percent=min(max(100 * load, 0.0), 100.0) if running else None,
         volumes=(Volume(disk, datastore),) if disk else (),
-        ha=resource.get("hastate") not in (None, "", "ignored", "disabled"),
         group=str(vmid),
         identity=str(vmid),
         remarks=["a container in the export"] if resource["type"] == "lxc" else [],
     )
+    if _word(resource, "status") not in ("running", "stopped"):
+        inventory.assume_state(vm, cells.text(resource.get("status")))
+    _set_ha(vm, _word(resource, "hastate"), inventory)
+    return vm
+
+
+def _set_ha(vm: Vm, state: str, inventory: Inventory) -> None:
+    vm.ha = state not in _HA_OFF
+    if state == "error" or (vm.start and state in _HA_STOPPED):
+        vm.ha = False
+        inventory.assume_of(vm, f"HA does not restart VMs with the hastate {state!r}")
+    elif state not in (*_HA_ACTIVE, *_HA_STOPPED, *_HA_OFF):
+        inventory.assume_of(vm, f"HA restarts VMs with the unknown hastate {state[:40]!r}")
+
+
+def _word(resource: Resource, key: str) -> str:
+    return cells.text(resource.get(key)).casefold()
 
 
 def _number(resource: Resource, key: str) -> float:

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 
-from cluster.files.importers.inventory import Inventory
+from cluster.files.importers.inventory import Entry, Inventory, counted
+from cluster.files.importers.platforms import fragile_quorums
+from cluster.files.importers.yaml_text import escaped
 from fusion.base.names import format_names
 from fusion.units import format_count, format_size
 
@@ -37,6 +39,15 @@ def skipped(inventory: Inventory) -> Iterator[str]:
     for each in inventory.skipped.values():
         noun = each.noun.removesuffix("s") if len(each.rows) == 1 else each.noun
         yield f"{each.reason}: {len(each.rows)} ({each.source}, {noun} {_ranges(each.rows)})"
+
+
+def left_out(inventory: Inventory) -> Iterator[str]:
+    """Yield sentences on the HA settings that are left out, one for the same entries."""
+    settings: dict[tuple[Entry, ...], list[str]] = {}
+    for setting, entries in inventory.left_out.items():
+        settings.setdefault(tuple(entries), []).append(escaped(setting))
+    for owners, own in settings.items():
+        yield f"HA settings of {counted(owners)}: {'; '.join(own)}"
 
 
 def _ranges(rows: Sequence[int]) -> str:
@@ -71,9 +82,10 @@ def pinned(inventory: Inventory) -> Iterator[str]:
 
 def warnings(inventory: Inventory) -> Iterator[str]:
     """Yield sentences on an export without VMs or with wrong sums, and on clusters whose running
-    VMs have more memory than their hosts.
+    VMs have more memory than their hosts, or whose quorum is fragile.
     """
     yield from inventory.differences
+    yield from fragile_quorums(inventory)
     if not inventory.vms:
         yield f"{inventory.source} has no VMs; see the rows that are left out"
     for cluster in inventory.clusters:

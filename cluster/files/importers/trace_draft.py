@@ -15,6 +15,8 @@ from cluster.files.importers.yaml_text import escaped, mapping, scalar, size
 from cluster.files.traces.formats import Format, has_one_column, read, recognised, trace_files
 from cluster.files.traces.selection import Selection
 from cluster.files.traces.trace_set import CLIPPED, TracedVm, TraceSet
+from fusion.availability.platforms import NO_PLATFORM
+from fusion.availability.timers import default_timers
 from fusion.errors import InvalidInput
 from fusion.hosts.compute.power_classes import assumed_watts
 from fusion.spec import Dom0
@@ -46,6 +48,7 @@ class Draft:
 
     text: str
     summary: tuple[str, ...]
+    timers: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,7 +72,7 @@ def is_trace_set(path: Path) -> bool:
     return path.is_dir() and bool(files) and has_one_column(files[0])
 
 
-def draft(path: Path, target: Path) -> Draft:
+def draft(path: Path, target: Path, platform: str = NO_PLATFORM) -> Draft:
     """Return a datacenter file for the traces at ``path``, to be written to ``target``.
 
     Raises ``InvalidInput`` if they cannot be read.
@@ -87,8 +90,9 @@ def draft(path: Path, target: Path) -> Draft:
             f"{path}: most loads are above 100 %; name their unit in the column, as in cpu [MHz]"
         )
     peak = peak_of(found.vms)
-    text = "\n".join(_lines(path, target, form, found, peak)) + "\n"
-    return Draft(text, (_summary(found, peak), *found.notes))
+    text = "\n".join(_lines(path, target, form, found, peak, platform=platform)) + "\n"
+    changed = ("heartbeat.interval", "storage.lease") if platform == NO_PLATFORM else ()
+    return Draft(text, (_summary(found, peak), *found.notes), default_timers(platform, changed))
 
 
 def peak_of(vms: Sequence[TracedVm]) -> Peak:
@@ -103,7 +107,9 @@ def peak_of(vms: Sequence[TracedVm]) -> Peak:
     return Peak(*there.tolist())
 
 
-def _lines(path: Path, target: Path, form: Format, found: TraceSet, peak: Peak) -> Iterator[str]:
+def _lines(
+    path: Path, target: Path, form: Format, found: TraceSet, peak: Peak, *, platform: str
+) -> Iterator[str]:
     """Yield the lines of the file."""
     folder = os.path.relpath(path.absolute(), target.absolute().parent)
     if folder.startswith("../.."):
@@ -111,7 +117,10 @@ def _lines(path: Path, target: Path, form: Format, found: TraceSet, peak: Peak) 
     name = path.absolute().name.partition(".")[0]
     yield f"# Made from the traces in {escaped(folder)}: {_summary(found, peak)}."
     yield f"datacenter: {scalar(name) if NAME.fullmatch(name) else 'traces'}"
-    yield f"heartbeat: {{interval: {HEARTBEAT_S}s}}  # shorter ones make simulations slower"
+    if platform == NO_PLATFORM:
+        yield f"heartbeat: {{interval: {HEARTBEAT_S}s}}  # shorter ones make simulations slower"
+    else:  # rare heartbeats would stretch its timers
+        yield f"platform: {platform}"
     cores, memory_gib = _host(found.vms)
     hosts = _hosts(found.vms, peak, cores, memory_gib)
     if hosts > PROCESSES:

@@ -16,8 +16,9 @@ from cluster.files.importers.inventory import (
     Vm,
     Volume,
 )
+from cluster.files.importers.platforms import timers
 from cluster.files.importers.services import offered_services
-from cluster.files.importers.totals import skipped
+from cluster.files.importers.totals import left_out, skipped
 from cluster.files.importers.yaml_text import comment, escaped, listing, mapping, scalar, size
 from fusion.errors import InvalidInput
 from fusion.spec import SHARES_PER_VCPU
@@ -44,9 +45,14 @@ def _lines(inventory: Inventory) -> Iterator[str]:
     yield f"# Imported from {escaped(inventory.source)}. Values that it does not have are marked as"
     yield "# assumed, or are the defaults."
     yield from (f"# Left out: {escaped(sentence)}" for sentence in skipped(inventory))
+    yield from (f"# Left out: {sentence}" for sentence in left_out(inventory))
     yield from (f"# Differs: {escaped(sentence)}" for sentence in inventory.differences)
     yield from _assumptions("datacenter", inventory)
     yield f"datacenter: {scalar(inventory.name)}"
+    yield f"platform: {inventory.platform}  # see 'fusion docs platforms'"
+    yield f"# As imported, {timers(inventory)}."
+    if inventory.has_host_autonomy:
+        yield "vrm: {needed_for_ha: false}  # host autonomy"
     if len(inventory.hosts) > _PROCESSES:
         shared = -(-len(inventory.hosts) // _PROCESSES)
         yield f"hosts_per_actor: {shared}  # when launched; write 1 for a process each"
@@ -94,6 +100,7 @@ def _cluster(cluster: Cluster) -> str:
         (
             ("name", scalar(cluster.name)),
             ("ha", "" if cluster.ha else "false"),
+            ("quorum", "" if cluster.has_majority else "false"),
             ("drs", _automation(cluster.drs)),
             ("power_management", _automation(cluster.power_management)),
             ("isolation_response", "stop" if cluster.stops_isolated_vms else ""),
@@ -165,6 +172,7 @@ def _vm(vm: Vm, several: bool, inventory: Inventory) -> str:
             ("vcpus", str(vm.vcpus)),
             ("mhz", str(vm.mhz)),
             ("memory", size(vm.memory_bytes)),
+            ("memory_reservation", size(vm.reservation_bytes) if vm.reservation_bytes else ""),
             ("workload", _workload(vm, inventory)),
             ("cpu", _cpu(vm)),
             ("volumes", listing(map(_volume, vm.volumes))),
@@ -176,6 +184,7 @@ def _vm(vm: Vm, several: bool, inventory: Inventory) -> str:
             ),
             ("ha", "" if vm.ha else "false"),
             ("restart_priority", "" if vm.priority == "medium" else vm.priority),
+            ("on_guest_fault", vm.on_guest_fault),
         )
     )
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from cluster.files.importers.inventory import Cluster
+from cluster.files.importers.inventory import Cluster, Inventory
 from cluster.files.importers.rvtools.hosts import HostRow
 from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Row, Table
@@ -14,8 +14,10 @@ from fusion.units import format_count
 _MANUAL = ("manual", "partiallyautomated")
 
 
-def read_settings(table: Table, hosts: Sequence[HostRow]) -> None:
-    """Apply the settings of clusters to those of ``hosts``.
+def read_settings(
+    table: Table, hosts: Sequence[HostRow], inventory: Inventory
+) -> dict[Cluster, Row]:
+    """Apply the settings of clusters to those of ``hosts``, and return their rows.
 
     Raises ``InvalidInput`` if a cluster is there twice.
     """
@@ -28,13 +30,19 @@ def read_settings(table: Table, hosts: Sequence[HostRow]) -> None:
                 f"{row.place('name')}: {row.text('name')!r} is also in row {first.number}; delete "
                 "one of the two rows, or give one of the clusters another name, on all sheets"
             )
+    found: dict[Cluster, Row] = {}
     for key, row in rows.items():
         named = _named(key, hosts)
         for cluster in named:
-            _apply(row, cluster)
+            _apply(row, cluster, inventory)
+            found[cluster] = row
         if len(named) == 1:
             named[0].stated_hosts = cells.whole(row.value("hosts")) or 0
     table.check()
+    for cluster in inventory.clusters:
+        if cluster.ha and (cluster not in found or "ha" not in table.columns):
+            inventory.assume_of(cluster, "HA is on where vCluster does not state it")
+    return found
 
 
 def _named(key: tuple[str, str], hosts: Sequence[HostRow]) -> list[Cluster]:
@@ -49,17 +57,18 @@ def _named(key: tuple[str, str], hosts: Sequence[HostRow]) -> list[Cluster]:
     return list(found.values())
 
 
-def _apply(row: Row, cluster: Cluster) -> None:
+def _apply(row: Row, cluster: Cluster, inventory: Inventory) -> None:
     if "ha" in row.table.columns:
         cluster.ha = row.yes("ha")
+        if cells.truth(row.value("ha")) is None:
+            inventory.assume_of(cluster, "HA is off where its cell on vCluster is empty")
     cluster.drs = _automation(row, "drs", "drs_behaviour")
     cluster.power_management = _automation(row, "dpm", "dpm_behaviour")
-    isolation = row.text("isolation").casefold()
-    cluster.stops_isolated_vms = isolation in ("poweroff", "shutdown")
     if row.yes("admission"):
         level = row.whole("failover")
         hosts = f", for {format_count(level, 'host')}" if level else ""
         cluster.remarks.append(f"admission control is on in the export{hosts}")
+        inventory.leave_out(cluster, f"admission control{hosts} (see the key admission)")
 
 
 def _automation(row: Row, switch: str, behaviour: str) -> str:

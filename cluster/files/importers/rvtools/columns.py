@@ -26,6 +26,9 @@ INFO = Columns(
         "disk": ("totaldiskcapacity", "totaldisk"),
         "provisioned": ("provisioned",),
         "priority": ("harestartpriority", "dasrestartpriority"),
+        "isolation": ("haisolationresponse", "dasisolationresponse", "isolationresponse"),
+        "monitoring": ("havmmonitoring", "dasvmmonitoring", "vmmonitoring"),
+        "protected": ("dasprotection",),
         "rules": ("clusterrules", "clusterrule"),
         "rule_names": ("clusterrulenames", "clusterrulename"),
         "path": ("path",),
@@ -48,6 +51,7 @@ HOST = Columns(
         "datacenter": ("datacenter",),
         "cluster": ("cluster",),
         "maintenance": ("inmaintenancemode", "maintenance"),
+        "state": ("status", "powerstate", "connectionstate"),
         "fault_domain": ("vsanfaultdomainname",),
         "rack": ("rack", "rackname"),
         "model": ("cpumodel",),
@@ -83,6 +87,21 @@ CPU = Columns(
     },
     required={"vm": "VM"},
     telling=("vm", "most", "used"),
+)
+
+MEMORY = Columns(
+    prefix="vmemory",
+    names={
+        "vm": _VM,
+        "id": _ID,
+        "host": ("host",),
+        "server": _SERVER,
+        "reservation": ("reservation",),
+        "locked": ("memoryreservationlockedtomax", "reservationlockedtomax"),
+        "ballooned": ("ballooned",),
+    },
+    required={},
+    telling=("vm", "reservation", "ballooned"),
 )
 
 DISK = Columns(
@@ -124,6 +143,10 @@ CLUSTER = Columns(
         "admission": ("admissioncontrolenabled",),
         "failover": ("failoverlevel",),
         "isolation": ("isolationresponse",),
+        "priority": ("restartpriority",),
+        "monitoring": ("vmmonitoring",),
+        "host_monitoring": ("hostmonitoring",),
+        "autonomy": ("haressettingishahostautonomy", "ishahostautonomy", "hostautonomy"),
         "drs": ("drsenabled",),
         "drs_behaviour": ("drsdefaultvmbehavior",),
         "dpm": ("dpmenabled",),
@@ -147,11 +170,15 @@ DATASTORE = Columns(
     telling=("name", "capacity"),
 )
 
+#: Columns of vHost that only FC Inventory Tool has.
+OF_FUSIONCOMPUTE = frozenset(("memorytotal", "urn", "clusterurn"))
+
 #: Sheets that are read, by plain name.
 SHEETS = {
     "vinfo": INFO,
     "vhost": HOST,
     "vcpu": CPU,
+    "vmemory": MEMORY,
     "vdisk": DISK,
     "vnetwork": NETWORK,
     "vcluster": CLUSTER,

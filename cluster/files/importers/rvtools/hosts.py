@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from cluster.files.importers.inventory import ASSUMED_MHZ, Cluster, Host, Inventory, Stated
 from cluster.files.importers.processors import class_of
 from cluster.files.importers.tables import cells
-from cluster.files.importers.tables.table import Row, Table
+from cluster.files.importers.tables.table import Row, Table, plain
 from fusion.errors import InvalidInput
 from fusion.policy.cpu_models import has_all_of
 from fusion.units import MIB
@@ -23,6 +23,10 @@ _SPEED = re.compile(r"@ ?([0-9]\.[0-9]+) ?GHz")
 _DETAILS = ("datacenter", "cluster", "model", "server")
 #: Titles of rows with sums.
 TOTALS = ("total", "totals", "grand total", "sum", "summe", "gesamt", "average")
+
+#: States of hosts, which RVTools itself does not export.
+_ON = ("", "normal", "on", "poweredon", "connected", "green")
+_OFF = ("poweroff", "poweredoff", "off", "offline", "standby", "fault", "notresponding")
 
 #: EVC modes of AMD by the generations that they are named after.
 _AMD = {"zen": "naples", "zen2": "rome", "zen3": "milan", "zen4": "genoa", "zen5": "turin"}
@@ -78,6 +82,9 @@ def read_hosts(table: Table, inventory: Inventory) -> list[HostRow]:
             host.remarks.append("assumed speed")
         if not host.start:
             host.remarks.append("in maintenance mode in the export")
+        if (state := plain(row.value("state"))) not in _ON:
+            host.start &= state not in _OFF
+            inventory.assume_state(host, row.text("state"))
         host.stated = _stated(row, host)
         found[row.text("server").casefold(), name.casefold()] = HostRow(row, host)
     table.check()

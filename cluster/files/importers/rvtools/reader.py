@@ -7,8 +7,9 @@ from dataclasses import replace
 from pathlib import Path
 
 from cluster.files.importers.inventory import Inventory
+from cluster.files.importers.rvtools.availability import read_availability, read_reservations
 from cluster.files.importers.rvtools.clusters import read_settings
-from cluster.files.importers.rvtools.columns import SHEETS
+from cluster.files.importers.rvtools.columns import OF_FUSIONCOMPUTE, SHEETS
 from cluster.files.importers.rvtools.hosts import read_hosts
 from cluster.files.importers.rvtools.loads import assume_loads, discard_zeros, read_loads
 from cluster.files.importers.rvtools.rules import read_rules
@@ -64,15 +65,22 @@ def inventory_of(sheets: dict[str, Sheet], source: str) -> Inventory:
         kind: table_of(replace(sheet, title=escaped(sheet.title)), SHEETS[kind])
         for kind, sheet in sheets.items()
     }
-    inventory = Inventory(Path(source).stem, source)
+    inventory = Inventory(Path(source).stem, source, _platform(tables["vhost"]))
     for encoding in {sheet.encoding for sheet in sheets.values() if sheet.encoding}:
         inventory.assume("datacenter", f"CSV files are in {encoding}; --encoding can name another")
     hosts = read_hosts(tables["vhost"], inventory)
+    clusters = {}
     if "vcluster" in tables:
-        read_settings(tables["vcluster"], hosts)
+        clusters = read_settings(tables["vcluster"], hosts, inventory)
     else:
         inventory.assume("clusters", "clusters have HA and no DRS, as the export has no vCluster")
     vms = read_vms(tables["vinfo"], hosts, inventory)
+    read_availability(clusters, vms, inventory)
+    if "vmemory" in tables:
+        read_reservations(tables["vmemory"], vms, inventory)
+    else:
+        inventory.assume("vms", "no VM reserves memory, as the export has no vMemory")
+    assume_responses(inventory)
     if "vcpu" in tables:
         read_loads(tables["vcpu"], vms)
         discard_zeros(inventory)
@@ -84,6 +92,21 @@ def inventory_of(sheets: dict[str, Sheet], source: str) -> Inventory:
     read_rules(vms)
     name_datacenter(inventory, tables["vhost"])
     return inventory
+
+
+def _platform(hosts: Table) -> str:
+    is_vsphere = "server" in hosts.columns or OF_FUSIONCOMPUTE.isdisjoint(map(plain, hosts.titles))
+    return "vsphere" if is_vsphere else "fusioncompute"
+
+
+def assume_responses(inventory: Inventory) -> None:
+    """State the settings on failures that no sheet has."""
+    manager = "vCenter" if inventory.platform == "vsphere" else "the VRM"
+    inventory.assume(
+        "clusters",
+        f"VMs wait for lost storage, and {manager} runs on none of these hosts; storage_fault and "
+        "vrm.vms can change that",
+    )
 
 
 def name_datacenter(inventory: Inventory, hosts: Table) -> None:

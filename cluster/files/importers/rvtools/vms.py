@@ -13,11 +13,10 @@ from cluster.files.importers.tables import cells
 from cluster.files.importers.tables.table import Row, Table
 from fusion.units import MIB
 
-#: Restart priorities in vSphere, and the ones that stand for them.
-_PRIORITIES = {"highest": "high", "high": "high", "low": "low", "lowest": "low"}
 #: Power states in several programs.
-_ON = ("poweredon", "on", "running", "started")
-_OFF = ("poweredoff", "off", "stopped", "shutoff", "suspended", "paused")
+_ON = ("poweredon", "on", "running", "started", "migrating")
+_OFF = ("poweredoff", "off", "stopped", "shutoff")
+_RESTING = ("suspended", "paused", "pause", "hibernated")
 #: Columns of which a VM has at least one.
 _DETAILS = ("power", "host", "cluster")
 _NETWORKS = tuple(f"network{number}" for number in range(1, 9))
@@ -39,7 +38,7 @@ def read_vms(info: Table, hosts: Sequence[HostRow], inventory: Inventory) -> VmR
             inventory.skip(reason, info.sheet.title, row.number)
             continue
         cluster, host = located
-        found.append((row, _vm(row, cluster, host, locations.mhz(cluster, host))))
+        found.append((row, _vm(row, cluster, host, locations.mhz(cluster, host), inventory)))
     info.check()
     _compare_total(info, inventory)
     if "power" not in info.columns:
@@ -161,8 +160,8 @@ class _Locations:
         return self._mhz[id(cluster)] if host is None else host.mhz
 
 
-def _vm(row: Row, cluster: Cluster, host: Host | None, mhz: int) -> Vm:
-    power, priority = _power(row), row.text("priority").casefold()
+def _vm(row: Row, cluster: Cluster, host: Host | None, mhz: int, inventory: Inventory) -> Vm:
+    power = _power(row)
     orphaned = row.text("connection").casefold() == "orphaned"  # its host no longer has it
     vm = Vm(
         name=row.text("vm"),
@@ -173,15 +172,13 @@ def _vm(row: Row, cluster: Cluster, host: Host | None, mhz: int) -> Vm:
         memory_bytes=row.mib("memory") * MIB,
         start=power in _ON and not orphaned,
         networks=tuple(dict.fromkeys(filter(None, map(row.text, _NETWORKS)))),
-        ha=priority != "disabled",
-        priority=_PRIORITIES.get(priority, "medium"),
         group=row.text("server"),
         missing_host=row.text("host") if host is None else "",
         identity=row.text("id"),
         guest_name=row.text("guest_name"),
     )
-    if orphaned or power == "suspended":
-        vm.remarks.append("orphaned in the export" if orphaned else "suspended in the export")
+    if orphaned or power not in (*_ON, *_OFF):
+        inventory.assume_state(vm, row.text("connection" if orphaned else "power"))
     return vm
 
 
@@ -190,7 +187,7 @@ def _power(row: Row) -> str:
     if "power" not in row.table.columns:
         return "on"
     power = row.text("power").casefold().replace(" ", "")
-    if power not in (*_ON, *_OFF):
+    if power not in (*_ON, *_OFF, *_RESTING):
         row.report("power", row.value("power"), "a power state such as poweredOn")
     return power
 

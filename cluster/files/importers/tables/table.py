@@ -88,6 +88,11 @@ class Table:
     units: Mapping[str, float]
     mistakes: list[str] = field(default_factory=list)
 
+    @property
+    def titles(self) -> list[str]:
+        """Names of all columns, as they are written."""
+        return [cells.text(value) for value in self.sheet.rows[self.header_row - 1]]
+
     def rows(self) -> Iterator[Row]:
         """Yield the rows below the header, without empty ones and repetitions of the header.
 
@@ -180,7 +185,7 @@ class Row:
     def place(self, key: str) -> str:
         """Return the place of a cell for messages."""
         column = self.table.columns[key]
-        name = escaped(cells.text(self.table.sheet.rows[self.table.header_row - 1][column]))
+        name = escaped(self.table.titles[column])
         cell = f"{letters(column)}{self.number}"
         return f"{self.table.sheet.title}, row {self.number}, column {name} ({cell})"
 

@@ -1,0 +1,66 @@
+"""Consequences of the platform for an inventory: its quorum, and the line on its timers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from cluster.files.importers.inventory import Cluster, Inventory
+from fusion.availability.platforms import PLATFORMS
+from fusion.availability.timers import default_timers
+from fusion.policy.availability.quorum import least_hosts
+from fusion.spec import Quorum
+
+
+def fit_quorums(inventory: Inventory) -> None:
+    """Switch the quorum off in clusters that could not launch with one.
+
+    This happens on every platform, since other commands can replace the platform of the file.
+    """
+    for cluster, (on, hosts) in _votes(inventory).items():
+        if on >= least_hosts(Quorum(), hosts):
+            continue
+        cluster.has_majority = False
+        cluster.remarks.append("no majority of its hosts is online in the export")
+        if _default(inventory, "clusters.quorum"):
+            inventory.assume(
+                "clusters",
+                f"cluster {cluster.name} needs no quorum (quorum: false), since only {on} of its "
+                f"{hosts} hosts are online; the real one restarts nothing without a majority",
+            )
+
+
+def fragile_quorums(inventory: Inventory) -> Iterator[str]:
+    """Yield a warning for each cluster whose quorum ends with the loss of one host."""
+    if not _default(inventory, "clusters.quorum"):
+        return
+    for cluster, (on, hosts) in _votes(inventory).items():
+        if on == least_hosts(Quorum(), hosts) > 1:
+            yield (
+                f"cluster {cluster.name} has {on} of {hosts} votes, and loses its quorum with any "
+                "one host: the others then reset if they have VMs with HA, and nothing restarts"
+            )
+
+
+def timers(inventory: Inventory) -> str:
+    """Return the line on timers that answers on the written file will have."""
+    differs = {
+        "clusters.quorum": not all(cluster.has_majority for cluster in inventory.clusters),
+        "vms.on_guest_fault": any(vm.on_guest_fault == "restart" for vm in inventory.vms),
+        "vrm.needed_for_ha": inventory.has_host_autonomy,
+    }
+    changed = [key for key in differs if differs[key] and _default(inventory, key)]
+    return default_timers(inventory.platform, changed)
+
+
+def _default(inventory: Inventory, key: str) -> object:
+    platform = PLATFORMS.get(inventory.platform)
+    return platform.defaults[key].value if platform and key in platform.defaults else None
+
+
+def _votes(inventory: Inventory) -> dict[Cluster, tuple[int, int]]:
+    """Return for each cluster how many hosts are on, and how many it has."""
+    votes: dict[Cluster, tuple[int, int]] = {}
+    for host in inventory.hosts:
+        on, hosts = votes.get(host.cluster, (0, 0))
+        votes[host.cluster] = on + host.start, hosts + 1
+    return votes
