@@ -361,7 +361,7 @@ class Fleet:
         if to_s > domains.now_s:
             domains.processors.go_on(domains.now_s, to_s, step_s)
             domains.now_s = to_s
-        if self.frames:
+        if self.frames.may_reclaim:
             self.frames.advance()
         if self.numa:
             self.numa.advance()

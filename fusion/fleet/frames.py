@@ -12,6 +12,7 @@ import numpy as np
 from fusion.arrays import Bools, Floats, Ints, places, same, some, sums
 from fusion.fleet.domains import Domains
 from fusion.fleet.hosted_vms import HostedVms
+from fusion.fleet.view import HOLDS
 from fusion.hosts.compute.processors import Guest
 from fusion.hosts.memory import places as memory
 from fusion.hosts.memory.places import Guests, Places, Reclaim
@@ -66,18 +67,20 @@ class FleetFrames:
 
     Without such hosts it does nothing. Otherwise it decides every ``STEP_S``, and at once where VMs
     arrive with their pages, or more frames are reserved. Guests that boot get frames as they fill
-    their memory.
+    their memory. A host that only failovers overcommit takes part while it is overfull.
     """
 
     def __init__(self, domains: Domains, hosts: Sequence[HostSpec]) -> None:
         self._domains = domains
-        overcommitted = np.array([host.overcommitted for host in hosts], dtype=np.bool_)
-        self._host_row: Ints = places(overcommitted)
-        self._frames: Ints = np.array(
-            [hosts[row].vm_frames_bytes // PAGE_BYTES for row in self._host_row.tolist()], np.int64
-        )
+        self._always = np.array([host.overcommitted for host in hosts], dtype=np.bool_)
+        self._built_bytes = np.array([max(host.vm_frames_bytes, 0) for host in hosts], np.int64)
+        self._overfills = any(host.restart_ratio > 1 and not host.overcommitted for host in hosts)
+        self._used = bool(some(self._always))
+        #: Whether any host overcommits memory, or can after failovers.
+        self.may_reclaim = self._used or self._overfills
         #: By row of the fleet: the place of a host among the overcommitted ones, or -1.
-        self._place = np.where(overcommitted, np.cumsum(overcommitted) - 1, -1)
+        self._place = np.full(len(hosts), -1)
+        self._select(self._always)
         none: Ints = np.zeros(0, dtype=np.int64)
         self._use = MemoryUse(
             host_row=self._host_row,
@@ -97,8 +100,13 @@ class FleetFrames:
         self._served_s: Floats = np.zeros(0)  # reads per second that datastores serve at most
 
     def __bool__(self) -> bool:
-        """Whether any host overcommits memory."""
-        return len(self._host_row) > 0
+        """Whether any host overcommits memory, or has done so."""
+        return self._used
+
+    def _select(self, overcommitted: Bools) -> None:
+        self._host_row: Ints = places(overcommitted)
+        self._frames: Ints = self._built_bytes[overcommitted] // PAGE_BYTES
+        self._place[:] = np.where(overcommitted, np.cumsum(overcommitted) - 1, -1)
 
     def next_change(self) -> float:
         """Return the instant of the next decision, infinite without VMs."""
@@ -266,7 +274,37 @@ class FleetFrames:
         )
 
     def _follow(self) -> Change:
-        """Update the rows of VMs, and give places to the pages of new guests."""
+        """Update the hosts that take part, and their VMs."""
+        before = self._place >= 0
+        regrouped = self._overfills and self._follow_hosts(before)
+        change = self._follow_vms(before) if self else Change.NONE
+        return Change.NEEDS_FRAMES if regrouped else change
+
+    def _follow_hosts(self, before: Bools) -> bool:
+        """Add hosts that are overfull, and drop those that are no longer; return whether any."""
+        domains, vms = self._domains, self._domains.vms
+        held_bytes = sums(vms.host_row, vms.memory_bytes * HOLDS[vms.state], len(before))
+        now = self._always | (held_bytes + domains.room.expected_bytes > self._built_bytes)
+        if same(now, before):
+            return False
+        self._used = True
+        self._select(now)
+        vms.reclaim[~now[vms.host_row]] = 0.0
+        domains.processors.disturb(places(now != before))
+        reclaim = Reclaim.none(len(self._frames))
+        reclaim.active[:, before[now]] = self._use.reclaim.active[:, now[before]]
+        reclaim.since_s[:, before[now]] = self._use.reclaim.since_s[:, now[before]]
+        self._expected = domains.room.expected_pages(self._host_row)
+        self._use = self._use._replace(
+            host_row=self._host_row, frames=self._frames, reclaim=reclaim
+        )
+        return True
+
+    def _follow_vms(self, followed: Bools) -> Change:
+        """Update the rows of VMs, and give places to the pages of new guests.
+
+        Guests of hosts that were not ``followed`` ``[H]`` until now count as arrived.
+        """
         turnover = self._there.update()
         if turnover is None:
             return self._reserve()
@@ -275,7 +313,8 @@ class FleetFrames:
         vms, rows, new = self._domains.vms, self._there.rows, turnover.new
         size = vms.memory_bytes[rows] >> PAGE_BITS
         # A guest that has arrived did not boot here, and has the content of its pages.
-        arrived = new & (vms.guest[rows] != Guest.BOOTING) & np.isinf(vms.booted_s[rows])
+        unseen = np.isinf(vms.booted_s[rows]) | ~followed[vms.host_row[rows]]
+        arrived = new & (vms.guest[rows] != Guest.BOOTING) & unseen
         arrived |= new & (vms.zero_share[rows] == 0)  # or it has content everywhere from the start
         zero = np.rint(size * vms.zero_share[rows]).astype(np.int64)
         written, none = np.where(arrived, size - zero, 0), np.zeros_like(size)

@@ -33,6 +33,8 @@ class Room:
         self.memory_bytes = constant(
             np.array([max(host.vm_memory_bytes, 0) for host in hosts], np.int64)
         )
+        # Only the VRM can tell a failover from another start.
+        self._most_bytes = [max(host.restart_memory_bytes, 0) for host in hosts]
         self._frames_bytes = [max(host.vm_frames_bytes, 0) for host in hosts]
         #: Memory kept for expected VMs ``[H]``; a new array whenever it changes.
         self.expected_bytes: Ints = constant(np.zeros(len(hosts), np.int64))
@@ -71,7 +73,7 @@ class Room:
         others = self._holding(others)
         used = sum(self._vms.memory_bytes[others].tolist())
         used += sum(spec.memory_bytes for spec in self._on_their_way(host_row, number))
-        free = int(self.memory_bytes[host_row]) - used
+        free = self._most_bytes[host_row] - used
         if memory_bytes > free:
             raise Refused(
                 f"host {self._names[host_row]} has {format_size(free)} of memory free and"

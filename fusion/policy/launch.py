@@ -13,6 +13,7 @@ from fusion.hosts.numa.room import placing_nodes
 from fusion.hosts.states import HostState
 from fusion.networks.card_functions import functions_of
 from fusion.policy.amounts import AMOUNTS
+from fusion.policy.availability.overfilling import restart_memory
 from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.bounds import Bounds, spares
 from fusion.policy.placement import (
@@ -99,7 +100,8 @@ def place_launch(datacenter: Datacenter, policies: Mapping[str, PlacementPolicy]
                 continue
             requests = [request_of(vm.spec) for vm in members]
             policy = policies.get(cluster.name) or of_cluster[cluster.name]
-            decisions = place_initially(requests, [vm.initial_host for vm in members], now, policy)
+            room = now.for_restarts() if datacenter.starts_overfull else now
+            decisions = place_initially(requests, [vm.initial_host for vm in members], room, policy)
             for vm, request, decision in zip(members, requests, decisions, strict=True):
                 asked[request.vm] = request
                 if decision.host is None:
@@ -301,6 +303,7 @@ def empty(hosts: Sequence[HostSpec], kept_back: Mask) -> HostsSnapshot:
         vcpus_free=most_vcpus(hosts),
         memory_unreserved_bytes=np.array([host.vm_frames_bytes for host in hosts], dtype=np.int64),
         nodes=placing_nodes(host.numa for host in hosts),
+        restart_memory_bytes=restart_memory(hosts),
     )
 
 

@@ -167,7 +167,8 @@ class HostsSnapshot:
     functions that the network cards of each host have left for VMs with SR-IOV cards. Hosts may
     promise more memory than they have; ``memory_unreserved_bytes`` is what VMs can still reserve.
     ``vcpus_free`` are those that VMs may have in addition, where their number is limited.
-    ``nodes`` are the NUMA nodes on which hosts keep VMs.
+    ``nodes`` are the NUMA nodes on which hosts keep VMs. ``restart_memory_bytes`` replaces
+    ``memory_bytes`` for failovers that find no other room; free memory is negative after them.
     """
 
     names: tuple[str, ...]
@@ -190,6 +191,7 @@ class HostsSnapshot:
     gpus_free: Integers | None = None  # to be passed through; None: as many as needed
     vcpus_free: Floats | None = None  # None: any number
     nodes: Integers | None = None  # None: no host has several
+    restart_memory_bytes: Integers | None = None  # None: the same
 
     def __post_init__(self) -> None:
         if self.cpu_expected_mhz.size != self.cpu_committed_mhz.size:
@@ -234,6 +236,11 @@ class HostsSnapshot:
                 else self.memory_unreserved_bytes.copy()
             ),
         )
+
+    def for_restarts(self) -> HostsSnapshot:
+        """Return the hosts with all memory that failovers may use; commitments are shared."""
+        most_bytes = self.restart_memory_bytes
+        return self if most_bytes is None else replace(self, memory_bytes=most_bytes)
 
     def with_as_many(self, request: PlacementRequest, count: int) -> HostsSnapshot:
         """Return the commitments ``[count, H]`` of hosts that were given 0, 1, … of ``request``."""

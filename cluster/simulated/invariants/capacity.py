@@ -27,7 +27,7 @@ class Capacity(Invariant):
     Used memory is that of the host's VMs, so that used and free memory add up to the total. A VM is
     granted no more than the smaller of its limit and demand, and no less than its reservation (or
     demand, where that is less), unless the host reports a shortage of reservations. The VRM does
-    not commit more memory of a host than there is.
+    not commit more memory of a host than there is, or than its ``restart_ratio`` allows.
     """
 
     name = "3 (capacity)"
@@ -39,6 +39,7 @@ class Capacity(Invariant):
         self._core_mhz: Floats = np.empty(0)
         self._threaded: Bools = np.empty(0, dtype=np.bool_)  # hosts with hyper-threads
         self._memory_bytes: Ints = np.empty(0, dtype=np.int64)
+        self._most_bytes = self._memory_bytes  # after failovers
         self._frames: dict[HostProcess, Frame] = {}
         self._group: Frames | None = None  # frames of the last group of views
         self._published = Published()
@@ -51,6 +52,7 @@ class Capacity(Invariant):
             self._threaded = np.array([host.threads_per_core > 1 for host in scene.hosts])
             self._core_mhz = scene.core_mhz
             self._memory_bytes = np.array([max(host.vm_memory_bytes, 0) for host in scene.hosts])
+            self._most_bytes = np.array([max(host.restart_memory_bytes, 0) for host in scene.hosts])
         for process in scene.reshaped:
             if process.view is not None:
                 self._frames[process] = Frame(scene.now_s, process.rows, process.view)
@@ -99,14 +101,14 @@ class Capacity(Invariant):
         return np.where(threaded, done * core_mhz, np.inf)
 
     def _check_memory(self, frames: Frames, report: Report) -> None:
-        built_bytes = self._memory_bytes[frames.row]
+        built_bytes, most_bytes = self._memory_bytes[frames.row], self._most_bytes[frames.row]
         held_bytes, used_bytes = frames.due_bytes, frames.memory_used_bytes
-        for k in _rows_where(held_bytes > built_bytes * frames.on):
+        for k in _rows_where(held_bytes > most_bytes * frames.on):
             report(
                 frames.hosts[k],
                 at_s=frames.at_s(k),
                 text=f"the VMs on host {frames.hosts[k]} hold {format_size(int(held_bytes[k]))} "
-                f"of memory and it has {format_size(int(built_bytes[k] * frames.on[k]))}",
+                f"of memory and it has {format_size(int(most_bytes[k] * frames.on[k]))}",
             )
         wrong = (used_bytes != held_bytes) | (frames.memory_bytes != built_bytes)
         for k in _rows_where(wrong):
@@ -138,11 +140,11 @@ class Capacity(Invariant):
 
     def _check_committed(self, scene: Scene, known: InventorySnapshot, report: Report) -> None:
         committed_bytes = known.host_memory_committed_bytes
-        for row in _rows_where(committed_bytes > self._memory_bytes):
+        for row in _rows_where(committed_bytes > self._most_bytes):
             report(
                 scene.names[row],
                 text=f"the VRM has committed {format_size(int(committed_bytes[row]))} of host "
-                f"{scene.names[row]}'s {format_size(int(self._memory_bytes[row]))} of memory",
+                f"{scene.names[row]}'s {format_size(int(self._most_bytes[row]))} of memory",
             )
 
 

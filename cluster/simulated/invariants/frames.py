@@ -19,7 +19,7 @@ class FramesAddUp(Invariant):
     """The pages of each VM are in exactly one place each, and those with frames fit on the host.
 
     What a VM reserves always has frames, except for zero pages, and for pages in the balloon of a
-    guest that does not work: it cannot take them back.
+    guest that does not work: it cannot take them back. No overfull host is left out.
     """
 
     name = "3 (frames)"
@@ -28,12 +28,16 @@ class FramesAddUp(Invariant):
         self._seen: dict[HostProcess, MemoryUse] = {}
         self._hosts: tuple[HostSpec, ...] = ()
         self._frames: Ints = np.empty(0, dtype=np.int64)
+        self._overfills = False
 
     def check(self, scene: Scene, report: Report) -> None:
         if self._hosts is not scene.hosts:
             self._hosts = scene.hosts
             built = [host.vm_frames_bytes // PAGE_BYTES for host in scene.hosts]
             self._frames = np.array(built, dtype=np.int64)
+            self._overfills = any(host.restart_ratio for host in scene.hosts)
+        for process in scene.reshaped if self._overfills else ():
+            self._check_overfull(process, report)
         for process in scene.fresh:
             use = process.agent.memory_use() if process.agent is not None else None
             if use is not None and process.view is not None and use is not self._seen.get(process):
@@ -43,6 +47,15 @@ class FramesAddUp(Invariant):
 
     def finish(self, scene: Scene, report: Report) -> None:
         self.check(scene, report)
+
+    def _check_overfull(self, process: HostProcess, report: Report) -> None:
+        if process.view is None or process.agent is None:
+            return
+        hosts, use = process.view.hosts, process.agent.memory_use()
+        for k in places(hosts.memory_used_bytes // PAGE_BYTES > self._frames[process.rows]):
+            if use is None or k not in use.host_row:
+                host = hosts.names[k]
+                report(host, text=f"host {host} is overfull, and reclaims no memory")
 
     def _check_hosts(
         self, scene: Scene, process: HostProcess, use: MemoryUse, report: Report

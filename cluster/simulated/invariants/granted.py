@@ -61,8 +61,8 @@ class Frames:
     def of(frames: Sequence[Frame], core_mhz: Floats, overcommitted: Bools) -> Frames:
         """Put ``frames`` side by side; other columns are by row in the inventory.
 
-        Guests on ``overcommitted`` hosts may get less processor time than they reserved, since they
-        wait for swapped pages.
+        Guests on ``overcommitted`` or overfull hosts may get less processor time than they
+        reserved, since they wait for swapped pages.
         """
         hosts = [frame.view.hosts for frame in frames]
         vms = [frame.view.vms for frame in frames]
@@ -80,15 +80,18 @@ class Frames:
         ceiling_mhz = vcpus * vm_core_mhz
         limit_mhz = joined([columns.cpu_limit_mhz for columns in vms])
         reserved_mhz = joined([columns.cpu_reservation_mhz for columns in vms])
-        floor_mhz = np.where((state == MIGRATING) | overcommitted[row[vm_host]], 0.0, reserved_mhz)
+        memory_bytes = joined([columns.memory_bytes for columns in hosts])
+        due_bytes = held_bytes + joined([columns.memory_expected_bytes for columns in hosts])
+        reclaims = overcommitted[row] | (due_bytes > memory_bytes)
+        floor_mhz = np.where((state == MIGRATING) | reclaims[vm_host], 0.0, reserved_mhz)
         return Frames(
             frames=tuple(frames),
             hosts=tuple(chain.from_iterable(columns.names for columns in hosts)),
             row=row,
             on=joined([columns.on for columns in hosts]),
-            memory_bytes=joined([columns.memory_bytes for columns in hosts]),
+            memory_bytes=memory_bytes,
             memory_used_bytes=joined([columns.memory_used_bytes for columns in hosts]),
-            due_bytes=held_bytes + joined([columns.memory_expected_bytes for columns in hosts]),
+            due_bytes=due_bytes,
             vm_number=joined([columns.number for columns in vms]),
             vm_host=vm_host,
             vcpus=sums(vm_host, vcpus, len(row)),

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 
 from cluster.runtime.policies import loading as policy
-from fusion.policy.launch import place_launch
+from fusion.policy.launch import Launch, place_launch
 from fusion.spec import Datacenter
 
 
@@ -13,16 +14,23 @@ def launchable(datacenter: Datacenter) -> tuple[Datacenter, list[str]]:
     """Return ``datacenter`` without the starts of VMs that would find no host, and sentences on VMs
     that begin elsewhere than they are.
     """
-    launch = place_launch(datacenter, policy.made(policy.sources(datacenter)))
-    vms, notes = [], []
+    policies = policy.made(policy.sources(datacenter))
+    launch = place_launch(datacenter, policies)
+    if any(host.restart_ratio for host in datacenter.hosts) and any(_notes(datacenter, launch)):
+        datacenter = replace(datacenter, starts_overfull=True)
+        launch = place_launch(datacenter, policies)
+    vms = (
+        replace(vm, start=vm.start and vm.spec.name not in launch.why_none) for vm in datacenter.vms
+    )
+    return replace(datacenter, vms=tuple(vms)), list(_notes(datacenter, launch))
+
+
+def _notes(datacenter: Datacenter, launch: Launch) -> Iterator[str]:
     for planned in datacenter.vms:
-        vm, starts = planned.spec.name, planned.start
+        vm = planned.spec.name
         if vm in launch.why_none:
-            notes.append(f"{vm} does not run in the simulation: {launch.why_none[vm]}")
-            starts = False
+            yield f"{vm} does not run in the simulation: {launch.why_none[vm]}"
         elif vm in launch.row_of and planned.initial_host:
             host = launch.hosts.names[launch.row_of[vm]]
             if host != planned.initial_host:
-                notes.append(f"{vm} begins on {host}, not on {planned.initial_host}")
-        vms.append(replace(planned, start=starts))
-    return replace(datacenter, vms=tuple(vms)), notes
+                yield f"{vm} begins on {host}, not on {planned.initial_host}"

@@ -3,20 +3,25 @@
 VMs are restarted by priority, then by number. The number of simultaneous restarts per host is
 limited, since boot storms slow down all of them; a VM that waits only for that keeps its turn. A VM
 without a possible host lets others pass, and is retried with growing delays. Room for VMs that may
-also be lost is kept before that for VMs of lower priority.
+also be lost is kept before that for VMs of lower priority. Hosts are overfilled only by VMs for
+which none has free memory.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 
 from fusion.arrays import Bools, Ints, some
 from fusion.hosts.states import HostState
+from fusion.policy.availability.overfilling import overfill
 from fusion.policy.placement import (
     HOST_STATES,
     NORMAL,
+    Decision,
     HostsSnapshot,
+    PlaceFunction,
     PlacementPolicy,
     PlacementRequest,
     why_none,
@@ -116,7 +121,9 @@ def next_turns(
             all_busy[cluster] = not _any_in_use(cluster, ready)
         if all_busy[cluster]:
             continue
-        decision = policy.place(vm.request, ready)
+        decision = _decide(vm.request, ready, everywhere, policy)
+        if decision is None:
+            continue
         if decision.host is not None:
             row = row_of[decision.host]
             ready.commit(row, vm.request)
@@ -125,13 +132,31 @@ def next_turns(
                 ready.state[row] = _BUSY
                 all_busy.clear()
             turns.append(Turn(vm, decision.host))
-            continue
-        if _BUSY in ready.state:  # otherwise the result would be the same
-            decision = policy.place(vm.request, everywhere)
-        if decision.host is None:
+        else:
             turns.append(Turn(vm, None, decision.why))
     kept = {vm.vm_number for vm in pending}
     return [turn for turn in turns if turn.waiting.vm_number not in kept]
+
+
+def _decide(
+    request: PlacementRequest,
+    ready: HostsSnapshot,
+    everywhere: HostsSnapshot,
+    policy: PlacementPolicy,
+) -> Decision | None:
+    """Return the decision for a VM; ``None`` if it waits for a host that is not ``ready``."""
+    ways: list[PlaceFunction] = [policy.place]
+    if ready.restart_memory_bytes is not None:
+        ways.append(partial(overfill, policy=policy))
+    for place in ways:
+        decision = place(request, ready)
+        if decision.host is not None:
+            break
+        if _BUSY in ready.state:  # otherwise the result would be the same
+            decision = place(request, everywhere)
+            if decision.host is not None:
+                return None
+    return decision
 
 
 def _any_in_use(cluster: str, hosts: HostsSnapshot, allowed: Bools | None = None) -> bool:

@@ -17,6 +17,7 @@ from cluster.rpc.enumerations import HOST_STATES as STATE_NUMBERS
 from cluster.runtime.policies.interface import CustomPolicies
 from fusion.hosts.numa.room import placing_nodes
 from fusion.hosts.states import HostState
+from fusion.policy.availability.overfilling import restart_memory
 from fusion.policy.bounds import Bounds, spares
 from fusion.policy.launch import confirmed, place_initially, why_not_on
 from fusion.policy.placement import (
@@ -63,6 +64,10 @@ class Placer:
         self._reaching: dict[tuple[int, tuple[str, ...]], Mask] = {}
         self._reached_revision = self.core.reach.revision
         self._turns = {name: asyncio.Lock() for name in self._clusters}
+        datacenter = self.core.inventory.datacenter
+        planned = datacenter.vms if datacenter.starts_overfull else ()
+        #: Names of the VMs whose first start has the room of a failover.
+        self._overfilling = {vm.spec.name for vm in planned if vm.at_launch}
         self.placed_total = 0
         self.spent_s = 0.0
 
@@ -78,6 +83,7 @@ class Placer:
         self._spares = spares(specs, clusters)
         self._bounds = Bounds(specs, clusters)
         self._nodes = placing_nodes(host.numa for host in specs)
+        self._restart_memory_bytes = restart_memory(specs)
 
     @asynccontextmanager
     async def turn(self, vms: Iterable[Vm]) -> AsyncIterator[None]:
@@ -114,7 +120,7 @@ class Placer:
                 [group._replace(requests=self._requests_of(group.vms)) for group in groups]
                 for groups in (custom, packaged)
             )
-        hosts = self.snapshot(self.kept_back())  # they may have changed while policies decided
+        hosts = self._hosts_for(vms)  # they may have changed while policies decided
         placed = [
             *(
                 confirmed(group.requests, made, then, hosts, self.policy_of(group.cluster))
@@ -159,9 +165,14 @@ class Placer:
 
     async def _ask(self, group: _Group) -> tuple[list[Decision], HostsSnapshot]:
         """Return the decisions of a policy of users, and the hosts that it was shown."""
-        hosts = self.snapshot(self.kept_back())
+        hosts = self._hosts_for(group.vms)
         found = await self.policies.place(group.cluster, group.requests, group.initial, hosts)
         return found, hosts
+
+    def _hosts_for(self, vms: Sequence[Vm]) -> HostsSnapshot:
+        hosts = self.snapshot(self.kept_back())
+        overfill = all(vm.name in self._overfilling and not vm.epoch for vm in vms)
+        return hosts.for_restarts() if overfill else hosts
 
     def _requests_of(self, vms: Iterable[Vm]) -> list[PlacementRequest]:
         return [self.request_of(vm.spec) for vm in vms]
@@ -243,4 +254,5 @@ class Placer:
             vcpus_free=None if figures.most_vcpus is None else figures.most_vcpus - figures.vcpus,
             memory_unreserved_bytes=figures.frames_bytes - figures.memory_reserved_bytes,
             nodes=self._nodes,
+            restart_memory_bytes=self._restart_memory_bytes,
         )
