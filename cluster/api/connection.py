@@ -14,7 +14,7 @@ import grpc
 from cluster.api.deployment import Deployment
 from cluster.api.errors import Unreachable
 from cluster.live.run.run_state import launched_by_other_version
-from cluster.rpc.errors import NO_ANSWER, error_of
+from cluster.rpc.errors import NO_ANSWER, error_of, management_refusal
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.clock import Clock
@@ -157,7 +157,7 @@ class Connection:
         try:
             return await method(request, timeout=CALL_TIMEOUT_S)
         except grpc.aio.AioRpcError as failure:
-            if failure.code() is not grpc.StatusCode.UNAVAILABLE:
+            if failure.code() is not grpc.StatusCode.UNAVAILABLE or management_refusal(failure):
                 raise self.error_of(failure) from None
         try:
             await self.wait_until_ready(CONNECT_TIMEOUT_S)
@@ -182,6 +182,8 @@ class Connection:
 
     def error_of(self, failure: grpc.aio.AioRpcError) -> FusionError:
         """Return the failure of a call as an error for operators."""
+        if refusal := management_refusal(failure):
+            return Unreachable(refusal)
         match failure.code():
             case code if code in NO_ANSWER:
                 return self.unreachable()

@@ -20,7 +20,7 @@ __all__ = [
 
 
 class Unreachable(FusionError):
-    """The VRM, the gateway or the program supervisor does not answer."""
+    """The VRM, the gateway or the program supervisor does not answer, or management is down."""
 
 
 class TaskFailed(FusionError):

@@ -32,6 +32,9 @@ TOO_LATE = (grpc.StatusCode.DEADLINE_EXCEEDED, grpc.StatusCode.CANCELLED)
 #: Statuses of calls without an answer, which the other side may have executed.
 NO_ANSWER = (grpc.StatusCode.UNAVAILABLE, *TOO_LATE)
 
+#: Beginning of the details of an UNAVAILABLE with which the VRM refuses a change.
+MANAGEMENT_DOWN = "management is down"
+
 _ERROR = {status: error for error, status in _STATUS}
 
 
@@ -59,6 +62,12 @@ def details_of(error: FusionError) -> str:
     if len(text) <= _LONGEST_BYTES // 12 or 3 * len(text.encode()) <= _LONGEST_BYTES:
         return text
     return text.encode()[: _LONGEST_BYTES // 3].decode(errors="ignore") + " …"
+
+
+def management_refusal(failure: grpc.aio.AioRpcError) -> str:
+    """Return the VRM's sentence if ``failure`` is due to management that is down, or nothing."""
+    details = failure.details() or ""
+    return details if details.startswith(MANAGEMENT_DOWN) else ""
 
 
 def error_of(failure: grpc.aio.AioRpcError) -> FusionError:

@@ -9,7 +9,7 @@ from typing import TypeVar
 
 import grpc
 
-from cluster.rpc.errors import NO_ANSWER
+from cluster.rpc.errors import NO_ANSWER, management_refusal
 from cluster.rpc.v1 import vrm_pb2
 from cluster.runtime.clock import Clock
 from fusion.chaos.experiment.evidence import OperatorRequest, OrderOutcome
@@ -39,13 +39,19 @@ class SentOrder:
 
 
 async def call_until_answered(
-    call: Callable[[float], Awaitable[R]], clock: Clock, *, until_s: float, heartbeat_s: float
+    call: Callable[[float], Awaitable[R]],
+    clock: Clock,
+    *,
+    until_s: float,
+    heartbeat_s: float,
+    awaits_management: bool = False,
 ) -> R:
     """Return the response to ``call``, whose argument is its time limit.
 
     It is repeated while the VRM does not answer, at the latest until ``until_s``. A VRM that has
     just been restarted refuses what its hosts have not reported yet, so refusals count only after
-    some heartbeats. Raises the last ``AioRpcError``.
+    some heartbeats. Management that is down is a refusal, unless the call ``awaits_management``.
+    Raises the last ``AioRpcError``.
     """
     settled_s = -math.inf
     while True:
@@ -53,7 +59,9 @@ async def call_until_answered(
             return await call(max(RETRY_S, min(CALL_S, until_s - clock.now())))
         except grpc.aio.AioRpcError as failure:
             now_s = clock.now()
-            if failure.code() in NO_ANSWER:
+            if failure.code() in NO_ANSWER and (
+                awaits_management or not management_refusal(failure)
+            ):
                 settled_s = now_s + SETTLING * heartbeat_s
             if now_s >= settled_s or now_s + RETRY_S >= until_s:
                 raise

@@ -59,6 +59,11 @@ NO_LINK = "has no link to these peers: it was removed, or runs in the same proce
 KEEPS_DISK = "keeps its disk, because no other node has all records"
 
 
+#: Health of a fault that has taken management down in place of its usual effect.
+MANAGEMENT_IS_DOWN = Health(True, "management is down, and HA goes on")
+MANAGEMENT_IS_UP = "still accepts changes"
+
+
 def other_ends(fault: Fault, party: str) -> tuple[str, ...]:
     """Return the parties to which a fault of links impairs the links of ``party``."""
     assert isinstance(fault.parameters, LinkFault)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import grpc
 
+from cluster.rpc.errors import management_refusal
 from cluster.rpc.errors import NO_ANSWER, error_of
 from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 
@@ -70,6 +71,8 @@ def http_error_of(error: FusionError | grpc.aio.AioRpcError, *, written: bool = 
     A request in which nothing is ``written`` but an object that exists is refused for its state.
     """
     if isinstance(error, grpc.aio.AioRpcError):
+        if refusal := management_refusal(error):
+            return unavailable(refusal)
         if error.code() in NO_ANSWER:
             return unavailable("the VRM does not answer; try again later")
         if error.code() is grpc.StatusCode.ALREADY_EXISTS:

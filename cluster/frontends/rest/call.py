@@ -18,6 +18,7 @@ from cluster.frontends.identities import Urns
 from cluster.frontends.rest.fields import Fields
 from cluster.frontends.rest.sessions import Sessions
 from cluster.frontends.rest.settings import RestSettings
+from cluster.rpc.errors import management_refusal
 from cluster.rpc.v1 import annotations_pb2 as pb
 from cluster.rpc.v1.annotations_pb2_grpc import AnnotationsStub
 from cluster.rpc.v1.vrm_pb2 import Task
@@ -184,7 +185,7 @@ class Call:
                 return await send({"timeout": end_s - elapsed_s(), "wait_for_ready": True})
             except grpc.aio.AioRpcError as failure:
                 again = failure.code() is grpc.StatusCode.UNAVAILABLE and attempt < _ATTEMPTS
-                if not again or elapsed_s() >= end_s:
+                if not again or management_refusal(failure) or elapsed_s() >= end_s:
                     raise
             attempt += 1
 

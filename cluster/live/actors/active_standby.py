@@ -11,6 +11,7 @@ from prometheus_client.registry import Collector
 from cluster.live.actors.actors import ProcessSettings, RoleActor
 from cluster.live.actors.datastore_faults import DatastoreFaults
 from cluster.live.actors.guest_facts import program_data
+from cluster.live.actors.management_faults import RecordedManagementFaults
 from cluster.live.actors.network_faults import PortFaults, PortSettings
 from cluster.live.actors.stores import LiveStores
 from cluster.live.network.fault_watch import FaultWatch
@@ -149,7 +150,13 @@ class VrmNodeActor(_NodeActor):
 
             self._role.collectors = vrm.collectors()
             self._role.discovery.answer_with(vrm.discovery)
-            self._role.apply_faults.answer_with(PortFaults(ports, watch.book).apply)
+            handlers = (
+                PortFaults(ports, watch.book).apply,
+                RecordedManagementFaults(vrm.management_faults, watch.book, setting.clock()).apply,
+            )
+            self._role.apply_faults.answer_with(
+                lambda in_force: [each for apply in handlers for each in apply(in_force)]
+            )
             return vrm
 
         self._start_node(setting, VRM_NODE_NAMES[setting.name], PairTimes.of(datacenter), make_vrm)

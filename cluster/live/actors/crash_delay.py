@@ -36,6 +36,7 @@ def is_kept_down(book: FaultRegistry, name: str, clock: Clock) -> bool:
         return False
     return any(
         each.fault.kind in ROLE_CRASHES
+        and not each.of_management
         and (name in each.fault.targets or any(victim.what == name for victim in each.victims))
         for each in written
     )

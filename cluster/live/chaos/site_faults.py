@@ -29,7 +29,7 @@ from fusion.errors import NothingRuns
 class PartInjector(Protocol):
     """Injector of the faults of single parts at one site."""
 
-    async def inject(self, fault: Fault, request: str = "") -> str: ...
+    async def inject(self, fault: Fault, request: str = "", *, of_site: bool = False) -> str: ...
 
     async def heal(self, name: str) -> None: ...
 
@@ -73,7 +73,7 @@ class SiteFaults:
             async with self._at(site) as (run, injector):
                 datacenter = load_datacenter(Path(run.folder))
                 for part in faults_of_parts(datacenter, written.fault.lasts_s):
-                    await injector.inject(part, self._mark(written))
+                    await injector.inject(part, self._mark(written), of_site=True)
 
     async def end(self, written: WrittenFault, others: Sequence[WrittenFault]) -> None:
         for site in written.fault.targets:

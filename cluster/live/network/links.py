@@ -113,7 +113,7 @@ class ProcessLinks:
     ) -> Iterator[tuple[LinkFault, frozenset[str], tuple[Direction, ...]]]:
         """Yield the fault with the peers and the directions that it affects from this process."""
         fault = written.fault.parameters
-        if not isinstance(fault, LinkFault):
+        if not isinstance(fault, LinkFault) or written.of_management:
             return
         targets, peers = self._all(written.fault.targets), self._all(fault.peers)
         own = self._all((self._name,))

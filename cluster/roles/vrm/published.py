@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any, NoReturn, TypeVar
 
+import grpc
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
 
 from cluster.rpc.services import Services
+from cluster.rpc.wrapped_server import Wrap, WrappedServer
 from cluster.telemetry.metrics.vrm import Render, Series
 
 T = TypeVar("T")
@@ -19,6 +21,11 @@ class Published(Services):
     def __init__(self) -> None:
         super().__init__()
         self._metrics: list[tuple[Render, Callable[[], Any]]] = []
+        #: Comes before the methods of all services, if it is set.
+        self.guard: Wrap | None = None
+
+    def register(self, server: grpc.aio.Server) -> None:
+        super().register(WrappedServer(server, self.guard) if self.guard else server)  # type: ignore[arg-type]
 
     def gauge(self, name: str, text: str, read: Callable[[], Any], *labels: str) -> None:
         """Declare a metric; with ``labels``, ``read`` returns a mapping by their values."""

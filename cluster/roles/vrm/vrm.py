@@ -10,6 +10,7 @@ from prometheus_client.registry import Collector
 
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.inventory.hooks import Hooks
+from cluster.roles.vrm.management.switch import ManagementFaults
 from cluster.roles.vrm.request_log.log import RequestLog, SharedRequestLog
 from cluster.roles.vrm.tasks.events import Events, Severity
 from cluster.roles.vrm.tasks.store import VrmStore
@@ -80,6 +81,8 @@ class Vrm:
         self._events: Events | None = None
         self._hooks = Hooks()
         self._scraped = False
+        #: For the world, in the thread that runs the VRM.
+        self.management_faults = ManagementFaults()
         #: Read-only view for the same thread; ``None`` until the VRM serves.
         self.facts: VrmInspection | None = None
 
@@ -160,6 +163,7 @@ class Vrm:
             store=store,
             spawn=work.create_task,
             policies=self._policies,
+            management_faults=self.management_faults,
             program_data=self._program_data,
         )
         if self._may_begin is not None:

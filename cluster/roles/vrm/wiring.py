@@ -18,6 +18,8 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Cause
 from cluster.roles.vrm.inventory.image_orders import image_task
 from cluster.roles.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.management import build as management
+from cluster.roles.vrm.management.switch import ManagementFaults
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.spawn import Spawn
@@ -47,6 +49,7 @@ class Wiring:
         store: VrmStore,
         spawn: Spawn,
         policies: CustomPolicies,
+        management_faults: ManagementFaults,
         speed: Callable[[], float] | None = None,
         program_data: ProgramData | None = None,
     ) -> None:
@@ -65,6 +68,7 @@ class Wiring:
             restarted=self._handle_host_restart,
         )
         self.liveness = compute.liveness
+        management.build(core, datacenter, compute.resync, management_faults)
         live = world != "simulated"
         follows_wall_clock = live and speed is None
         speed = speed or (lambda: datacenter.speed)

@@ -8,7 +8,7 @@ from functools import cached_property
 
 from cluster.runtime.clock import Clock
 from cluster.runtime.faults import HealResult, StartedFault
-from cluster.runtime.injector import Health, effect_of
+from cluster.runtime.injector import MANAGEMENT_IS_DOWN, Health, effect_of
 from cluster.simulated.chaos.injector import HANGS, SimulatedInjector
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.availability.sites import sites_of
@@ -163,7 +163,7 @@ class SimulatedFaults:
 def _described(fault: Fault, health: Health) -> Health:
     kind, missed = fault.kind, ", ".join(health.missed)
     struck = ", ".join(each for each in fault.targets if each not in health.missed)
-    if not health.acting or (missed and kind in DISK_LOSSES):
+    if not health.acting or health == MANAGEMENT_IS_DOWN or (missed and kind in DISK_LOSSES):
         return health
     if kind in _POWER_CUTS:
         detail = f"{struck} without power"

@@ -8,6 +8,8 @@ from dataclasses import dataclass
 
 from cluster.runtime.injector import (
     KEEPS_DISK,
+    MANAGEMENT_IS_DOWN,
+    MANAGEMENT_IS_UP,
     NO_LINK,
     NO_WORKING_GUEST,
     OLD_PORTS,
@@ -19,6 +21,7 @@ from cluster.simulated.chaos.chaos import FaultRunner
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.chaos.faults.kinds import DISK_LOSSES, ROLE_CRASHES, FaultKind, FaultSort, PartyRole
+from fusion.chaos.faults.management import strikes_management
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
 
@@ -34,6 +37,7 @@ class _UnderWay:
     task: asyncio.Task[None]
     end: asyncio.Event
     kept: tuple[str, ...]  # nodes that should have lost their disks
+    of_management: bool
 
 
 HANGS = (
@@ -59,13 +63,14 @@ class SimulatedInjector:
         supply = self._world.supply
         found = {host: n for host, n in supply.incarnations.items() if supply.requested[host]}
         kept = tuple(self._kept_disks(fault))
+        of_management = strikes_management(fault, self._world.datacenter)
         begun = asyncio.get_running_loop().create_future()
         end = asyncio.Event()
         task = self._world.spawn(self._keep_active(fault, begun, end))
         await begun
         self._count += 1
         name = f"fault-{self._count}"
-        self._under_way[name] = _UnderWay(fault, found, task, end, kept)
+        self._under_way[name] = _UnderWay(fault, found, task, end, kept, of_management)
         return name
 
     async def heal(self, name: str) -> None:
@@ -81,6 +86,10 @@ class SimulatedInjector:
     async def health(self, name: str) -> Health:
         under_way = self._under_way[name]
         fault = under_way.fault
+        if under_way.of_management:
+            facts = self._world.vrm_facts
+            is_down = facts is None or facts.management_down()
+            return MANAGEMENT_IS_DOWN if is_down else health_of(fault, (), MANAGEMENT_IS_UP)
         if fault.kind.spec.sort is FaultSort.GUEST:
             return health_of(fault, self.runner.guests.struck_by(fault), NO_WORKING_GUEST)
         struck = [target for target in fault.targets if self._is_struck(under_way, target)]

@@ -11,7 +11,7 @@ import grpc
 import numpy as np
 
 from cluster.rpc.convert import COMPRESSION_OF, vm_to_message
-from cluster.rpc.errors import NO_ANSWER
+from cluster.rpc.errors import NO_ANSWER, management_refusal
 from cluster.rpc.v1 import common_pb2, network_pb2, network_pb2_grpc, vrm_pb2, vrm_pb2_grpc
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network
@@ -189,7 +189,9 @@ class Operations:
         self._mean_gap_s = mean_gap_s
         self._limit_s = TIMEOUT_INTERVALS * datacenter.heartbeat_interval_s
         self._templates = _templates(datacenter)
-        self._vms = [vm.spec.name for vm in datacenter.vms] + list(more_vms)
+        # With the VMs of the VRM stopped, all further actions would be refused.
+        names = (*(vm.spec.name for vm in datacenter.vms), *more_vms)
+        self._vms = [name for name in names if name not in datacenter.manager.vms]
         self._last_picked = ""
         self._kinds = kinds or _kinds(datacenter)
         self._groups = [*(datacenter.network.security_groups if datacenter.network else ())]
@@ -252,7 +254,7 @@ class Operations:
                 return
             except grpc.aio.AioRpcError as failure:
                 self.outcomes[action.kind, failure.code().name] += 1
-                if failure.code() not in NO_ANSWER:
+                if failure.code() not in NO_ANSWER or management_refusal(failure):
                     return
             self.last_order_s = self._clock.now()
             await self._clock.sleep(self._datacenter.heartbeat_interval_s)

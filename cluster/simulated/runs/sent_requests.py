@@ -88,6 +88,7 @@ class SentRequests:
                 world.clock,
                 until_s=self._until_s,
                 heartbeat_s=world.datacenter.heartbeat_interval_s,
+                awaits_management=True,  # it was up when the request was recorded
             )
         except grpc.aio.AioRpcError as failure:
             return SentOrder(refused(request, failure))

@@ -8,6 +8,7 @@ from typing import Any
 
 import grpc
 
+from cluster.rpc.errors import management_refusal
 from cluster.api.connection import Connection, Result
 from cluster.rpc.errors import NO_ANSWER, error_of
 from fusion.errors import FusionError
@@ -56,6 +57,8 @@ class PageConnection(Connection):
             try:
                 return await method(request, timeout=left_s, wait_for_ready=True)
             except grpc.aio.AioRpcError as failure:
+                if refusal := management_refusal(failure):
+                    raise FusionError(refusal) from failure
                 if failure.code() not in NO_ANSWER:
                     error = error_of(failure)
                     raise type(error)(_COMMAND.sub("", str(error))) from failure

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from cluster.runtime.parties import VRM, VRM_NODES
 from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.management import strikes_management
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
 from fusion.spec import Datacenter
@@ -45,6 +46,7 @@ class Losses:
         faults: Iterable[Fault],
         until_s: float,
     ) -> None:
+        self._datacenter = datacenter
         self._events = events
         self._paired = datacenter.standby_vrm  # then a VRM restarts while a node is away
         self._until_s = until_s
@@ -53,11 +55,18 @@ class Losses:
         #: Faults with the times for which their targets were away.
         self.faults = [part for fault in faults for part in self._extended(fault)]
         self._silences: list[HostEvent] = []
-        self.faults += [*self._deaths(), *self._restarts()]
+        restarts = [*self._restarts()]
+        self._softened = [each for each in restarts if strikes_management(each, datacenter)]
+        self.faults += [*self._deaths(), *restarts]
 
     @property
     def unexplained(self) -> Iterator[str]:
-        """Yield a sentence on hosts that were silent without a fault, if there were any."""
+        """Yield sentences on losses without a fault that no fault can repeat."""
+        if self._softened:
+            yield (
+                f"the process of the VRM restarted without a fault at "
+                f"{self._softened[0].ends_s:.1f} s, which is repeated as an outage of management alone"
+            )
         if self._silences:
             hosts = sorted({event.host for event in self._silences})
             yield (
@@ -69,7 +78,9 @@ class Losses:
         """Yield ``fault`` until its targets were back: each for itself, if it crashed."""
         if fault.kind is FaultKind.NODE_LOSS:
             return  # the VRM has the deaths of all its hosts
-        if fault.kind is FaultKind.VRM_CRASH and not self._paired:
+        if strikes_management(fault, self._datacenter):
+            yield fault  # no process has to start
+        elif fault.kind is FaultKind.VRM_CRASH and not self._paired:
             yield self._until(fault, _RESTARTED, "")
         elif fault.kind in _OF_HOSTS:
             for host in fault.targets:
@@ -123,6 +134,7 @@ class Losses:
             and fault.ends_s >= from_s
             and {event.host, VRM, *VRM_NODES} & {*fault.targets, *_peers(fault)}
             for fault in self.faults
+            if not strikes_management(fault, self._datacenter)
         )
 
 

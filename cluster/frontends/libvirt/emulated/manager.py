@@ -11,7 +11,7 @@ import grpc
 
 from cluster.frontends.libvirt.machines import Refused, Unreachable
 from cluster.frontends.libvirt.protocol.errors import Code, LibvirtError
-from cluster.rpc.errors import NO_ANSWER
+from cluster.rpc.errors import NO_ANSWER, management_refusal
 from cluster.rpc.v1 import vrm_pb2 as pb
 from cluster.rpc.v1.common_pb2 import STOP_MODE_FORCE, STOP_MODE_SAFE
 from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
@@ -130,7 +130,8 @@ class Manager:
             return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(work, self.loop))
         except grpc.aio.AioRpcError as failure:
             if failure.code() in NO_ANSWER:
-                raise Unreachable("the VRM does not answer") from failure
+                why = management_refusal(failure) or "the VRM does not answer"
+                raise Unreachable(why) from failure
             text = failure.details() or failure.code().name
             if failure.code() in _CODES:
                 raise LibvirtError(_CODES[failure.code()], text) from failure

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Callable
+from dataclasses import replace
 from typing import Any, Literal
 
 from google.protobuf.field_mask_pb2 import FieldMask
 
+from fusion.errors import Refused
 from cluster.roles.vrm import messages
 from cluster.roles.vrm.agents.array_client import ArrayClient
 from cluster.roles.vrm.alarms.alarm_log import AlarmLog
@@ -33,6 +35,8 @@ from cluster.rpc.errors import streaming, unary
 from cluster.rpc.host_changes import change_from_message
 from cluster.rpc.v1 import agent_pb2, common_pb2, vrm_pb2, vrm_pb2_grpc
 from fusion.errors import FusionError, InvalidInput, NotFound
+from fusion.spec import VmSpec
+from fusion.vms.guest_faults.faults import GuestFaultResponse
 from fusion.vms.states import VmState
 
 _POWER = Members(
@@ -80,6 +84,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         shared_memory: SharedMemoryClient,
         host_memory: HostMemoryClient,
         vm_lists: VmLists,
+        on_guest_fault: GuestFaultResponse,
     ) -> None:
         self._about = about
         self._speed = speed
@@ -99,6 +104,8 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         self._shared_memory = shared_memory
         self._host_memory = host_memory
         self._vm_lists = vm_lists
+        self._on_guest_fault = on_guest_fault
+        self._management_down = core.hooks.management_down
         self._clock = core.clock
         self._alarms = core.published.part(AlarmLog)
         self._services = core.published.part(ServicesService)
@@ -109,6 +116,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         status.CopyFrom(self._about)
         status.speed = self._speed()
         status.now_s = self._clock.now()
+        status.management_down = self._management_down()
         status.clusters.extend(self._clusters([]))
         status.hosts.extend(
             messages.host_answer(self._inventory, host) for host in self._inventory.present_hosts
@@ -178,13 +186,18 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
             "vm.create",
             request.spec.name,
             lambda: self._lifecycle.create(
-                convert.vm_from_message(request.spec),
+                self._new_spec(request.spec),
                 request.start,
                 request.request_id,
                 without_volumes=request.without_volumes,
                 definition=request.definition,
             ),
         )
+
+    def _new_spec(self, message: common_pb2.VmSpec) -> VmSpec:
+        spec = convert.vm_from_message(message)
+        is_named = message.HasField("on_guest_fault")
+        return spec if is_named else replace(spec, on_guest_fault=self._on_guest_fault)
 
     @unary
     async def StartVm(self, request: vrm_pb2.VmOrder) -> vrm_pb2.Task:
@@ -260,6 +273,9 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         if not request.mask.paths and not request.HasField("definition"):
             raise InvalidInput("mask: empty; name the fields to change, for example cpu.limit_mhz")
         field_mask.check_paths(request.mask.paths)
+        vm = self._inventory.known_vm(request.vm) if "name" in request.mask.paths else None
+        if vm is not None and vm.name != request.spec.name and self._inventory.hooks.runs_vrm(vm):
+            raise Refused(f"VM {vm.title} cannot be renamed: the VRM runs in it (vrm.vms)")
         return self._reconfigure(request)
 
     @unary

@@ -25,6 +25,7 @@ from cluster.rpc.v1 import vrm_pb2
 from cluster.runtime.network import Network
 from cluster.runtime.role import Endpoint
 from cluster.telemetry.metrics.vrm import Lateness, heartbeat_lateness
+from fusion.availability.platforms import NO_PLATFORM
 from fusion.spec import LaunchedDatacenter
 
 
@@ -89,6 +90,7 @@ def build_service(
         vrm_pid=endpoint.pid,
         vrm_metrics_url=endpoint.metrics_url,
         vrm_generation=core.generation,
+        platform="" if datacenter.platform == NO_PLATFORM else datacenter.platform,
     )
     shared_memory = SharedMemoryClient(network, limit_s=core.interval_s)
     return VrmService(
@@ -105,6 +107,7 @@ def build_service(
         shared_memory=shared_memory,
         host_memory=HostMemoryClient(network, limit_s=core.interval_s),
         vm_lists=VmLists(core, compute.networks, clones.template_log, shared_memory),
+        on_guest_fault=datacenter.on_guest_fault,
     )
 
 

@@ -44,6 +44,7 @@ class _Entry:
     attempts_without_host: int = 0  # in a row
     avoided: dict[str, None] = field(default_factory=dict)
     reported: str = ""  # the last reason to wait that was emitted
+    awaits_management: bool = False  # in the last round
     #: Its last request for a place, after all that it was made from.
     request: tuple[tuple[object, ...], Waiting] | None = None
 
@@ -92,11 +93,14 @@ class RestartQueue:
         self._changed = Broadcast()
         self.core.hooks.hosts_changed.follow(lambda _: self._grow())
         self.core.hooks.judge_quiet.follow(self._judge_quiet)
+        self.core.hooks.management_returned.follow(self.retry_now)
         self.core.hooks.skip.follow(self._skip)
 
     def _judge_quiet(self, outlook: Outlook) -> None:
         """Let time be skipped while VMs wait for a host, once they are tried at equal intervals."""
         for entry in self._waiting.values():
+            if entry.awaits_management:
+                continue
             outlook.intervals_s.add(LONGEST_BACK_OFF_S)
             outlook.is_early |= back_off_s(entry.attempts_without_host) < LONGEST_BACK_OFF_S
         waiting = {entry.failover.task.number for entry in self._waiting.values()}
@@ -213,6 +217,8 @@ class RestartQueue:
             )
         for host, group in starts.items():
             self.core.spawn(self._start_on(host, group))
+        if without_host and self.core.hooks.management_down():  # power management rests
+            without_host = [*filter(self.core.hooks.runs_vrm, without_host)]
         if without_host:
             self.core.hooks.request_hosts(without_host)
 
@@ -234,12 +240,26 @@ class RestartQueue:
         for entry in self._waiting.values():
             if entry.vm.holds.barred:
                 continue  # another datacenter may run it
-            if entry.not_before_s <= now_s and entry.vm.spec.cluster not in held:
+            unmanaged = self.core.hooks.awaits_management(entry.vm)
+            own = self._own_hosts(entry) if unmanaged else []
+            entry.awaits_management = unmanaged and not own
+            if entry.awaits_management:
+                self._report_waiting(entry, "management is down, and HA needs it")
+            elif entry.not_before_s <= now_s and entry.vm.spec.cluster not in held:
                 spec, avoided = entry.vm.spec, [*entry.avoided]
+                if own:
+                    avoided += (it.name for it in self.core.inventory.hosts if it not in own)
                 for volume in spec.volumes if without else ():
                     avoided += without.get(volume.array, ())
                 due.setdefault((spec.cluster, tuple(avoided)), []).append(entry)
         return sorted(due.items(), key=lambda group: min(map(_rank, group[1])))
+
+    def _own_hosts(self, entry: _Entry) -> list[Host]:
+        """Return the hosts that start a VM of the VRM without management: those that had it."""
+        if not self.core.hooks.runs_vrm(entry.vm):
+            return []
+        hosts = entry.failover.from_host, self.core.inventory.known_host(entry.vm.last_host)
+        return [host for host in hosts if host is not None and host.reachable]
 
     def _next_turns(
         self, name: str, avoided: tuple[str, ...], entries: Sequence[_Entry]
@@ -265,7 +285,7 @@ class RestartQueue:
     ) -> list[Waiting]:
         """Return the VMs that may have to be restarted soon, and before any of ``entries``."""
         lowest = max(map(_rank, entries))
-        if lowest == 0:
+        if lowest == 0 or self.core.hooks.awaits_management(entries[0].vm):
             return []
         ours = {entry.vm.number for entry in entries}
         others = [

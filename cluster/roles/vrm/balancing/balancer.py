@@ -131,7 +131,7 @@ class Balancer:
         or VMs wait for room or break another "must" rule than at the last plan.
         """
         current = self.plans[cluster.name]
-        if current.turn.locked():
+        if current.turn.locked() or self.core.hooks.management_down():
             return False
         jumps = self._jumps.begins(cluster, self.levels(cluster)[1])
         return (

@@ -61,6 +61,7 @@ class QuietBalancing:
             result is not None and balancer.watch.has_seen(cluster.name, result)
             for result in results
         )
+        rests = rests or bool(self._core.hooks.management_down())
         if some(low_mhz != high_mhz):
             outlook.need_lead(FRESH_SAMPLES * every_s)
             if not rests:

@@ -49,7 +49,7 @@ async def _lack_none(vms: Sequence[Vm]) -> Mapping[int, FusionError]:
     return {}
 
 
-async def _settled(_: object) -> None:
+async def _settled(*_: object) -> None:
     pass
 
 
@@ -111,6 +111,8 @@ class Hooks:
     switched_on: Event[[str]] = field(default_factory=Event)
     #: A VM grows, and hosts on standby have to keep room for failures.
     reserve_needed: Event[[Vm, Sequence[Host]]] = field(default_factory=Event)
+    #: Management was down, and is up again.
+    management_returned: Event[[]] = field(default_factory=Event)
     #: A simulation may skip quiet time: deadlines without a timer, and loads, have to prevent it.
     judge_quiet: Event[[Outlook]] = field(default_factory=Event)
     #: The clock is about to jump over quiet time: instants of regular work have to move with it.
@@ -125,6 +127,14 @@ class Hooks:
     )
     #: Moves that balancing carries out, with those that have yet to be requested.
     planned_moves: Question[[], Mapping[Vm, Host]] = field(default_factory=lambda: Question(dict))
+    #: A clause on why management is down; empty while it is up.
+    management_down: Question[[], str] = field(default_factory=lambda: Question(str))
+    #: Returns once it is up.
+    wait_for_management: Question[[], Awaitable[None]] = field(
+        default_factory=lambda: Question(_settled)
+    )
+    #: Whether a VM is one of those in which the VRM runs.
+    runs_vrm: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
     #: Whether management is down, and HA needs it to start a VM.
     awaits_management: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
     #: Whether a VM has to be prepared, at the epoch of its start and before its host gets it.

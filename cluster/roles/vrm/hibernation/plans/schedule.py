@@ -64,6 +64,7 @@ class HibernationSchedule:
         self._add_turns()
         await self.resync.wait()  # before, the states of VMs are not certain
         while True:
+            await self.core.hooks.wait_for_management()
             now_s = self.core.clock.now()
             self._add_turns()
             self._add_idle(now_s)

@@ -1,0 +1,30 @@
+"""Construction of the switch "management is down"."""
+
+from __future__ import annotations
+
+from cluster.roles.vrm.availability.resync import HostResync
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.management.manager_vms import ManagerVms
+from cluster.roles.vrm.management.refusals import Refusals
+from cluster.roles.vrm.management.switch import ManagementFaults, ManagementSwitch
+from fusion.spec import Datacenter
+
+
+def build(core: Core, datacenter: Datacenter, resync: HostResync, faults: ManagementFaults) -> None:
+    """Add the switch, unless management can only go down with the process of the VRM."""
+    manager, hooks = datacenter.manager, core.hooks
+    text = "1 while management is down although the process of the VRM runs"
+    core.published.gauge("fusion_vrm_management_down", text, lambda: bool(hooks.management_down()))
+    if manager.needed_for_ha and not manager.vms:
+        return
+    vms = ManagerVms(core, datacenter, resync)
+    switch = ManagementSwitch(core, vms, faults, needed_for_ha=manager.needed_for_ha)
+    core.published.guard = Refusals(core, switch).guard
+    hooks.serving.follow(lambda: core.spawn(switch.run()))
+    hooks.check_deletable.follow(vms.check_deletable)
+    hooks.judge_quiet.follow(vms.judge_quiet)
+    hooks.management_down.answer_with(switch.why_down)
+    hooks.wait_for_management.answer_with(switch.wait_until_up)
+    hooks.runs_vrm.answer_with(lambda vm: vm.name in manager.vms)
+    if manager.needed_for_ha:
+        hooks.awaits_management.answer_with(lambda _: bool(switch.update()))

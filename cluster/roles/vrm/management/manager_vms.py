@@ -1,0 +1,80 @@
+"""The VMs in which the VRM runs, and which of them is active."""
+
+from __future__ import annotations
+
+import math
+
+from cluster.roles.vrm.availability.resync import HostResync
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.vms.deployment import KIND as DEPLOYMENT
+from cluster.runtime.quiet import Outlook
+from fusion.errors import Refused
+from fusion.policy.availability.management import ActiveVm, next_active, why_down
+from fusion.spec import Datacenter
+
+#: Durable counters: the place of the active VM, and the instant of its loss, or 0.
+_PLACE, _LOST_MS = "manager", "manager_lost_ms"
+
+
+class ManagerVms:
+    """Follows the VMs of ``vrm.vms``. ``why_down`` is empty while the active one works."""
+
+    def __init__(self, core: Core, datacenter: Datacenter, resync: HostResync) -> None:
+        self._core = core
+        self._manager = datacenter.manager
+        self._resync = resync
+        self.names = self._manager.vms
+        started = (vm for vm in datacenter.vms if vm.start and vm.spec.name in self.names)
+        self._groups = {vm.spec.name: vm.group for vm in started}
+        first = min(map(self.names.index, self._groups), default=0)
+        stored = dict(core.store.read("SELECT key, value FROM meta"))
+        self._active = ActiveVm(stored.get(_PLACE, first), stored.get(_LOST_MS, 0) / 1e3 or None)
+        self.why_down = why_down(self._manager, self._active, ())
+
+    def present(self) -> list[Vm]:
+        return [*filter(None, map(self._core.inventory.vm_named, self.names))]
+
+    def any_works(self) -> bool:
+        return any(map(self._works, self.names))
+
+    def update(self) -> None:
+        """Notice the loss of the active VM, its return, and the end of a takeover."""
+        if not self.names or not self._resync.over or self._is_starting():
+            return
+        working = [*map(self._works, self.names)]
+        active = next_active(self._manager, self._active, working, self._core.clock.now())
+        if active != self._active:
+            self._store(active)
+        self.why_down = why_down(self._manager, active, working)
+
+    def check_deletable(self, vm: Vm) -> None:
+        if vm.name in self.names:
+            raise Refused(f"VM {vm.title} cannot be deleted: the VRM runs in it (vrm.vms)")
+
+    def judge_quiet(self, outlook: Outlook) -> None:
+        """End a skip before the end of a takeover, which has no timer."""
+        if self._active.lost_s is not None and self.any_works():
+            ends_s = self._active.lost_s + self._manager.takeover_s
+            outlook.end_within(ends_s - self._core.clock.now())
+
+    def _works(self, name: str) -> bool:
+        vm = self._core.inventory.vm_named(name)
+        return vm is not None and vm.works and not vm.guest_fault
+
+    def _is_starting(self) -> bool:
+        """Return whether the launch or a resume has yet to start the active VM: no outage."""
+        core, name = self._core, self.names[self._active.place]
+        vm = core.inventory.vm_named(name)
+        if vm is not None and vm.has_booted:
+            return core.hooks.is_resumed(vm)
+        group = self._groups.get(name, "")
+        deploying = (task.entity for task in core.tasks.under_way() if task.kind == DEPLOYMENT)
+        return group in deploying or not core.inventory.tables.is_deployed(group)
+
+    def _store(self, active: ActiveVm) -> None:
+        store, lost_ms = self._core.store, math.ceil((active.lost_s or 0.0) * 1e3)
+        with store.transaction():
+            for key, value in ((_PLACE, active.place), (_LOST_MS, lost_ms)):
+                store.raise_counter(key, by=value - store.raise_counter(key, by=0))
+        self._active = active

@@ -1,0 +1,68 @@
+"""Refusal of operators' changes while management is down."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+import grpc
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.management.switch import ManagementSwitch
+from cluster.roles.vrm.request_log.methods import ACCOUNTS, CHANGES
+from cluster.rpc.errors import MANAGEMENT_DOWN
+from cluster.rpc.v1 import vrm_pb2
+from cluster.rpc.wrapped_server import Behaviour
+
+
+@dataclass(eq=False)
+class Refusals:
+    """Ends changes as unavailable, except for those that bring a VM of the VRM back.
+
+    Real operators do that at the console of a host. Without it, management might never return.
+    """
+
+    core: Core
+    switch: ManagementSwitch
+
+    def guard(self, method: str, behaviour: Behaviour) -> Behaviour:
+        """Return the function that answers ``method``."""
+        if method not in CHANGES and method not in ACCOUNTS:
+            return behaviour
+        name = method.rpartition("/")[2]
+
+        async def answer(request: Any, context: Any) -> Any:
+            why = self.switch.update()
+            if why and not (self._is_repeated(name, request) or self._is_repair(name, request)):
+                text = f"{MANAGEMENT_DOWN}: {why}; {self._remedy()}"
+                await context.abort(grpc.StatusCode.UNAVAILABLE, text)
+            return await behaviour(request, context)
+
+        return answer
+
+    def _is_repeated(self, method: str, request: Any) -> bool:
+        """Return whether the request was accepted before, so that a refusal would be untrue."""
+        request_id = "" if method == "CancelTask" else getattr(request, "request_id", "")
+        return self.core.tasks.of_request(request_id) is not None
+
+    def _is_repair(self, method: str, request: Any) -> bool:
+        vms = self.switch.vms
+        if not vms.why_down or vms.any_works():
+            return False
+        match method:
+            case "StartVm" | "StopVm" | "RebootVm" | "ResumeVm" | "WakeVm":
+                return self.core.inventory.known_vm(request.vm) in vms.present()
+            case "PowerHost":
+                return bool(request.action == vrm_pb2.POWER_ACTION_ON)
+            case "LeaveMaintenance":
+                return not request.bring_back
+            case "FailOverGroup":  # back from the other site
+                return any(vm.holds.barred for vm in vms.present())
+        return False
+
+    def _remedy(self) -> str:
+        if self.switch.faults.reasons():
+            return "try again when that fault has ended"
+        if self.switch.vms.any_works():
+            return "try again after the takeover"
+        return "wait for its return, or start it: see 'fusion docs management'"

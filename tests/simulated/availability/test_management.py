@@ -1,0 +1,131 @@
+"""Management that is down, beside the outcomes and times of vSphere and FusionCompute."""
+
+import pytest
+
+from cluster import Datacenter, Refused, Unreachable
+from fusion.policy.availability.management import KIND
+from tests.support.platform_estates import between, running, simulate, starts
+
+ONE = {"vms": ["vm-1"]}
+TWO = {"vms": ["vm-1", "vm-2"]}
+
+
+def changes_s(dc, since_s=0.0):
+    """Return the times at which management went down and returned, in turns."""
+    return [event.time_s - since_s for event in dc.events.matching(KIND)]
+
+
+def is_down(dc):
+    return KIND in {alarm.name for alarm in dc.alarms}
+
+
+@pytest.mark.parametrize("fault", [("vrm_crash",), ("vrm_hang",), ("partition", "vrm")])
+def test_ha_goes_on_without_the_manager_and_changes_are_refused(fault):
+    with simulate("vsphere") as dc:
+        with dc.fault(*fault):
+            at_s = dc.now
+            dc.fault("host_crash", "h1")
+            with pytest.raises(Unreachable, match="management is down: the VRM"):
+                dc.vms["vm-2"].migrate()
+            assert is_down(dc)
+            assert dc.now - at_s < 1
+            dc.run("36s")
+            assert between(18, 35, starts(dc, at_s)) == ["vm-1"]
+        assert not is_down(dc)
+        dc.vms["vm-2"].migrate()
+
+
+def test_ha_restarts_the_vm_of_the_manager_which_returns_after_its_boot():
+    vcenter = {"vcenter": {"boot": "7m", "initial_host": "h1"}}
+    with simulate("vsphere", vms=vcenter, vrm={"vms": "vcenter"}) as dc:
+        at_s = dc.now
+        dc.fault("host_crash", "h1")
+        dc.run("480s")
+        assert between(18, 35, starts(dc, at_s)) == ["vcenter", "vm-1"]
+        down_s, up_s = changes_s(dc, at_s)
+        assert 0 < down_s < 13
+        assert 435 <= up_s <= 470
+
+
+def test_without_host_autonomy_vms_start_after_the_return_of_the_vrm():
+    with simulate("fusioncompute") as dc:
+        at_s = dc.now
+        dc.fault("vrm_crash", duration="40s")
+        dc.fault("host_crash", "h1")
+        dc.run("70s")
+        assert between(40, 70, starts(dc, at_s)) == ["vm-1"]
+
+
+@pytest.mark.parametrize("course", ["plain", "skipped", "restarted"])
+def test_vms_start_after_the_takeover_by_the_second_vm(course):
+    with simulate("fusioncompute", vms={"app": {"initial_host": "h1"}}, vrm=TWO) as dc:
+        at_s = dc.now
+        dc.fault("host_crash", "h1")
+        if course == "restarted":
+            dc.run("60s")
+            dc.fault("vrm_crash", duration="5s")
+        dc.run("1h" if course == "skipped" else "140s", skip_quiet=course == "skipped")
+        assert between(120, 140, starts(dc, at_s)) == ["app", "vm-1"]
+        assert len(changes_s(dc)) == 2
+
+
+def test_the_only_vm_of_the_manager_waits_for_its_host_and_the_others_for_it():
+    with simulate("fusioncompute", vms={"app": {"initial_host": "h1"}}, vrm=ONE) as dc:
+        dc.hosts["h1"].crash()
+        assert dc.run("1h", skip_quiet=True).skipped_s > 3000
+        assert starts(dc) == {}
+        dc.hosts["h1"].on()
+        dc.wait_until(lambda: len(running(dc)) == 4, every="1s")
+        assert dc.vms["vm-1"].host == "h1"
+        assert starts(dc)["vm-1"] < changes_s(dc)[1] <= starts(dc)["app"]
+
+
+def test_an_operator_can_start_the_vm_of_the_manager_on_another_host():
+    with simulate("fusioncompute", vrm=ONE) as dc:
+        dc.hosts["h1"].crash()
+        dc.run("20s")
+        dc.vms["vm-1"].stop()
+        dc.vms["vm-1"].start()
+        dc.vms["vm-2"].pause()
+
+
+@pytest.mark.parametrize(
+    ("away", "back"), [("stop", "start"), ("pause", "resume"), ("hibernate", "wake")]
+)
+def test_an_operator_can_undo_what_took_management_down(away, back):
+    with simulate("vsphere", vrm=ONE) as dc:
+        getattr(dc.vms["vm-1"], away)()
+        with pytest.raises(Unreachable):
+            dc.vms["vm-2"].stop()
+        getattr(dc.vms["vm-1"], back)()
+        dc.vms["vm-2"].stop()
+
+
+def test_a_hung_manager_returns_by_a_forced_reboot():
+    with simulate("vsphere", vrm=ONE) as dc:
+        dc.fault("guest_hang", "vm-1")
+        dc.wait_until(lambda: is_down(dc), timeout="40s", every="1s")
+        dc.vms["vm-1"].reboot(forced=True)
+        dc.wait_until(lambda: not is_down(dc), timeout="3s")
+
+
+def test_launch_migration_stop_of_the_standby_and_resume_are_no_outage(tmp_path, monkeypatch):
+    monkeypatch.setenv("FUSION_HOME", str(tmp_path))
+    with simulate("vsphere", vrm=TWO) as dc:
+        dc.vms["vm-1"].migrate()
+        dc.vms["vm-2"].stop()
+        with pytest.raises(Refused, match="the VRM runs in it"):
+            dc.vms["vm-2"].delete()
+        state = dc.save_state("kept")
+    with Datacenter.simulate(state) as dc:
+        dc.run("5s")
+        assert changes_s(dc) == []
+
+
+def test_management_returns_with_the_end_of_the_last_fault():
+    with simulate("vsphere") as dc:
+        at_s = dc.now
+        dc.fault("vrm_hang", duration="4s")
+        dc.fault("partition", "vrm", duration="8s")
+        dc.run("10s")
+        assert changes_s(dc, at_s) == pytest.approx([0, 8], abs=0.2)
