@@ -23,6 +23,7 @@ _OPTIONS = (
     "seed",
     "seeds",
     "name",
+    "platform",
     "policy",
     "datasets",
     "speed",
@@ -53,8 +54,9 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
         "markers",
-        "datacenter(source='demo', *, seed, seeds, name, policy, datasets, speed, run_programs, "
-        "publish): what the fixture 'datacenter' starts; with seeds, the test runs once for each",
+        "datacenter(source='demo', *, seed, seeds, name, platform, policy, datasets, speed, "
+        "run_programs, publish): what the fixture 'datacenter' starts; with seeds, the test runs "
+        "once for each",
     )
 
 

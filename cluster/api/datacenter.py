@@ -94,6 +94,7 @@ class Datacenter(
         *,
         seed: int | None = None,
         name: str | None = None,
+        platform: str | None = None,
         policy: str | None = None,
         datasets: str | PathLike[str] | None = None,
         speed: float | None = None,
@@ -102,9 +103,9 @@ class Datacenter(
     ) -> Self:
         """Start a datacenter in this process and in virtual time, and return when its VMs run.
 
-        ``seed`` and ``name`` replace those of the file. ``policy`` and ``datasets`` are those of
-        ``fusion up``. As there, the ``faults`` of the file are not injected. ``speed`` is that
-        at which time passes by itself once a port is open. With ``run_programs``, the real
+        ``seed``, ``name`` and ``platform`` replace those of the file. ``policy`` and ``datasets``
+        are those of ``fusion up``. As there, the ``faults`` of the file are not injected. ``speed``
+        is that at which time passes by itself once a port is open. With ``run_programs``, the real
         programs of the file run, time passes by itself at speed 1, and it returns when they are
         ready. A ``RuntimeWarning`` names VMs and programs that have not started, with the reason.
         """
@@ -112,6 +113,7 @@ class Datacenter(
             source,
             seed=seed,
             name=name,
+            platform=platform,
             policy=policy,
             datasets=datasets,
             run_programs=run_programs,
@@ -139,6 +141,7 @@ class Datacenter(
         *,
         seed: int | None = None,
         name: str | None = None,
+        platform: str | None = None,
         policy: str | None = None,
         datasets: str | PathLike[str] | None = None,
         speed: float | None = None,
@@ -159,6 +162,7 @@ class Datacenter(
                     source,
                     seed=seed,
                     name=name,
+                    platform=platform,
                     policy=policy,
                     datasets=datasets,
                     run_programs=run_programs,

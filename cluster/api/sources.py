@@ -45,6 +45,7 @@ class Beginning:
         *,
         seed: object = None,
         name: object = None,
+        platform: object = None,
         policy: object = None,
         datasets: object = None,
         run_programs: object = False,
@@ -56,6 +57,8 @@ class Beginning:
             replaced["seed"] = values.seed(seed)
         if name is not None:  # it runs beside one with the name and the ports of the file
             replaced |= {"datacenter": values.text(name, "name"), "first_port": None}
+        if platform is not None:
+            replaced["platform"] = values.text(platform, "platform")
         beginning = cls(
             _keys(source) if isinstance(source, Mapping) else _path_or_name(source),
             replaced,
@@ -65,7 +68,8 @@ class Beginning:
             _ports(publish),
         )
         if beginning.saved_state is not None:
-            for place, given in {"seed": seed, "name": name, "policy": policy}.items():
+            changes = {"seed": seed, "name": name, "platform": platform, "policy": policy}
+            for place, given in changes.items():
                 if given is not None:
                     raise Refused(f"{place}: a saved state cannot be changed; leave it out")
         return beginning

@@ -9,6 +9,7 @@ import typer
 
 from cluster.cli.terminal import output
 from cluster.cli.terminal.options import Datasets, Json, Speed
+from cluster.cli.terminal.text import paragraph
 from cluster.files.output_files import write_new_files
 from fusion.errors import InvalidInput, Refused
 from fusion.units import format_count, format_mhz, format_size
@@ -38,6 +39,7 @@ def validate(
     from cluster.files.datacenter.loader import load_checked
     from cluster.files.datacenter.room import foreseen_launch, why_exposed, why_unprotected
     from cluster.tools.chaos.file import is_experiment
+    from fusion.availability.timers import timers_of
     from fusion.base.shared_reasons import grouped, sentences
     from fusion.programs.notes import notes_on_models
 
@@ -81,6 +83,8 @@ def validate(
                 "memory_bytes": memory_bytes,
                 "without_room": [{"vms": list(each.vms), "why": each.why} for each in crowded_out],
                 "notes": notes,
+                "platform": found.platform,
+                "timers": timers_of(found),
             }
         )
         return
@@ -90,10 +94,12 @@ def validate(
         f" {format_count(len(found.hosts), 'host')} ({format_mhz(cpu_mhz)} and "
         f"{format_size(memory_bytes)} for VMs) and {format_count(len(found.vms), 'VM')}"
     )
+    print(*paragraph(timers_of(found), indent=2), sep="\n")
 
 
 def _validate_experiment(source: str, datasets: Path | None, json: bool) -> None:
     from cluster.tools.chaos.file import load
+    from fusion.availability.timers import timers_of
 
     loaded = load(source, datasets=datasets)
     found = loaded.experiment
@@ -104,13 +110,21 @@ def _validate_experiment(source: str, datasets: Path | None, json: bool) -> None
     if json:
         counts = {"faults": len(found.faults), "conditions": conditions}
         output.document(
-            {"valid": True, "experiment": found.name, "datacenter": found.scenario, **counts}
+            {
+                "valid": True,
+                "experiment": found.name,
+                "datacenter": found.scenario,
+                **counts,
+                "platform": loaded.datacenter.platform,
+                "timers": timers_of(loaded.datacenter),
+            }
         )
         return
     print(
         f"{source} is valid: experiment {found.name} on {found.scenario} with "
         f"{format_count(len(found.faults), 'fault')} and {format_count(conditions, 'condition')}"
     )
+    print(*paragraph(timers_of(loaded.datacenter), indent=2), sep="\n")
 
 
 def traces(

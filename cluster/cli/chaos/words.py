@@ -83,6 +83,8 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
         yield from _programs(evidence.run.programs)
     if waits := explain_waits(evidence.run):
         yield from paragraph(waits, "  ")
+    if evidence.timers:
+        yield from paragraph(evidence.timers, indent=2)
     yield f"repeat: {evidence.command}"
 
 

@@ -37,6 +37,8 @@ def comparison_lines(comparisons: Sequence[BranchComparison]) -> Iterator[str]:
         yield from paragraph(
             f"little or no difference in {', '.join(key.phrase for key in same)}", indent=2
         )
+    if timers := comparisons[0].branch.outcome.timers:
+        yield from paragraph(timers, indent=2)
 
 
 def _branch(comparison: BranchComparison, label: str) -> Iterator[str]:

@@ -15,6 +15,7 @@ from cluster.cli.terminal.options import (
     Balancing,
     Datasets,
     Json,
+    PlatformName,
     Policy,
     PowerManagement,
     RayAddress,
@@ -97,6 +98,7 @@ def sim(
             "subfolder for each run.",
         ),
     ] = None,
+    platform: PlatformName = None,
     balancing: Balancing = None,
     power_management: PowerManagement = None,
     policy: Policy = None,
@@ -136,6 +138,7 @@ def sim(
         policy,
         datasets,
         skip_quiet,
+        platform,
     )
     request = arguments.request(seed)
     if out is not None:
@@ -163,6 +166,7 @@ class RunArguments:
     policy: str | None
     datasets: Path | None
     skips_quiet: bool = False
+    platform: str | None = None
 
     def request(self, seed: int | None) -> RunRequest:
         """Return the request for a run with ``seed``, or with that of the file."""
@@ -185,7 +189,10 @@ class RunArguments:
             raise InvalidInput(
                 f"--orders-for: {self.orders_for!r} is unknown; write {' or '.join(MIXES)}"
             )
-        datacenter = load(self.source, datasets=self.datasets, policy=self.policy)
+        replaced = {} if self.platform is None else {"platform": self.platform}
+        datacenter = load(
+            self.source, datasets=self.datasets, policy=self.policy, replaced=replaced
+        )
         for note in (*datacenter.notes, *notes_on_models(datacenter)):
             output.note(note)
         datacenter = self.automations.apply_to(datacenter)
@@ -223,6 +230,8 @@ class RunArguments:
             words += ["--orders-for", self.orders_for]
         if self.skips_quiet:
             words += ["--skip-quiet"]
+        if self.platform is not None:
+            words += ["--platform", self.platform]
         words += self.automations.words()
         if self.policy is not None:
             words += ["--policy", self.policy]

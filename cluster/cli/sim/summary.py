@@ -44,6 +44,8 @@ def outcome_lines(outcome: RunOutcome) -> Iterator[str]:
         yield from quiet_lines(outcome.quiet)
     for failure in outcome.policy_failures[:MOST_FAILURES]:
         yield from _labelled("policies", str(failure))
+    if outcome.timers:
+        yield from paragraph(outcome.timers, indent=2)
     yield f"digest {outcome.digest}"
 
 

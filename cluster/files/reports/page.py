@@ -36,6 +36,15 @@ def section(title: str, content: Child, note: str = "") -> Markup:
     return element("section", heading, content, aria_label=title)
 
 
+def timers_note(timers: str, of: str = "") -> Markup | None:
+    """Return the line that says whose timers a result used, which may be one ``of`` several."""
+    return (
+        element("p", f"{of}: {timers}." if of else f"The {timers}.", class_="note")
+        if timers
+        else None
+    )
+
+
 def provenance(command: str, facts: Mapping[str, str]) -> Markup:
     """Return the command that repeats the experiment, and the versions behind its result."""
     rows = [

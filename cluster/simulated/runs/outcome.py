@@ -62,6 +62,7 @@ class RunOutcome:
     services: tuple[ServiceMeasures, ...] = ()
     policy_failures: tuple[PolicyFailure, ...] = ()
     quiet: SkippedTime | None = None  # if the run was to skip quiet time
+    timers: str = ""  # the line that says whose timers it used
 
     @property
     def skipped_s(self) -> float:

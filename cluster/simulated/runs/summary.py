@@ -21,6 +21,7 @@ def document_of(outcome: RunOutcome) -> dict[str, Any]:
         "wall_s": round(outcome.wall_s, 3),
         "events": outcome.events,
         "rpcs": outcome.rpcs,
+        "timers": outcome.timers,
         "clusters": [_cluster(cluster) for cluster in outcome.clusters],
         "availability": _availability(outcome.availability),
         "services": [asdict(service) for service in outcome.services],

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from cluster.files.reports.charts.elements import Child, Markup, element
-from cluster.files.reports.page import document, provenance, section
+from cluster.files.reports.page import document, provenance, section, timers_note
 from cluster.files.reports.tables import Cells, folded_table
 from cluster.tools.branches.comparison import BranchComparison, ComparedFigure, rows
 from cluster.tools.branches.words import (
@@ -56,6 +56,7 @@ def page(
         ),
         element("p", element("a", "See the runs second by second", href=shown)) if shown else None,
         section("Side by side", _figures(comparisons)),
+        timers_note(comparisons[0].branch.outcome.timers),
         [section(title(each.branch), _branch(each)) for each in comparisons],
         section("To repeat it", provenance(command, versions)),
         more_style="ol + details, header + p { margin-top: 1rem; }",

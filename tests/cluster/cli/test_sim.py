@@ -203,7 +203,7 @@ def test_many_seeds_have_a_line_a_finding(
     options = ("--for", "5s", "--seeds", "1..3")
     said = fusion("sim", file, *options)
     assert said.code == 1
-    line, tally = said.out.splitlines()
+    line, _timers, tally = said.out.splitlines()
     assert line == (
         "seed 2 violated invariant 4 (planted) at 12.500 s: VM is twice; "
         f"replay: fusion sim '{file}' --for 5s --seed 2 --log"

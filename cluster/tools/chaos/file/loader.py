@@ -95,26 +95,36 @@ def load(
     seed: int | None = None,
     datasets: Path | None = None,
     inside: Running | None = None,
+    platform: str | None = None,
 ) -> Loaded:
     """Return the experiment in a file, or the packaged one of that name, under ``seed`` if given.
 
-    The running datacenter ``inside`` takes the place of the one that it names. Raises
-    ``DatacenterFileError`` with all mistakes in the file and in its datacenter.
+    The running datacenter ``inside`` takes the place of the one that it names, and ``platform``
+    that of the key in both files. Raises ``DatacenterFileError`` with all mistakes in the file and
+    in its datacenter.
     """
     text, folder = _read(source)
     if not text.strip():
         raise ExperimentFileError([f"{source} is empty; write for example experiment: first"])
     document.parse(text, source)  # mistakes in the syntax have their lines already
     with WrittenFile(source, "" if folder is None else text).adding_lines():
-        loaded = _checked(source, text, folder, datasets, inside)
+        loaded = _checked(source, text, folder, datasets, inside, platform=platform)
     return loaded if seed is None else loaded.with_seed(seed)
 
 
 def _checked(
-    source: str, text: str, folder: Path | None, datasets: Path | None, inside: Running | None
+    source: str,
+    text: str,
+    folder: Path | None,
+    datasets: Path | None,
+    inside: Running | None,
+    *,
+    platform: str | None,
 ) -> Loaded:
     mistakes = Mistakes()
     file = _validate(text, source, mistakes)
+    if platform is not None:
+        file = file.changed(platform=platform)
     if datasets is None and file.datasets is not None:
         datasets = (folder or Path()) / file.datasets
     try:
@@ -146,6 +156,7 @@ def _checked(
         experiment,
         replace(datacenter, seed=experiment.seed),
         file.replaced(),
+        options=() if platform is None else ("--platform", platform),
         datasets=datasets,
         checks=checks,
     )

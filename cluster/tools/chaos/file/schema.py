@@ -175,7 +175,7 @@ def _one_line(value: str) -> str:
 #: Keys of the datacenter file that experiments can have, in place of those of their datacenter.
 REPLACING = (
     *("clients", "clusters", "guest_clusters", "heartbeat", "hosts", "vms"),
-    *("networks", "probes", "security_groups", "services", "traffic"),
+    *("networks", "platform", "probes", "security_groups", "services", "traffic"),
 )
 
 
@@ -203,6 +203,8 @@ class ExperimentFile(Entry):
     """Replaces `heartbeat` of the datacenter file. Default: as in that file."""
     hosts: Any = None
     """Replaces `hosts` of the datacenter file. Default: as in that file."""
+    platform: Any = None
+    """Replaces `platform` of the datacenter file. Default: as in that file."""
     vms: Any = None
     """Replaces `vms` of the datacenter file. Default: as in that file."""
     networks: Any = None

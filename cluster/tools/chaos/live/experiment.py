@@ -17,6 +17,7 @@ from cluster.live.network.tls import Tls
 from cluster.live.run.machines import machines_of
 from cluster.live.run.observer_record import observers_of
 from cluster.live.run.run_state import RunState
+from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.timing.calendar import calendar_of
 from cluster.live.timing.clock import LiveClock
 from cluster.live.timing.members import MemberKind
@@ -54,6 +55,7 @@ from cluster.tools.chaos.runner import (
     wait_for_random_phase,
 )
 from fusion.availability.sites import sites_of
+from fusion.availability.timers import timers_of
 from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, ObservedAlert, Run, World
 from fusion.chaos.experiment.verdict import judge
 from fusion.errors import FusionError
@@ -70,6 +72,7 @@ def difference(loaded: Loaded, running: PresentDatacenter) -> str:
     same_clients = not wanted.clients or wanted.clients == running.clients
     fixed_clients = not running.clients or needs_own_gateway(loaded.experiment)
     for what, ours, theirs in (
+        ("platform", wanted.platform, running.platform),
         ("hosts", wanted.hosts, running.with_hosts(running.hosts).hosts),
         ("VMs", [vm.spec.name for vm in wanted.vms], [vm.spec.name for vm in running.vms]),
         ("arrays", wanted.arrays, running.arrays),
@@ -108,6 +111,7 @@ async def carry_out(
     """
     check_programs(loaded)
     loaded = replace(loaded, experiment=loaded.experiment.for_live_world())
+    timers = timers_of(load_datacenter(Path(run.folder)))  # it may have been running before
     clock = clock_of(run)
     network = LiveNetwork(AddressBook(run.file, run.addresses), clock, Tls.recorded(run.tls))
     # Otherwise its faults would last longer than planned while this process is starved or stopped.
@@ -172,6 +176,7 @@ async def carry_out(
         control=control,
         run=disturbed,
         verdict=judge(experiment, control, disturbed),
+        timers=timers,
         blast=blast_radius(loaded, disturbed),
         command=shlex.join([*command, "--seed", str(experiment.seed)]),
         versions=provenance.current_origin().versions,

@@ -20,6 +20,7 @@ class Trials:
     question: str
     judgements: Mapping[int, Judgement]
     distributions: tuple[Distribution, ...]
+    timers: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,6 +36,12 @@ class ReportedCampaign:
     @property
     def interrupted(self) -> bool:
         return any(len(each.judgements) < self.wanted_seeds for each in self.trials)
+
+    @property
+    def timers(self) -> dict[str, str]:
+        """Lines on timers by the names of experiments; one without a name if all are the same."""
+        found = {each.name: each.timers for each in self.trials}
+        return found if len(set(found.values())) > 1 else {"": self.trials[0].timers}
 
     @property
     def seeds(self) -> str:

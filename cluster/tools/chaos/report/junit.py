@@ -37,7 +37,7 @@ def _suite(evidence: Evidence) -> Element:
         time=f"{evidence.experiment.duration_s:g}",
     )
     properties = SubElement(suite, "properties")
-    for name in ("command", "digest"):
+    for name in ("command", "digest", "timers"):
         SubElement(properties, "property", name=name, value=_text(getattr(evidence, name)))
     _case(suite, evidence, "verdict", verdict.judgement, verdict.why)
     for finding in verdict.findings:

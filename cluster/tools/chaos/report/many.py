@@ -7,7 +7,7 @@ from dataclasses import asdict
 from typing import Any
 
 from cluster.files.reports.charts.elements import Markup, element
-from cluster.files.reports.page import document, provenance, section
+from cluster.files.reports.page import document, provenance, section, timers_note
 from cluster.files.reports.tables import Cells, folded_table
 from cluster.tools.chaos.report.campaign import ReportedCampaign, Trials
 from cluster.tools.chaos.report.document import plain
@@ -38,6 +38,7 @@ def many_page(campaign: ReportedCampaign, runs: str = "") -> Markup:
         element("header", element("p", kicker, class_="kicker"), element("h1", question)),
         _interrupted(campaign) if campaign.interrupted else None,
         section("Results", overview(campaign)),
+        [timers_note(timers, name) for name, timers in campaign.timers.items()],
         charts(trials),
         section("In detail", [_differences(campaign), _table(trials)]),
         section("To see the runs", element("pre", element("code", runs), tabindex="0"))

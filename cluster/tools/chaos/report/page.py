@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.files.reports.charts.elements import Markup, element
-from cluster.files.reports.page import document, provenance, section
+from cluster.files.reports.page import document, provenance, section, timers_note
 from cluster.tools.chaos.report.blast import blast_radius
 from cluster.tools.chaos.report.findings import findings, measures, summary, verdict, warnings
 from cluster.tools.chaos.report.phases import stacked
@@ -30,6 +30,7 @@ def page(evidence: Evidence, shown: str = "") -> Markup:
         verdict(evidence),
         warnings(evidence),
         measures(evidence),
+        timers_note(evidence.timers),
         element("p", " ".join(run.programs.remarks()), class_="note explained")
         if run.programs
         else None,

@@ -1,7 +1,9 @@
-"""Small exports of RVTools as CSV files."""
+"""Small exports of RVTools as CSV files, and of Proxmox."""
 
 from __future__ import annotations
 
+import json
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 SERVER = "vc-1.example.org"
@@ -28,3 +30,40 @@ def export(folder: Path, **sheets: str) -> Path:
     for name, text in ({"vHost": HOSTS, "vInfo": VMS} | sheets).items():
         (folder / f"RVTools_tab{name}.csv").write_text(text, encoding="utf-8")
     return folder
+
+
+def sheet(rows: Sequence[Mapping[str, object]]) -> str:
+    """Return ``rows`` as CSV, with a column for each of their keys."""
+    titles = dict.fromkeys(title for row in rows for title in row)
+    lines = [titles, *([str(row.get(title, "")) for title in titles] for row in rows)]
+    return "".join(f"{','.join(line)}\n" for line in lines)
+
+
+def vsphere_export(
+    folder: Path,
+    vms: Sequence[Mapping[str, object]],
+    cluster: Mapping[str, object],
+    hosts: int = 3,
+    **sheets: str,
+) -> Path:
+    """Write one cluster of hosts ``h1``, ... with 64 GiB, and VMs ``vm1``, ... with these cells."""
+    host = {"Cluster": "c", "Speed": 2600, "# Cores": 16, "# Memory": 65536}
+    vm = {"Powerstate": "poweredOn", "CPUs": 1, "Memory": 24576, "Cluster": "c", "Host": "h1"}
+    usual = {
+        "vHost": sheet([{"Host": f"h{k + 1}", **host} for k in range(hosts)]),
+        "vInfo": sheet([{"VM": f"vm{k + 1}", **vm, **own} for k, own in enumerate(vms)]),
+        "vCluster": sheet([{"Name": "c", "HA enabled": True, **cluster}]),
+    }
+    return export(folder / "export", **(usual | sheets))
+
+
+def proxmox_export(folder: Path, vms: Sequence[Mapping[str, object]], nodes: Sequence[str]) -> Path:
+    """Write nodes ``h1``, ... in these states, and VMs ``vm1``, ... with these values."""
+    node = {"type": "node", "maxcpu": 16, "maxmem": 1 << 36}
+    vm = {"type": "qemu", "node": "h1", "status": "running", "maxcpu": 1, "maxmem": 1 << 32}
+    resources = [
+        *({**node, "node": f"h{k + 1}", "status": state} for k, state in enumerate(nodes)),
+        *({**vm, "name": f"vm{k + 1}", **own} for k, own in enumerate(vms)),
+    ]
+    (file := folder / "pve.json").write_text(json.dumps(resources), encoding="utf-8")
+    return file

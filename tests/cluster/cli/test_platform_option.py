@@ -1,0 +1,96 @@
+"""``--platform``, and the line on timers in the answers of commands."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from cluster import Datacenter
+from cluster.cli.main import run
+from cluster.files.datacenter import load
+from cluster.files.datacenter.resolved import resolved_text
+from cluster.tools.chaos import file as experiment_file
+from cluster.tools.chaos.live.experiment import difference
+from fusion.availability.platforms import PLATFORMS
+from fusion.availability.timers import default_timers, timers_of
+
+LAB = """\
+platform: proxmox
+hosts: [{name: "h{}", count: 3, cores: 8, memory: 64GiB}]
+vms: [{name: web, vcpus: 1, memory: 1GiB}]
+"""
+EXPERIMENT = """\
+question: Does it run?
+datacenter: lab.yaml
+platform: fusioncompute
+duration: 5s
+faults: [{kind: host_crash, at: 1s, targets: {names: [h3]}}]
+expectations: [lost_durable_entries == 0]
+clients: [{vms: [web]}]
+"""
+
+
+@pytest.fixture(autouse=True)
+def _files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    Path("lab.yaml").write_text(LAB)
+    Path("try.yaml").write_text(EXPERIMENT)
+
+
+@pytest.mark.parametrize("platform", [*PLATFORMS, "none"])
+def test_defaults_are_no_exception(platform):
+    assert timers_of(load("lab.yaml", replaced={"platform": platform})) == default_timers(platform)
+
+
+@pytest.mark.parametrize(
+    ("keys", "words"),
+    [
+        ({}, "a new master); hosts are assumed to boot in 2m, and guests in 10s"),
+        ({"storage": {"lease": "125s"}}, "a new master); hosts"),
+        ({"storage": {"lease": "90s"}}, "except for storage.lease;"),
+        ({"clusters": [{"name": "c", "quorum": False}]}, "except for quorum;"),
+        ({"vrm": {"needed_for_ha": True}}, "except for vrm.needed_for_ha;"),
+        ({"heartbeat": {"interval": "5m"}}, "except for heartbeat.interval, storage.lease"),
+        ({"platform": "fusioncompute"}, "own (no source for those of FusionCompute was found)"),
+        ({"platform": "none", "storage": {"lease": "30s"}}, "own, except for storage.lease;"),
+    ],
+)
+def test_the_line_names_what_differs_from_the_platform(keys, words):
+    assert words in timers_of(load("lab.yaml", replaced=keys))
+
+
+def test_a_record_keeps_the_platform_of_the_option(capsys):
+    line = default_timers("vsphere")
+    assert run(["sim", "lab.yaml", "--for", "20s", "--platform", "vSphere", "--out", "run"]) == 0
+    assert line in capsys.readouterr().out
+    assert run(["replay", "run", "--json"]) == 0
+    assert json.loads(capsys.readouterr().out)["timers"] == line
+
+
+def test_the_option_wins_over_both_files_and_is_in_every_report(capsys):
+    assert run(["validate", "try.yaml"]) == 0
+    assert default_timers("fusioncompute") in capsys.readouterr().out
+    run(["chaos", "run", "try.yaml", "--platform", "vsphere", "--report", "r", "--junit", "j.xml"])
+    files = [Path(name).read_text() for name in ("r/report.html", "r/report.json", "j.xml")]
+    for text in (capsys.readouterr().out, *files):
+        assert default_timers("vsphere") in text
+        assert "--platform vsphere" in text
+
+
+def test_an_experiment_leaves_a_running_datacenter_of_another_platform_alone():
+    running = load("lab.yaml")
+    assert difference(experiment_file.load("try.yaml", platform="none"), running) == "platform"
+
+
+def test_unknown_platforms_and_states_of_datacenters_are_refused(capsys):
+    Path("state.yaml").write_text(resolved_text(load("lab.yaml")))
+    assert run(["sim", "state.yaml", "--platform", "none"]) == 2
+    assert run(["sim", "lab.yaml", "--platform", "xen"]) == 2
+    assert "'xen' is no platform" in capsys.readouterr().err
+
+
+def test_the_library_replaces_the_platform():
+    with Datacenter.simulate("lab.yaml", platform="none") as dc:
+        assert dc.vms["web"].on_guest_fault == "restart"
