@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from cluster.files.datacenter.loader import CheckedFile
@@ -13,6 +13,7 @@ from cluster.studies.file_columns import estate_of_file
 from cluster.studies.policies import stopping
 from cluster.studies.purchase import fewest_bought
 from cluster.studies.replacement import Replacement, replacements
+from fusion.availability.timers import timers_of
 from fusion.base.shared_reasons import SharedReason, grouped
 from fusion.errors import InvalidInput
 from fusion.policy.launch import place_launch
@@ -107,8 +108,9 @@ def answers(
         replaced = replacements(checked, datacenter, bought, demand_mhz)
     elif FEWEST_HOSTS in questions:
         fewest = [planner.fewest_hosts(cluster, tolerated) for cluster in clusters]
+    basis = _with_power(basis, replaced) if replaced else basis
     return Answers(
-        basis=_with_power(basis, replaced) if replaced else basis,
+        basis=replace(basis, more=(*basis.more, *_on_failures(datacenter, lost, questions))),
         without_room=grouped(launch.why_none),
         losses={
             written: [losses.of(part.name, part.hosts, part.disks) for part in each]
@@ -130,6 +132,21 @@ def answers(
         if FULL_WHEN in questions
         else None,
     )
+
+
+def _on_failures(
+    datacenter: Datacenter, lost: Sequence[str], questions: Sequence[str]
+) -> Iterator[str]:
+    """Yield what the answers assume about failures."""
+    if lost:
+        yield timers_of(datacenter)
+    if FEWEST_HOSTS in questions and any(each.quorum for each in datacenter.clusters):
+        yield "hosts that are not needed are removed: those that are only off count for the quorum"
+    if any(each.restart_ratio for each in datacenter.clusters):
+        if lost:
+            yield "failovers may overfill hosts (restart_ratio); VMs there may become slower"
+        if set(questions) - {OVERSIZED}:
+            yield "reserves for failures overfill no host, although restart_ratio would allow it"
 
 
 def _with_power(basis: Basis, replaced: Mapping[str, Replacement]) -> Basis:

@@ -9,6 +9,7 @@ from typing import NamedTuple
 from cluster.studies.overview import Overview
 from cluster.studies.resource_names import resource_name
 from fusion.base.names import format_names
+from fusion.policy.availability.lost_votes import QUORUM
 from fusion.storage.datastores import DatastoreUse
 from fusion.studies.overview import ClusterOverview
 from fusion.units import format_count
@@ -41,6 +42,8 @@ def format_filling(share: float) -> str:
 
 def after_loss(found: ClusterOverview) -> str:
     """Return the share that VMs take of the scarcest resource after the worst loss of a host."""
+    if found.loss.resource == QUORUM:
+        return "no quorum"
     return format_filling(found.loss.share) if found.survives else "too full"
 
 
@@ -83,7 +86,9 @@ def _without_spare(found: Overview) -> Iterator[Finding]:
     resource = resource_name(worst.loss.resource)
     whose = "its VMs" if len(bad) == 1 else f"VMs of {worst.name}"
     why = f"without {worst.loss.host}, "
-    if not isfinite(share):
+    if worst.loss.resource == QUORUM:
+        why = f"without any one host, {worst.name} loses its quorum; add a vote"
+    elif not isfinite(share):
         why += f"{whose} have no {resource} at all"
     elif share > 1:
         why += f"{whose} need {format_filling(share)} of the {resource}"

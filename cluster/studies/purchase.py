@@ -16,6 +16,7 @@ from cluster.files.datacenter.schema.mistakes import sentences
 from cluster.files.datacenter.schema.readers import Unreadable
 from fusion.arrays import Floats
 from fusion.errors import InvalidInput
+from fusion.policy.availability.lost_votes import fewest_voters
 from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.costs import ROUNDING_MHZ
 from fusion.policy.launch import place_launch
@@ -114,11 +115,12 @@ def fewest_bought(
         for cluster in waiting:
             name = cluster.name
             answer = planner.fewest_hosts(name, losses)
-            last = name in hopeless or tried[name] > 2 * vms[name]
+            most = max(2 * vms[name] + 1, fewest_voters(cluster, losses))
+            last = name in hopeless or tried[name] >= most
             if answer.if_hosts_fail.hosts is not None or last:
                 later = planner.fewest_later(name, monthly, losses) if monthly else {}
                 found[name] = replace(answer, hosts=number[name], later=later)
-            tried[name] = min(4 * tried[name], 2 * vms[name] + 1)
+            tried[name] = min(4 * tried[name], most)
     return [found[cluster.name] for cluster in present.clusters]
 
 

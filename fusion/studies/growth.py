@@ -119,17 +119,17 @@ class GrowingCluster:
         month = fits + 1
         return Outlook(month, "storage" if month >= full_storage else self._limit(month), resources)
 
-    def fewest_hosts(self, losses: int) -> dict[int, Later]:
+    def fewest_hosts(self, losses: int, voters: int = 0) -> dict[int, Later]:
         """Return how few hosts like the present ones, which are alike, are enough after months of
-        growth, also if any ``losses`` of them fail.
+        growth, also if any ``losses`` of them fail, for which the quorum needs ``voters``.
         """
         found = {}
         for month in _LATER if self._count else ():
             units, room = self._units(self._more(month)), self._known.room[:1]
             share = float((units.needs.sum(axis=0) / np.maximum(room[0], _ROUNDING)).max())
-            alike = np.zeros(ceil(1.2 * share) + 4 + losses, dtype=np.int64)
+            alike = np.zeros(max(ceil(1.2 * share) + 4 + losses, voters), dtype=np.int64)
             search = Search(units.on(alike), room[alike])
-            found[month] = Later(search.enough().hosts, search.tolerating(losses).hosts)
+            found[month] = Later(search.enough().hosts, search.tolerating(losses, voters).hosts)
         return found
 
     def _limit(self, month: int) -> str:

@@ -3,6 +3,7 @@
 Standbys take over first. Other VMs are restarted as the VRM restarts them: by priority, with the
 placement policy of their cluster, its rules, and the hosts that admission control keeps spare. VMs
 for which availability is switched off follow, as an operator would start them, then new standbys.
+Nothing starts in a cluster without its quorum, or while it needs management that is down.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ import numpy as np
 from fusion.arrays import Floats, Ints, places, some
 from fusion.base.shared_reasons import SharedReason, grouped
 from fusion.hosts.states import HostState
+from fusion.policy.availability.lost_votes import more_votes, without_quorum
 from fusion.policy.availability.restarts import Waiting, next_turns, rank
 from fusion.policy.costs import ROUNDING_MHZ
 from fusion.policy.launch import Launch
@@ -28,8 +30,8 @@ FAULTY = HOST_STATES.index(HostState.FAULTY)
 
 @dataclass(frozen=True, slots=True)
 class Loss:
-    """Effect of a loss: ``hosts`` that are gone, and the number of VMs that ran on them or lost
-    their disks.
+    """Effect of a loss: ``hosts`` that are gone, and the number of VMs that ran on them, lost their
+    disks, or were reset with their host.
 
     ``left_out`` are those that cannot be restarted; ``by_hand`` is the number of others that an
     operator has to start, and ``without_standby`` that of protected VMs which find no new one. The
@@ -66,6 +68,7 @@ class Losses:
         demand_mhz: Mapping[str, Floats],
     ) -> None:
         self._launch, self._demand_mhz = launch, demand_mhz
+        self._datacenter = datacenter
         self._clusters = {cluster.name: cluster for cluster in datacenter.clusters}
         self._policy = {
             name: policies.get(name) or POLICIES[cluster.placement]
@@ -92,14 +95,19 @@ class Losses:
             for vm in self._running
             if gone and (place := _lost_place(vm, gone))
         }
+        why |= self._without_quorum(lost)
         affected = len({vm.name for vm in on_lost} | why.keys())
         now = _Remaining(self._launch, lost, self._load_mhz, self._demand_mhz)
         for name in why:
             now.stop(name)
         moving = [vm for vm in on_lost if vm.name not in why and not now.take_over(vm.name)]
         by_hand = [vm for vm in moving if not self._is_protected(vm)]
+        if self._datacenter.manager.needed_for_ha:
+            why |= self._without_management(moving, {*why, *(vm.name for vm in moving)})
+            moving = [vm for vm in moving if vm.name not in why]
         why |= self._restart([vm for vm in moving if self._is_protected(vm)], now)
-        why |= self._start(by_hand, now)
+        why |= self._without_management(by_hand, {*why, *(vm.name for vm in by_hand)})
+        why |= self._start([vm for vm in by_hand if vm.name not in why], now)
         unprotected = now.renew_standbys(self._policy, without=why)
         return Loss(
             what=what,
@@ -110,6 +118,28 @@ class Losses:
             by_hand=sum(vm.name not in why for vm in by_hand),
             without_standby=unprotected,
         )
+
+    def _without_quorum(self, lost: Sequence[int]) -> dict[str, str]:
+        """Return the VMs that stay down for lack of votes: those of the ``lost`` hosts, and of the
+        hosts that their watchdogs reset.
+        """
+        why, names, row_of = dict[str, str](), self._launch.hosts.names, self._launch.row_of
+        for cluster in without_quorum(self._datacenter, {names[row] for row in lost}):
+            vms = [vm for vm in self._running if vm.cluster == cluster]
+            reset = {row_of[vm.name] for vm in vms if self._is_protected(vm)}.difference(lost)
+            resets = ", and the watchdog resets its hosts with HA VMs" if reset else ""
+            advice = more_votes(self._datacenter, cluster)
+            text, down = f"cluster {cluster} loses its quorum{resets}; {advice}", reset.union(lost)
+            why |= {vm.name: text for vm in vms if row_of[vm.name] in down}
+        return why
+
+    def _without_management(self, vms: Sequence[VmSpec], down: Collection[str]) -> dict[str, str]:
+        """Return ``vms`` with the reason if all VMs of the VRM are ``down``."""
+        own = [vm for vm in self._datacenter.manager.vms if vm in self._launch.row_of]
+        if not own or any(vm not in down for vm in own):
+            return {}
+        text = f"management is down without {' and '.join(own)}; add a VM elsewhere to vrm.vms"
+        return {vm.name: text for vm in vms}
 
     def _is_protected(self, vm: VmSpec) -> bool:
         return vm.ha and self._clusters[vm.cluster].ha

@@ -8,6 +8,9 @@ from dataclasses import dataclass, replace
 import numpy as np
 
 from fusion.arrays import Ints
+from fusion.policy.availability.lost_votes import QUORUM
+from fusion.policy.availability.quorum import spare_votes
+from fusion.policy.launch import OFF
 from fusion.policy.snapshot import NORMAL
 from fusion.studies.assumed_power import hosts_with_assumed_power
 from fusion.studies.capacity.table import Table, Vm, table
@@ -126,6 +129,9 @@ def _overview(launch: _Launch, cluster: int) -> ClusterOverview:
     filling = Filling(known, host, launch.empty.names)
     fatal = fatal_host(known, host)
     loss = filling.after_loss(launch.empty.state[known.rows] == NORMAL, fatal)
+    on = launch.empty.state[known.rows] != OFF
+    spec = estate.clusters[cluster]
+    lacks_votes = on.sum() > 1 and spare_votes(spec.quorum, len(on), int(on.sum())) < 1
     assumed = estate.vm_load_assumed
     return ClusterOverview(
         name=estate.clusters[cluster].name,
@@ -141,8 +147,9 @@ def _overview(launch: _Launch, cluster: int) -> ClusterOverview:
         memory_load=allocated_bytes / memory_bytes if memory_bytes else 0.0,
         first=filling.of_cluster(in_use),
         fullest_host=filling.of_hosts(in_use),
-        survives=fatal is None and loss.share <= 1,  # other hosts may be too full already
-        loss=loss,
+        # Other hosts may be too full already.
+        survives=fatal is None and loss.share <= 1 and not lacks_votes,
+        loss=replace(loss, resource=QUORUM) if lacks_votes else loss,
         assumed_loads=0 if assumed is None else int(assumed[members].sum()),
         hosts_without_power=int((~sizes.metered[kind]).sum()),
         hosts_with_assumed_power=hosts_with_assumed_power(estate, known.rows),

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from cluster.cli.terminal.text import paragraph
 from cluster.studies.resource_names import limited_by, resource_name
+from fusion.policy.availability.lost_votes import QUORUM
 from fusion.studies.headroom import FewestHosts
 from fusion.units import format_count
 
@@ -31,6 +33,8 @@ def fewest_text(found: FewestHosts, tolerated: int | None, *, new: bool = False)
         return
     if spare is not None:
         failing = f"{spare:,} to tolerate one host failure (N+1)"
+    elif found.voters:
+        failing = "no host failure can be tolerated"
     elif found.at_least_with_a_spare > found.hosts:
         failing = "no host failure can be tolerated: the other hosts could not take the VMs"
     else:
@@ -46,6 +50,7 @@ def _reasoned(found: FewestHosts, tolerated: int, *, new: bool) -> Iterator[str]
     """Yield the number of hosts, what decides about it, and why fewer are not enough."""
     needed, least = found.enough, found.at_least
     if tolerated:
+        found = replace(found, limit=QUORUM) if found.voters else found
         needed, least = found.if_hosts_fail.hosts, found.if_hosts_fail.at_least
     if needed is None and found.hosts == 1:
         yield f"{found.cluster}: it has only one host, so it cannot tolerate a host failure"
@@ -88,6 +93,8 @@ def _further(found: FewestHosts, tolerated: int) -> Iterator[str]:
         ]
         may_fail = f", tolerating the failure of any {_number(tolerated)}" if tolerated else ""
         yield from paragraph(f"hosts needed with this growth: {', '.join(told)}{may_fail}", "  ")
+    if found.voters and tolerated:
+        yield f"  the quorum needs {found.voters:,} hosts if any {_number(tolerated)} may fail"
     if found.storage:
         yield from paragraph(f"with any number of hosts, {found.storage}", "  ")
 

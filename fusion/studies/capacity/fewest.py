@@ -76,14 +76,14 @@ class FewestHosts:
 
         return self._fewest(HostSets(self._units, self._room), [holds], 0)
 
-    def tolerating(self, losses: int) -> Enough:
+    def tolerating(self, losses: int, voters: int = 0) -> Enough:
         """Return the fewest hosts that hold them also if any ``losses`` of them fail at once; ask
-        for those that are ``enough`` first.
+        for those that are ``enough`` first. Their quorum needs so many ``voters``.
         """
         sets = HostSets(self._units, self._room, losses)
         paired = bool((self._units.pair != NOWHERE).any())
         least = self._least + losses if self._few and not paired else 0
-        return self._fewest(sets, self._ways(losses), least)
+        return self._fewest(sets, self._ways(losses), max(least, voters))
 
     def all_hold(self, losses: int = 0) -> bool:
         """Return whether all hosts together hold all units, also if any ``losses`` of them fail."""

@@ -6,12 +6,15 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
+from itertools import count
 from math import comb
 
 import numpy as np
 
 from fusion.arrays import Bools, Ints
-from fusion.policy.launch import Launch
+from fusion.policy.availability.lost_votes import QUORUM
+from fusion.policy.availability.quorum import spare_votes
+from fusion.policy.launch import OFF, Launch
 from fusion.spec import ClusterSpec, HostSpec
 from fusion.studies.capacity.bisection import last
 from fusion.studies.capacity.limits import NO_LIMITS, HostLimits
@@ -52,6 +55,7 @@ class Arrival:
         self.name, self._hosts = cluster.name, hosts
         self._known = table(vms, hosts, cluster, limits)
         self._whole = self._known if limits == NO_LIMITS else table(vms, hosts, cluster)
+        self._cluster, self._on = cluster, hosts.state[self._known.rows] != OFF
         members = self._known.members
         self._wave: Ints = np.array(
             [max(wave_of.get(vm.request.vm, THERE) for vm in each.vms) for each in members],
@@ -110,13 +114,14 @@ class Arrival:
         may_fail = self._survives or wave <= self._last_surviving
         fatal = None if may_fail else self._fatal(wave)
         members = [self._whole.members[unit] for unit in there.tolist()]
+        loss, quorate = filling.after_loss(self.in_use, fatal), self._keeps_quorum(1)
         return Filled(
             cluster=self.name,
             vms=sum(len(each.vms) for each in members if not each.is_standby),
             cpu_load=filling.of_cluster(self.in_use, "processors").share,
             memory_load=filling.of_cluster(self.in_use, "memory").share,
-            loss=filling.after_loss(self.in_use, fatal),
-            survives=may_fail,
+            loss=loss if quorate else replace(loss, resource=QUORUM),
+            survives=may_fail and quorate,
         )
 
     def further_hosts(self, specs: Sequence[HostSpec], *, spare: bool) -> tuple[str, int | None]:
@@ -133,19 +138,21 @@ class Arrival:
         like = int(np.flatnonzero(self._known.rows == usual)[0])
         if self._is_refused:
             return specs[usual].name, None
+        voters = next(more for more in count() if not spare or self._keeps_quorum(1, more))
         if self._survives or (not spare and (self._too_large | (self._host != NOWHERE)).all()):
-            return specs[usual].name, 0
+            return specs[usual].name, voters
         more = further_hosts(self._known.units, self._known.room, self._before, like, spare=spare)
-        return specs[usual].name, more
+        return specs[usual].name, None if more is None else max(more, voters)
 
     def tolerated_hosts(self) -> int:
         """Return how many hosts may fail at once, as far as that is quickly known."""
-        if not self._survives:
+        if not (self._survives and self._keeps_quorum(1)):
             return 0
         units, hosts = self._known.units, len(self._known.rows)
         left, number = self._known.room - units.held(self._host), 1
         while (
             number < min(_MOST_TOLERATED, hosts - 1)
+            and self._keeps_quorum(number + 1)
             and comb(hosts, number + 1) <= _MOST_LOSSES
             and survives(units, self._host, left, number + 1)
         ):
@@ -162,7 +169,15 @@ class Arrival:
         units = self._known.units
         left = self._known.room - units.held(self._host)
         return self._survives and all(
-            replaced(units, self._host, left, lost) is not None for lost in racks.values()
+            self._keeps_quorum(int(self._on[lost].sum()))
+            and replaced(units, self._host, left, lost) is not None
+            for lost in racks.values()
+        )
+
+    def _keeps_quorum(self, losses: int, added: int = 0) -> bool:
+        hosts, on = len(self._on) + added, int(self._on.sum()) + added
+        return (
+            self._cluster.quorum is None or spare_votes(self._cluster.quorum, hosts, on) >= losses
         )
 
     def _there(self, wave: int) -> Ints:
