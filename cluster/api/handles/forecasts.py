@@ -50,6 +50,10 @@ class Forecast(Record):
     spread_s: float
     #: Sentences on how the simulation differs from the datacenter.
     notes: list[str]
+    #: Sentences on lost quorums, resets by watchdogs, and management that is down.
+    causes: list[str]
+    #: Sentence on the platform whose timers were used, and on the boot times.
+    timers: str
 
 
 COMMANDS: dict[str, str] = {}

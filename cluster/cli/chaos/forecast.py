@@ -73,6 +73,8 @@ def show(found: Forecast) -> None:
         print(f"restart times can vary by ±{_seconds(found.spread_s)}")
     for service in found.services:
         print(f"service {service.service}: {_service(service)}")
+    for sentence in filter(None, (*found.causes, found.timers)):
+        print(*paragraph(sentence, indent=2), sep="\n")
 
 
 def _why(effect: VmEffect) -> str:

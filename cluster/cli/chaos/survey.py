@@ -13,7 +13,7 @@ import typer
 
 from cluster.api.values import duration
 from cluster.api.writable_places import check_folder
-from cluster.cli.terminal.options import Datasets, Jobs, Json, RayAddress
+from cluster.cli.terminal.options import Datasets, Jobs, Json, PlatformName, RayAddress
 from cluster.cli.terminal.time_limit import without_interrupts
 from fusion.errors import InvalidInput
 
@@ -81,6 +81,7 @@ def survey(
             "spots.",
         ),
     ] = False,
+    platform: PlatformName = None,
     jobs: Jobs = None,
     ray_address: RayAddress = None,
     datasets: Datasets = None,
@@ -101,17 +102,24 @@ def survey(
 
     if bool(source) == bool(now):
         raise InvalidInput("FILE: write a datacenter file, or else --now and a running datacenter")
+    if now and platform:
+        raise InvalidInput(
+            "--platform: a running datacenter keeps its own; survey its file instead"
+        )
     limit_s = _limit_s(within)
     _check_years(years, verify)
     check_folder(report, "--report")
     if report is not None and compare:
         check_folder(report / CHANGED, "--report")
     options = {"--within": within, "--compare": compare, "--years": f"{years:g}" if years else ""}
+    options["--platform"] = platform or ""
     given = [word for name, value in options.items() if value for word in (name, value)]
     given += ["--verify"] * verify + ["--exact"] * exact
     with file_of_now(now, report) if now else nullcontext(source) as first:
         sources = [first, compare] if compare else [first]
-        designs = [Design.of(each, datasets, Options(exact, verify, years)) for each in sources]
+        designs = [
+            Design.of(each, datasets, Options(exact, verify, years, platform)) for each in sources
+        ]
         began_s = time.monotonic()
         with ray_nodes(ray_address, jobs) as nodes:
             limit_s -= time.monotonic() - began_s

@@ -49,11 +49,15 @@ _GRACE_S = 2.0
 
 @dataclass(frozen=True, slots=True)
 class Options:
-    """Options of surveys: no shortcuts if ``exact``, and so many ``years`` if it ``verifies``."""
+    """Options of surveys: no shortcuts if ``exact``, and so many ``years`` if it ``verifies``.
+
+    ``platform`` replaces that of each file.
+    """
 
     exact: bool = False
     verifies: bool = False
     years: float | None = None
+    platform: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,7 +77,8 @@ class Design:
     @staticmethod
     def of(source: str, datasets: Path | None, options: Options) -> Design:
         """Read ``source``. Raises ``InvalidInput``, and ``Refused`` if not all VMs can start."""
-        loaded = datacenter_file.load(source, datasets=datasets)
+        replaced = {"platform": options.platform} if options.platform else {}
+        loaded = datacenter_file.load(source, datasets=datasets, replaced=replaced)
         for note in notes_on_models(loaded):
             output.note(f"{source}: {note}")
         datacenter = services_of(loaded)
@@ -81,7 +86,7 @@ class Design:
             raise InvalidInput(f"{source}: no services and no running VMs; add VMs")
         if homeless := sentences(vms_without_room(datacenter), "will not start"):
             raise Refused("\n".join(f"{source}: {sentence}" for sentence in homeless))
-        origin = files.Origin(source, datacenter, bool(loaded.services), datasets)
+        origin = files.Origin(source, datacenter, bool(loaded.services), datasets, options.platform)
         return Design(source, datacenter, origin, basis_of(loaded), options)
 
 

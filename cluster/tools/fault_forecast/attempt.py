@@ -11,18 +11,20 @@ from cluster.tools.chaos.settled_datacenter import SettledDatacenter, settled_da
 from cluster.tools.fault_forecast.effects import (
     ServiceEffect,
     VmEffect,
+    causes_of,
     service_effects,
     vm_effects,
 )
 from cluster.tools.fault_forecast.instants import FaultInstants
 from cluster.tools.fault_forecast.present import ActiveFault
-from cluster.tools.fault_forecast.restart_time import restart_time_s
+from cluster.tools.fault_forecast.restart_time import delay_s, restart_time_s
 from fusion.chaos.experiment.evidence import Measurement
 from fusion.chaos.experiment.recovery import all_answered
 from fusion.chaos.experiment.service_outages import SERVICE_GAUGE
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
+from fusion.policy.availability.failover_times import autostart_s
 from fusion.spec import Datacenter
 
 NAME = "forecast"
@@ -46,6 +48,7 @@ class Effects:
     services: tuple[ServiceEffect, ...] = ()
     problem: str = ""
     failed: bool = False
+    causes: tuple[str, ...] = ()
 
     @property
     def restarted_s(self) -> float:
@@ -98,7 +101,8 @@ class Attempt:
     def _simulate(self, phase: float, settled: SettledDatacenter) -> Effects:
         datacenter, faults, fault = self._given
         between_s = max(datacenter.renewal_s, datacenter.heartbeat_interval_s)
-        restarts_s = restart_time_s(datacenter, [fault, *(each.fault for each in faults)])
+        together = [fault, *(each.fault for each in faults)]
+        restarts_s = restart_time_s(datacenter, together)
         waits_s = max((min(each.age_s, restarts_s) for each in faults), default=0.0)
         boots_s = {host.name: host.boot_s for host in datacenter.hosts}
         returns_s = max(boots_s.get(target, 0.0) for target in fault.targets)
@@ -116,6 +120,7 @@ class Attempt:
         planned.append(_planned(NAME, fault, course.began_s, course.healed_s))
         experiment = Experiment(NAME, "", datacenter.name, course.end_s, tuple(planned))
         calm_s = datacenter.lease_s + datacenter.renewal_s
+        calm_s += delay_s(datacenter, together) + autostart_s(datacenter)
         calm_s += course.healed_s + returns_s if fault.lasts_s else course.began_s
         restarting_s = 0.0
 
@@ -139,6 +144,7 @@ class Attempt:
             tuple(vm_effects(run, datacenter, course)),
             tuple(service_effects(run, course)),
             "" if struck.observed else f"the fault has no effect now: {struck.unseen}",
+            causes=tuple(causes_of(run, datacenter, fault)),
         )
 
 

@@ -31,6 +31,8 @@ def document_of(found: Forecast) -> dict[str, Any]:
         ],
         "spread_s": round(found.spread_s, 3),
         "notes": list(found.notes),
+        "causes": list(found.causes),
+        "timers": found.timers,
     }
 
 

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
 from cluster.tools.fault_forecast.instants import FaultInstants
 from fusion.availability.services.outages import Outage
 from fusion.chaos.experiment.evidence import HEALTHY_STATES, ObservedFailover, Run
-from fusion.spec import Datacenter
+from fusion.chaos.experiment.quorum_losses import QuorumLosses
+from fusion.chaos.faults.reach import reach
+from fusion.chaos.faults.schedule import Fault
+from fusion.policy.availability.lost_votes import more_votes, without_quorum
+from fusion.spec import Datacenter, UnprotectedVms
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,11 +68,17 @@ def vm_effects(run: Run, datacenter: Datacenter, course: FaultInstants) -> Itera
     restarts = {each.vm: each for each in run.recoveries if _ended_s(each) > course.began_s}
     silent_s, before = _silences(run, datacenter, course)
     reasons = _reasons(run)
+    kept = _kept(run, datacenter, course)
     down = {
         vm: state
         for vm, state in _down_at(run, course.healed_s).items()
         if state != "unknown" or vm in reasons or vm in silent_s  # else only the VRM lacks it
-    }
+    } | dict.fromkeys(kept, "unknown")
+    quorum = QuorumLosses.of(run.events, course.end_s)
+    voteless = _without_quorum(
+        datacenter, quorum, _down_at(run, min(course.healed_s, run.looks[-1].at_s))
+    )
+    held = datacenter.manager.needed_for_ha and bool(_management(run))
     before |= _down_at(run, course.began_s).keys()
     for planned in datacenter.vms:
         vm = planned.spec.name
@@ -80,10 +90,55 @@ def vm_effects(run: Run, datacenter: Datacenter, course: FaultInstants) -> Itera
             runs_after_s = course.since(ran_s)
             yield VmEffect(vm, host, restart.to_host, runs_after_s, lost_s, already=already)
             continue
-        why = _why_down(restart, down.get(vm, ""), reasons.get(vm, ""))
+        if restart and planned.spec.autostart and (back_s := _back_s(run, vm)) < run.looks[-1].at_s:
+            yield VmEffect(vm, host, host, course.since(back_s), lost_s, already=already)
+            continue
+        reason = reasons.get(vm, "management is down" if held and restart else "")
+        if restart and planned.spec.ha and planned.spec.cluster in voteless:
+            reason = f"cluster {planned.spec.cluster} has no quorum"
+        elif reason and host in quorum.reset:
+            reason = f"the watchdog resets its host; {reason}"
+        why = _why_down(restart, down.get(vm, ""), reason)
         if not why and lost_s == float("inf"):
             why = "it gives no answers"
         yield VmEffect(vm, host, silent_s=lost_s, why=why, already=already)
+
+
+def causes_of(run: Run, datacenter: Datacenter, fault: Fault) -> Iterator[str]:
+    """Yield sentences on lost quorums, on resets, and on management that is down."""
+    quorum = QuorumLosses.of(run.events, float("inf"))
+    if text := str(quorum):
+        lacking = without_quorum(datacenter, reach(fault, datacenter, ()).hosts)
+        yield "; ".join((text, *(more_votes(datacenter, each) for each in lacking)))
+    yield from _management(run)[:1]
+
+
+def _management(run: Run) -> list[str]:
+    return [event.message for event in run.events if event.kind == "vrm.management-down"]
+
+
+def _without_quorum(
+    datacenter: Datacenter, quorum: QuorumLosses, down: Collection[str]
+) -> set[str]:
+    """Return the clusters in which hosts have lost the quorum, and all are ``down``."""
+    lost = {host.cluster for host in datacenter.hosts if host.name in quorum.without_quorum}
+    return lost - {it.cluster for it in datacenter.hosts if it.start and it.name not in down}
+
+
+def _kept(run: Run, datacenter: Datacenter, course: FaultInstants) -> Iterator[str]:
+    """Yield the VMs that stay on a host which seems dead, without a failover."""
+    down = _down_at(run, min(course.healed_s, run.looks[-1].at_s))
+    keeping = {it.name for it in datacenter.clusters if it.unprotected_vms is UnprotectedVms.KEEP}
+    for vm in datacenter.vms:
+        states = down.get(vm.spec.name), down.get(vm.initial_host)
+        if vm.spec.cluster in keeping and states == ("unknown", "faulty"):
+            yield vm.spec.name
+
+
+def _back_s(run: Run, vm: str) -> float:
+    """Return the end of the last period in which ``vm`` did not run."""
+    spans = (it for it in run.states if it.entity == vm and it.state not in HEALTHY_STATES)
+    return max((span.to_s for span in spans), default=float("inf"))
 
 
 def _why_down(restart: ObservedFailover | None, state: str, reason: str) -> str:

@@ -13,6 +13,7 @@ from cluster.tools.fault_forecast.effects import ServiceEffect, VmEffect
 from cluster.tools.fault_forecast.launchable import launchable
 from cluster.tools.fault_forecast.present import Present
 from fusion.availability.services.clients import with_service_clients
+from fusion.availability.timers import timers_of
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
 
@@ -25,7 +26,8 @@ class Forecast:
     """Effects of ``fault``, by VM and by service.
 
     Restarts can take up to ``spread_s`` less or more, by the phase of heartbeats and renewals.
-    ``notes`` are sentences on how the simulation differs from the datacenter.
+    ``notes`` are sentences on how the simulation differs from the datacenter, and ``causes`` on
+    what the fault does to the quorum and to management.
     """
 
     fault: Fault
@@ -33,6 +35,8 @@ class Forecast:
     services: tuple[ServiceEffect, ...]
     spread_s: float = 0.0
     notes: tuple[str, ...] = ()
+    causes: tuple[str, ...] = ()
+    timers: str = ""
 
 
 def forecast(now: Present, fault: Fault) -> Forecast:
@@ -63,6 +67,8 @@ def forecast(now: Present, fault: Fault) -> Forecast:
         usual.services,
         spread_s=(max(times_s) - min(times_s)) / 2,
         notes=(*now.left_out, *notes, *beside),
+        causes=usual.causes,
+        timers=timers_of(datacenter),
     )
 
 

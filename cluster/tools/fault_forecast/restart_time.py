@@ -4,10 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.kinds import FaultKind, FaultSort
+from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.reach import RunningVm, reach
 from fusion.chaos.faults.schedule import Fault
-from fusion.policy.availability.failover_times import failover_bound
+from fusion.policy.availability.failover_times import (
+    failover_bound,
+    isolation_delay_s,
+    reset_s,
+    storage_delay_s,
+)
 from fusion.spec import Datacenter
 from fusion.vms.guest_faults.faults import HANG_DETECTED_S
 
@@ -24,6 +30,8 @@ def restart_time_s(datacenter: Datacenter, faults: Sequence[Fault]) -> float:
     ]
     reached = [reach(fault, datacenter, running) for fault in faults]
     hit = {vm for each in reached for vm in each.vms}
+    if any(cluster.quorum for cluster in datacenter.clusters):  # any host may be reset
+        hit = {vm.name for vm in running}
     struck = {host for each in reached for host in each.hosts}
     left = sum(host.start and host.name not in struck for host in datacenter.hosts)
     bound = failover_bound(
@@ -34,4 +42,19 @@ def restart_time_s(datacenter: Datacenter, faults: Sequence[Fault]) -> float:
         boot_s=max((vm.spec.boot_s for vm in datacenter.vms if vm.spec.name in hit), default=0.0),
     )
     hangs = any(fault.kind is FaultKind.GUEST_HANG for fault in faults)
-    return bound.total_s + (HANG_DETECTED_S if hangs else 0.0) + MARGIN_S
+    return (
+        bound.total_s + (HANG_DETECTED_S if hangs else 0.0) + delay_s(datacenter, faults) + MARGIN_S
+    )
+
+
+def delay_s(datacenter: Datacenter, faults: Sequence[Fault]) -> float:
+    """Return by how much the responses to ``faults`` can outlast a lease."""
+    delays_s = [0.0, reset_s(datacenter) - datacenter.lease_s]
+    for fault in faults:
+        planes = fault.parameters.planes if isinstance(fault.parameters, LinkFault) else ()
+        of_uplinks = fault.kind.spec.sort is FaultSort.UPLINK
+        if of_uplinks or "management" in planes:
+            delays_s.append(isolation_delay_s(datacenter))
+        if of_uplinks or "storage" in planes:
+            delays_s.append(storage_delay_s(datacenter))
+    return max(delays_s)

@@ -8,6 +8,7 @@ from cluster.tools.survey.rates import THE_FILE
 from cluster.tools.survey.services import Basis
 from cluster.tools.survey.sources import FailureRate
 from fusion.availability.services.spec import vms_of
+from fusion.availability.timers import timers_of
 from fusion.base.names import format_names
 from fusion.chaos.experiment.formatting import format_count
 from fusion.spec import Datacenter
@@ -23,6 +24,7 @@ def assumptions_of(
     return (
         "Downtime is for an average year, starting from the initial placement of the VMs. Its "
         "range is a 90 % confidence interval, which reflects the uncertainty of the failure rates.",
+        f"The {timers_of(datacenter)}.",
         *_services(datacenter, basis),
         *_rates(rates),
         *_single_parts(datacenter),
@@ -62,4 +64,9 @@ def _single_parts(datacenter: Datacenter) -> Iterator[str]:
         yield (
             "All volumes are assumed to be on one array without a standby, since the file names "
             "no second one."
+        )
+    if datacenter.hosts_per_actor > 1 and any(each.quorum for each in datacenter.clusters):
+        yield (
+            f"Up to {datacenter.hosts_per_actor} hosts share a process: they hang and are isolated "
+            "together, and always have each other's votes. Write hosts_per_actor: 1 to separate them."
         )

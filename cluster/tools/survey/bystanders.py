@@ -13,8 +13,8 @@ from cluster.roles.vm_locations import VmLocation
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.survey.failures import Failure
 from cluster.tools.survey.harm import Case
+from cluster.tools.survey.side_effects import also_concerned, struck_hosts
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.hosts.chassis import chassis_of
 from fusion.spec import ClientSpec, Datacenter
 from fusion.vms.guest.client_log import Outcome
 
@@ -42,10 +42,12 @@ class Bystanders:
         self._world = world
         failures = [failure for _, failure in case.failures]
         self._dying = {each.part.name for each in failures if each.kind is FaultKind.ARRAY_CRASH}
+        hosts = {host for each in failures for host in struck_hosts(datacenter, each)}
         if rough:
             failures = [each for each in failures if each.kind is FaultKind.ARRAY_NODE_CRASH]
-        self._hosts = {host for each in failures for host in _hosts_of(datacenter, each)}
+        self._hosts = also_concerned(datacenter, hosts).union(() if rough else hosts)
         struck = {each.part.name for each in failures if each.part.role == "VM"}
+        struck.update(datacenter.manager.vms)
         arrays = {array for each in failures for array in _arrays_of(datacenter, each)}
         arrays.update(_busy_arrays(datacenter))
         #: Arrays of each bystander, by its name. The first one has its ledger.
@@ -77,20 +79,6 @@ class Bystanders:
 
     def _any_dead(self, arrays: Collection[str]) -> bool:
         return any(self._world.array_process(each) is None for each in self._dying & {*arrays})
-
-
-def _hosts_of(datacenter: Datacenter, failure: Failure) -> Iterator[str]:
-    """Yield the hosts that ``failure`` strikes: a whole process, unless it is a death."""
-    role, name = failure.part.role, failure.part.name
-    if failure.deadly:
-        for each in datacenter.hosts:
-            if (role, name) in (("host", each.name), ("rack", each.rack)):
-                yield each.name
-    elif role in ("host", "uplink", "switch"):
-        host = name.rpartition(".")[0] if role == "uplink" else name
-        for chassis in chassis_of(datacenter):
-            names = [each.name for each in chassis.hosts]
-            yield from names if role == "switch" or host in names else ()
 
 
 def _arrays_of(datacenter: Datacenter, failure: Failure) -> Iterator[str]:

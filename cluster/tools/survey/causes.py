@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Sequence, Set
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cache
 from itertools import product
 
@@ -20,15 +20,20 @@ from cluster.tools.survey.harm import FIRST_S, Harm
 from cluster.tools.survey.moves import NO_SHIFT, NO_SHIFTS, Shift, Shifts
 from cluster.tools.survey.outlook import Outlook
 from cluster.tools.survey.rates import YEAR_S, Rate, drawn_s, rates_of
+from cluster.tools.survey.side_effects import struck_hosts
 from cluster.tools.survey.survey import Measured
 from fusion.base.seeds import generator
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.spec import Datacenter
+from fusion.policy.availability.failover_times import isolation_delay_s, storage_delay_s
+from fusion.spec import ClusterSpec, Datacenter
 
 Floats = NDArray[np.float64]
 
 #: Different times until a repair, which stand for all.
 REPAIRS = 500
+
+#: Longest time that an operator who has come needs to reboot a guest, beside its boot.
+_REBOOT_S = 60.0
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -93,9 +98,43 @@ def costs_of(
             # It is detected at once, unlike a guest that hangs.
             boots_s = np.full(REPAIRS, _boot_s(datacenter, failure.part.name))
             found[service] = _costs(harm, boots_s, math.inf, shift)
+        elif failure.kind is FaultKind.GUEST_HANG:
+            # No trial repairs it, so its time after the repair is only the length of the run.
+            after_s = min(harm.after_s, _REBOOT_S + _boot_s(datacenter, failure.part.name))
+            helped = replace(harm, after_s=after_s)
+            found[service] = _costs(helped, np.full(REPAIRS, repair_s), heals_within_s, shift)
+        elif harm.resets:
+            found[service] = _with_resets(
+                datacenter, failure, harm, np.full(REPAIRS, repair_s), shift
+            )
         else:
             found[service] = _costs(harm, np.full(REPAIRS, repair_s), heals_within_s, shift)
     return found
+
+
+def _with_resets(
+    datacenter: Datacenter, failure: Failure, harm: Harm, repair_s: Floats, shift: Shift
+) -> Floats:
+    """Return the costs of a failure after which watchdogs reset hosts.
+
+    Only votes that return before the reset prevent it. Later, the hosts have to boot in any case.
+    """
+    clusters = _clusters_of(datacenter, failure)
+    watchdogs_s = {each.name: each.quorum.watchdog_s for each in clusters if each.quorum}
+    watchdog_s = min(watchdogs_s.values(), default=0.0)
+    boot_s = max((it.boot_s for it in datacenter.hosts if it.cluster in watchdogs_s), default=0.0)
+    if failure.deadly:  # the boot of the dead host is a part of the time after the repair
+        least_s = np.where(repair_s + boot_s < watchdog_s, 0.0, watchdog_s + datacenter.renewal_s)
+        return _costs(harm, np.maximum(repair_s, least_s), 0.0, shift)
+    spared = _costs(replace(harm, after_s=0.0), repair_s, watchdog_s, shift)
+    reset = _costs(harm, np.maximum(repair_s, watchdog_s + boot_s), 0.0, shift)
+    return np.where(repair_s < watchdog_s, spared, reset)
+
+
+def _clusters_of(datacenter: Datacenter, failure: Failure) -> tuple[ClusterSpec, ...]:
+    hosts = set(struck_hosts(datacenter, failure))
+    names = {host.cluster for host in datacenter.hosts if host.name in hosts}
+    return tuple(each for each in datacenter.clusters if each.name in names)
 
 
 def _costs(harm: Harm, repair_s: Floats, heals_within_s: float, shift: Shift) -> Floats:
@@ -125,8 +164,12 @@ def _heals_within_s(datacenter: Datacenter, failure: Failure) -> float:
     """
     if failure.deadly or not failure.kind.spec.has_duration:
         return 0.0
-    on_host = failure.part.role == "host"
-    return datacenter.lease_s - datacenter.renewal_s if on_host else math.inf
+    if failure.part.role != "host":
+        return math.inf
+    ours = replace(datacenter, clusters=_clusters_of(datacenter, failure))
+    delay_s = storage_delay_s(ours) if failure.cuts_storage else isolation_delay_s(ours)
+    is_cut = failure.kind is FaultKind.PARTITION
+    return max(datacenter.lease_s - datacenter.renewal_s, delay_s if is_cut else 0.0)
 
 
 def _boot_s(datacenter: Datacenter, vm: str) -> float:

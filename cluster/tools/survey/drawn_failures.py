@@ -116,6 +116,8 @@ def _fault(drawn: DrawnFailure, parties: Parties, from_s: float) -> Fault:
     parameters = failure.parameters
     if isinstance(parameters, LinkFault):
         peers = tuple(name for name in parties.all_of(ENDS) if name not in targets)
+        if failure.peers is not None:
+            peers = candidates(failure.peers, ENDS, parties)
         parameters = replace(parameters, peers=peers)
     lasts_s = round(drawn.repair_s, 3) if kind.spec.has_duration else 0.0
     return Fault(kind, round(from_s + drawn.at_s, 3), lasts_s, targets, parameters)

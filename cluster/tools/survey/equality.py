@@ -10,7 +10,9 @@ from hashlib import sha256
 
 from cluster.tools.survey.failures import Failure, Part
 from cluster.tools.survey.outlook import Outlook, Room
+from cluster.tools.survey.side_effects import armed_hosts
 from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec, vms_of
+from fusion.hosts.chassis import chassis_of
 from fusion.policy.balancing.settings import Rule, RuleKind
 from fusion.spec import Constant, Datacenter, VmSpec, Vnic
 from fusion.vms.guest_faults.faults import GuestFaultResponse
@@ -94,10 +96,11 @@ class Equality:
             yield Part("VM", name), sign
         racks: dict[str, list[str]] = {}
         bare: dict[str, str] = {}
+        duties = _duties(datacenter, self._placement)
         for host in datacenter.hosts:
             plain = replace(host, name="", rack="")
             bound = [rule.name for rule in self._rules if _named(host.name, rule.hosts)]
-            bare[host.name] = repr((plain, bound, host.name in self._pinned))
+            bare[host.name] = repr((plain, bound, host.name in self._pinned, duties[host.name]))
             racks.setdefault(host.rack, []).append(host.name)
             yield self._sign(Part("host", host.name), [host.name], bare)
         for rack, hosts in racks.items():
@@ -110,9 +113,11 @@ class Equality:
                     on.setdefault(Part("array", home), []).append(vm.name)
                 for home in dict.fromkeys(volume.datastore for volume in vm.volumes):
                     on.setdefault(Part("datastore", home), []).append(vm.name)
+        managing = [vm for vm in self._outlook.specs.values() if vm.name in datacenter.manager.vms]
         for array in datacenter.arrays:
             part, plain_array = Part("array", array.name), replace(array, name="", datastores=())
-            yield part, repr((plain_array, self._add(part, on.get(part, ()))))
+            of_vrm = [vm.name for vm in managing if array.name in vm.arrays]
+            yield part, repr((plain_array, of_vrm, self._add(part, on.get(part, ()))))
             for datastore in array.datastores:
                 part = Part("datastore", datastore.name)
                 yield part, repr((datastore.capacity_bytes, self._add(part, on.get(part, ()))))
@@ -191,6 +196,21 @@ class Equality:
         card = part.name.rpartition(".")[2]
         sign = self._signs.get(_carrier(part)) if part.role == "uplink" else None
         return f"{card} {sign}" if sign else ""
+
+
+def _duties(datacenter: Datacenter, placement: Mapping[str, str]) -> dict[str, object]:
+    """Return what else sets hosts apart: an armed watchdog, VMs of the VRM, and the votes that are
+    lost with the links of their process.
+    """
+    armed, found = armed_hosts(datacenter, placement), dict[str, object]()
+    voting = {cluster.name for cluster in datacenter.clusters if cluster.quorum}
+    for chassis in chassis_of(datacenter):
+        voters = (it for it in chassis.hosts if it.cluster in voting and it.start)
+        votes = sorted(Counter((it.cluster, it.name in armed) for it in voters).items())
+        for host in chassis.hosts:
+            managing = [vm for vm in datacenter.manager.vms if placement.get(vm) == host.name]
+            found[host.name] = host.name in armed, managing, votes
+    return found
 
 
 def _cards(vm: VmSpec) -> tuple[Vnic, ...]:

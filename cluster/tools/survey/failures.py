@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from fusion.availability.platforms import NO_PLATFORM
 from fusion.availability.services.spec import ServiceSpec
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.spec import PlannedFault, Selector
@@ -13,8 +14,11 @@ from fusion.chaos.faults.kinds import PartyRole
 from fusion.chaos.faults.parameters import DatastoreFill, LinkCut, Parameters, WrongVlan
 from fusion.spec import Datacenter
 
+#: Role of the network over which hosts reach each other and the VRM.
+NETWORK = "management network"
+
 #: What an isolated host has lost. Storage has a network of its own; a host without it is dead.
-_NETWORK = ("management", "migration", "service")
+_PLANES = ("management", "migration", "service")
 
 #: Mistakes of operators with the ports of a VM.
 _MISTAKES = {
@@ -45,6 +49,7 @@ class Failure:
     kind: Kind
     targets: Selector
     parameters: Parameters = None
+    peers: Selector | None = None  # other ends of links; None: all but the targets
 
     def __str__(self) -> str:
         return f"{self.part} {self.words}"
@@ -56,20 +61,31 @@ class Failure:
         """
         return self.kind in _DEATHS
 
+    @property
+    def cuts_storage(self) -> bool:
+        return isinstance(self.parameters, LinkCut) and self.parameters.planes == ("storage",)
+
     def planned(self, at_s: float, lasts_s: float) -> PlannedFault:
         """Return the fault for an experiment in which it lasts ``lasts_s``."""
         name = f"{self} at {at_s:g}".replace(" ", "-")
         lasts_s = lasts_s if self.kind.spec.has_duration else 0.0
-        return PlannedFault(name, self.kind, at_s, lasts_s, self.targets, None, self.parameters)
+        return PlannedFault(
+            name, self.kind, at_s, lasts_s, self.targets, self.peers, self.parameters
+        )
 
 
 def failures_of(datacenter: Datacenter, services: tuple[ServiceSpec, ...]) -> Iterator[Failure]:
     """Yield every single failure that is possible, deaths first."""
     yield from _deaths(datacenter)
+    if datacenter.platform != NO_PLATFORM or any(
+        each.quorum or each.isolation_delay_s is not None for each in datacenter.clusters
+    ):
+        cut, hosts = LinkCut(planes=("management",)), Selector(role="host")
+        yield Failure(Part(NETWORK), "is down", Kind.PARTITION, hosts, cut, Selector(names=("*",)))
     for host in datacenter.hosts:
         part, one = Part("host", host.name), Selector(names=(host.name,))
         yield Failure(part, "hangs", Kind.HOST_HANG, one)
-        yield Failure(part, "is isolated", Kind.PARTITION, one, LinkCut(planes=_NETWORK))
+        yield Failure(part, "is isolated", Kind.PARTITION, one, LinkCut(planes=_PLANES))
         if datacenter.arrays:
             cut = LinkCut(planes=("storage",))
             yield Failure(part, "loses storage", Kind.PARTITION, one, cut)

@@ -24,13 +24,14 @@ class Origin:
     """Datacenter of a survey, and where it came from.
 
     ``named``: its file names the services; otherwise the survey derived them. ``datasets`` is the
-    folder with its traces, if they are not beside the file.
+    folder with its traces, if they are not beside the file. ``platform`` has replaced its own.
     """
 
     source: str
     datacenter: Datacenter
     named: bool = True
     datasets: Path | None = None
+    platform: str | None = None
 
     def tree(self, folder: Path) -> dict[str, Any]:
         """Return the keys that give an experiment in ``folder`` the same datacenter.
@@ -42,6 +43,8 @@ class Origin:
         tree: dict[str, Any] = place or {"scenario": self.source}
         if self.datasets is not None:
             tree["datasets"] = _relative(self.datasets, folder)
+        if self.platform is not None:
+            tree["platform"] = self.platform
         if not self.named:
             tree["services"] = [service_entry(service) for service in self.datacenter.services]
         return {**tree, "clients": self._clients(), "seed": self.datacenter.seed}

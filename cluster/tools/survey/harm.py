@@ -10,6 +10,7 @@ from enum import IntEnum
 from cluster.tools.survey.failures import Failure
 from fusion.availability.services.outages import Outage, Step
 from fusion.chaos.experiment.evidence import ObservedFailover, Run
+from fusion.chaos.experiment.quorum_losses import QuorumLosses
 from fusion.chaos.experiment.spec import PlannedFault
 from fusion.chaos.experiment.verdict import explain_unapplied
 from fusion.chaos.faults.kinds import FaultKind
@@ -81,7 +82,7 @@ class Harm:
     ``lost_s`` is lost until a repair ``lasted_s`` after the last failure, and ``after_s`` after it.
     ``stuck`` is the share of users without an answer just before the repair: these wait for it,
     however long it takes, because of the group ``waits_for``. If some ``stay_down``, the repair
-    does not help them.
+    does not help them. ``resets``: a watchdog has reset a host.
     """
 
     lost_s: float
@@ -92,9 +93,10 @@ class Harm:
     lasted_s: float = 0.0
     waits_for: str = ""
     stay_down: bool = False
+    resets: bool = False
 
     @staticmethod
-    def of(outage: Outage, case: Case) -> Harm:
+    def of(outage: Outage, case: Case, *, resets: bool = False) -> Harm:
         repair_s = case.repair_s
         stuck = outage.within(repair_s - 2.0, repair_s - 1.0)
         after_s = outage.within(repair_s, case.end_s) if stuck else 0.0
@@ -117,6 +119,7 @@ class Harm:
             case.restart_s,
             waits_for,
             stay_down=bool(stuck and outage.within(case.end_s - 2.0, case.end_s - 1.0)),
+            resets=resets,
         )
 
     def until_repair(self, lasts_s: float) -> float:
@@ -143,6 +146,7 @@ class Result:
     problem: str = ""
     rearranged: bool = False
     method: Method = Method.EXACT
+    quorum: QuorumLosses = field(default_factory=QuorumLosses)  # before the repair
 
     @staticmethod
     def of(case: Case, run: Run) -> Result:
@@ -154,15 +158,20 @@ class Result:
         # A part that is off or down already is harmless, but a refused fault is no evidence.
         refused = [it for it in lasting[:1] if not it.observed and it.ended_s == it.began_s]
         found = {each.name: each.at_worst for each in run.services}
+        quorum = QuorumLosses.of(run.events, case.repair_s)
         return Result(
             case,
-            {name: Harm.of(outage, case) for name, outage in found.items()},
+            {
+                name: Harm.of(outage, case, resets=bool(quorum.reset))
+                for name, outage in found.items()
+            },
             run.recoveries,
             _silent(run, case.repair_s - 1.5),
             dict(_waits(run)),
             run.outcomes.get("lost_durable_entries", 0.0),
             run.aborted or "; ".join(run.violations[:1]) or explain_unapplied(refused),
             bool(run.migrations) or any(each.from_s for each in run.protection),
+            quorum=quorum,
         )
 
 

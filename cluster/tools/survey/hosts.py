@@ -8,7 +8,9 @@ from dataclasses import replace
 import numpy as np
 from numpy.typing import NDArray
 
+from cluster.tools.survey.side_effects import stranded
 from fusion.hosts.states import HostState
+from fusion.policy.availability.overfilling import overfill
 from fusion.policy.availability.restarts import rank
 from fusion.policy.balancing.balance import TOLERANCES
 from fusion.policy.balancing.settings import Automation
@@ -26,6 +28,8 @@ class Hosts:
 
     def __init__(self, datacenter: Datacenter, placement: Mapping[str, str]) -> None:
         launch = place_launch(datacenter, {})
+        self._datacenter = datacenter
+        self._strands = any(it.quorum for it in datacenter.clusters) or bool(datacenter.manager.vms)
         self._requests = launch.requests
         # Restarts use spare hosts, too.
         self._now = replace(launch.empty, kept_back=np.zeros_like(launch.empty.kept_back))
@@ -60,8 +64,10 @@ class Hosts:
 
     def hit(self, dead: frozenset[str]) -> tuple[list[str], list[str]]:
         """Return the VMs on hosts that die, and those among them that no other host can take."""
+        waiting = self._stranded(dead)
+        dead |= waiting
         before = {vm: row for vm, row in self._row_of.items() if self._now.names[row] in dead}
-        homeless = self._restart(dead)
+        homeless = self._restart(dead, waiting)
         for vm, row in before.items():
             if vm in self._row_of:
                 self._take(vm)
@@ -70,7 +76,8 @@ class Hosts:
 
     def fail(self, dead: Sequence[str]) -> None:
         """Restart the VMs of ``dead`` elsewhere, or there after the repair; then balance loads."""
-        for vm, row in self._restart(frozenset(dead)).items():
+        waiting = self._stranded(frozenset(dead))
+        for vm, row in self._restart(waiting.union(dead), waiting).items():
             if vm in self._bound or not self._place(vm):
                 self._put(vm, row)
         for rows, tolerance in self._balanced:
@@ -97,9 +104,14 @@ class Hosts:
             self._take(vm)
             self._put(vm, int(empty))
 
-    def _restart(self, dead: frozenset[str]) -> dict[str, int]:
+    def _stranded(self, dead: frozenset[str]) -> frozenset[str]:
+        return frozenset(
+            stranded(self._datacenter, self.placement(), dead) if self._strands else ()
+        )
+
+    def _restart(self, dead: frozenset[str], waiting: frozenset[str]) -> dict[str, int]:
         """Restart the VMs of ``dead`` elsewhere. Return those that wait for the repair, and the row
-        of their host.
+        of their host. All those of the hosts ``waiting`` do.
         """
         rows = [self._row[name] for name in dead]
         hit = {vm: row for vm, row in self._row_of.items() if row in rows}
@@ -110,7 +122,7 @@ class Hosts:
         homeless = {
             vm: hit[vm]
             for vm in sorted(hit, key=self._rank.__getitem__)
-            if vm in self._bound or not self._place(vm)
+            if vm in self._bound or self._now.names[hit[vm]] in waiting or not self._place(vm)
         }
         self._now.state[rows] = states
         return homeless
@@ -118,6 +130,8 @@ class Hosts:
     def _place(self, vm: str) -> bool:
         request = self._requests[vm]
         [decision] = place_all([request], self._now, self._policies[request.cluster])
+        if decision.host is None and self._now.restart_memory_bytes is not None:
+            decision = overfill(request, self._now, self._policies[request.cluster])
         if decision.host is None:
             return False
         self._put(vm, self._row[decision.host])

@@ -30,6 +30,7 @@ def staying_down(survey: Survey) -> dict[str, str]:
     with_ha = {cluster.name for cluster in survey.run.datacenter.clusters if cluster.ha}
     specs = survey.outlook.specs
     unprotected = {vm for vm, spec in specs.items() if not (spec.ha and spec.cluster in with_ha)}
+    unprotected -= {vm for vm, spec in specs.items() if spec.autostart}
     for name in survey.outlook.broken(unprotected):
         vms = [vm for vm in vms_of(with_needed(name, survey.run.services)) if vm in unprotected]
         found[name] = (
@@ -60,9 +61,12 @@ def untried_pairs_s(survey: Survey) -> dict[str, float]:
     for cause in causes_of(datacenter, pairs):
         with_any_s[cause.service] += cause.seconds
 
+    # Any two hosts may take the quorum with them.
+    depends_on_all = any(cluster.quorum for cluster in datacenter.clusters)
+
     def stands_on(failure: Failure, vms: tuple[str, ...]) -> bool:
         carried = (outlook.carries(failure, vm, survey.run.placement) for vm in vms)
-        return not outlook.hosts_of(failure) or any(carried)
+        return depends_on_all or not outlook.hosts_of(failure) or any(carried)
 
     found = {}
     for service in services:

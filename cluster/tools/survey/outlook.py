@@ -8,6 +8,7 @@ from fnmatch import fnmatchcase
 import numpy as np
 
 from cluster.tools.survey.failures import Failure
+from cluster.tools.survey.side_effects import stranded
 from fusion.availability.services.spec import in_order
 from fusion.policy.balancing.settings import Rule, RuleKind, Strength
 from fusion.policy.bounds import Bounds
@@ -24,9 +25,10 @@ class Room:
 
     def __init__(self, outlook: Outlook, placement: Mapping[str, str]) -> None:
         self.placement = placement
+        self._datacenter = outlook.datacenter
         self._specs, self._allowed = outlook.specs, outlook.allowed
         self._rows = {host.name: row for row, host in enumerate(outlook.datacenter.hosts)}
-        self._free = np.array([host.vm_memory_bytes for host in outlook.datacenter.hosts])
+        self._free = np.array([host.restart_memory_bytes for host in outlook.datacenter.hosts])
         self._vms: dict[str, list[str]] = {}
         for vm, host in placement.items():
             self._free[self._rows[host]] -= self._specs[vm].memory_bytes
@@ -36,8 +38,11 @@ class Room:
         return [vm for host in sorted(hosts) for vm in self._vms.get(host, ())]
 
     def homeless(self, dead: Iterable[str]) -> set[str]:
-        """Return the VMs of ``dead`` hosts that fit on no other one, roughly as HA places them."""
-        hosts, free, found = set(dead), self._free.copy(), set[str]()
+        """Return the VMs of ``dead`` hosts that fit on no other one, roughly as HA places them,
+        and all that nothing restarts for lack of a quorum or of management.
+        """
+        hosts, free = set(dead), self._free.copy()
+        found = set(self.vms_on(stranded(self._datacenter, self.placement, hosts)))
         free[[self._rows[host] for host in hosts]] = -1
         lost = self.vms_on(hosts)
         for vm in sorted(lost, key=lambda vm: _ORDER.index(self._specs[vm].restart_priority)):
@@ -127,6 +132,9 @@ class Outlook:
         """
         ours, theirs = self.hosts_of(first), self.hosts_of(second)
         vms = [room.vms_on(hosts) for hosts in (ours, theirs)]
+        manages = any(vm in each for vm in self.datacenter.manager.vms for each in vms)
+        if manages or stranded(self.datacenter, room.placement, ours | theirs):
+            return False
         left = len(self.datacenter.hosts) - len(ours | theirs)
         needing = [{name for vm in each for name in self._needing.get(vm, ())} for each in vms]
         many = PLENTY * sum(map(len, vms)) <= left

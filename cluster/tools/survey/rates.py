@@ -9,7 +9,7 @@ from functools import cache
 import numpy as np
 from numpy.typing import NDArray
 
-from cluster.tools.survey.failures import Failure
+from cluster.tools.survey.failures import NETWORK, Failure
 from fusion.base.seeds import generator
 from fusion.chaos.faults.distributions import Duration, Fixed, LogNormal
 from fusion.chaos.faults.kinds import FaultKind as Kind
@@ -53,7 +53,7 @@ _BIRKE = "Birke et al., DSN 2014"
 _VISHWANATH = "Vishwanath and Nagappan, SoCC 2010"
 _HALF_AN_HOUR = LogNormal(30 * MINUTE_S, 1.0)
 
-#: Defaults by kind of fault, and for racks and hosts that lose their storage.
+#: Defaults by kind of fault, and for racks, the management network, and hosts that lose their storage.
 #: docs/reference/failure-rates.md has the figures behind them.
 DEFAULTS: Mapping[str, Sequence[Rate]] = {
     each[0].kind: each
@@ -65,6 +65,7 @@ DEFAULTS: Mapping[str, Sequence[Rate]] = {
         (Rate(_RACK, 0.1, LogNormal(50 * MINUTE_S, 1.0), 3.0, "Ford et al., OSDI 2010"),),
         (Rate(Kind.HOST_HANG, 0.05, _HALF_AN_HOUR, 5.0, ASSUMED),),
         (Rate(Kind.PARTITION, 0.05, _HALF_AN_HOUR, 5.0, ASSUMED),),
+        (Rate(NETWORK, 0.05, _HALF_AN_HOUR, 5.0, "assumed: as a physical switch"),),
         (Rate(_STORAGE, 0.05, _HALF_AN_HOUR, 5.0, ASSUMED),),
         (Rate(Kind.ARRAY_CRASH, 0.1, _HALF_AN_HOUR, 5.0, "assumed: available for 99.999 %"),),
         (Rate(Kind.ARRAY_HANG, 0.1, LogNormal(1 * MINUTE_S, 1.0), 5.0, ASSUMED),),
@@ -93,6 +94,8 @@ ALIKE: Mapping[str, Sequence[Kind]] = {
 
 def rates_of(datacenter: Datacenter, failure: Failure) -> Sequence[Rate]:
     """Return the rates of ``failure``: those of the file for each kind that it names."""
+    if failure.part.role == NETWORK:  # partitions of the file are those of single hosts
+        return DEFAULTS[NETWORK]
     plan, name = datacenter.failure_rates or FaultPlan(), _name_of(failure)
     found: list[Rate] = []
     for kind in (failure.kind, *ALIKE.get(name, ())):
@@ -106,8 +109,7 @@ def rates_of(datacenter: Datacenter, failure: Failure) -> Sequence[Rate]:
 def _name_of(failure: Failure) -> str:
     if failure.part.role == "rack":
         return _RACK
-    cut = failure.parameters
-    return _STORAGE if isinstance(cut, LinkCut) and cut.planes == (_STORAGE,) else failure.kind
+    return _STORAGE if failure.cuts_storage else failure.kind
 
 
 def _planned(

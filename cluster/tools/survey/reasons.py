@@ -7,12 +7,14 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
-from cluster.tools.survey.failures import Failure, Part
+from cluster.tools.survey.failures import NETWORK, Failure, Part
 from cluster.tools.survey.harm import Result, ended_s
 from cluster.tools.survey.outlook import Outlook
+from cluster.tools.survey.side_effects import lost_voters
 from fusion.availability.services.spec import ServiceGroup, ServiceSpec
 from fusion.base.names import format_names
 from fusion.chaos.faults.kinds import FaultKind
+from fusion.policy.availability.lost_votes import without_quorum
 from fusion.spec import Datacenter, IsolationResponse, RestartPriority, StorageFault, VmSpec
 
 #: Time that a VM waits for others to restart before that is worth a word.
@@ -28,12 +30,16 @@ class Sort(StrEnum):
     """Sorts of weaknesses, by what would help."""
 
     ONE_RACK = "one rack"  # all hosts of a cluster are in it
+    NETWORK = "management network"  # without it, all hosts stop their VMs
+    NO_QUORUM = "no quorum"
+    MANAGEMENT = "management"  # it is down with the VMs of the VRM, and restarts need it
     TOGETHER = "together"  # VMs that replace each other are on one host, or in one rack
     ONE_ARRAY = "one array"  # or they are on one array
     NO_HOST = "no host"  # no other host suits the VM, however empty it is
     NONE_LEFT = "none left"  # all hosts of a cluster have failed
     NO_ROOM = "no room"
     PRIORITY = "priority"  # others take the room first
+    WATCHDOG = "watchdog"  # it resets a host with VMs that nothing restarts
     HA = "ha"  # it is off
     QUEUE = "queue"  # others restart first
     STORAGE_FAULT = "storage fault"
@@ -67,6 +73,7 @@ class Reasons:
         self, datacenter: Datacenter, outlook: Outlook, placement: Mapping[str, str]
     ) -> None:
         self._datacenter = datacenter
+        self._manager = datacenter.manager
         self._outlook = outlook
         self._placement = placement
         self._specs = {planned.spec.name: planned.spec for planned in datacenter.vms}
@@ -97,7 +104,7 @@ class Reasons:
         if not found:
             return Reason(Sort.OTHER, str(group), f"{result.case}, and nothing replaces it")
         reason = min(found, key=lambda each: list(Sort).index(each.sort))
-        if reason.sort is Sort.ONE_RACK:
+        if reason.sort in (Sort.ONE_RACK, Sort.NETWORK, Sort.NO_QUORUM, Sort.MANAGEMENT):
             return reason
         if reason.about in group.vms:  # what helps one VM of a group helps all
             reason = replace(reason, about=str(group))
@@ -122,12 +129,15 @@ class Reasons:
         host = self._placement.get(vm, "")
         cluster = self._clusters[self._specs[vm].cluster]
         ran = recovery is not None and ended_s(recovery) < result.case.repair_s
-        if recovery is not None and ran and recovery.to_host not in self._dead(result):
+        down = self._dead(result) | result.quorum.reset
+        if recovery is not None and ran and recovery.to_host not in down:
             text = f"{vm} runs again on {recovery.to_host}, where its users do not reach it"
             return Reason(Sort.UNREACHABLE, vm, text)
         if racks := [each.part for each in failures if self._stops_cluster(each, cluster.name)]:
             text = f"all hosts of cluster {cluster.name} are in {racks[0]}"
             return Reason(Sort.ONE_RACK, racks[0].name, text)
+        if reason := self._side_effect(result, vm, recovery.to_host if recovery and ran else host):
+            return reason
         if vm in result.waits:
             return self._without_host(result, vm)
         stopped = self._outlook.pairs_stopped(failures).intersection(self._specs[vm].arrays)
@@ -144,6 +154,7 @@ class Reasons:
             return Reason(Sort.HA, about, text)
         for failure in failures:
             harmless = failure.kind is FaultKind.ARRAY_NODE_CRASH  # the other node goes on
+            harmless |= failure.kind is FaultKind.VRM_CRASH and not self._manager.needed_for_ha
             if failure.deadly and not harmless and not self._outlook.hosts_of(failure):
                 text = f"{vm} is not restarted without {failure.part}"
                 return Reason(Sort.NO_VRM, failure.part.role, text)
@@ -151,6 +162,63 @@ class Reasons:
             text = f"{vm} still waits for its turn after {result.case.lasts_s:.0f} s"
             return Reason(Sort.QUEUE, vm, text)
         return Reason(Sort.OTHER, vm, f"{vm} does not answer, and nothing replaces it")
+
+    def cause_of(self, result: Result) -> str:
+        """Return what a failure does to the quorum, or to management; empty if nothing."""
+        crashes = any(each.kind is FaultKind.VRM_CRASH for _, each in result.case.failures)
+        is_down = self._has_no_management(result) or (crashes and not self._manager.needed_for_ha)
+        return str(result.quorum) or ("management is down" if is_down else "")
+
+    def without_quorum(self, result: Result) -> list[str]:
+        """Return the clusters in which the hosts that have not failed lack the quorum."""
+        lost = lost_voters(self._datacenter, (each for _, each in result.case.failures))
+        return list(without_quorum(self._datacenter, lost))
+
+    def _side_effect(self, result: Result, vm: str, host: str) -> Reason | None:
+        """Return the reason if ``vm`` on ``host`` is down for lack of votes or of management."""
+        spec, failures = self._specs[vm], [failure for _, failure in result.case.failures]
+        is_protected, is_reset = (
+            spec.ha and self._clusters[spec.cluster].ha,
+            host in result.quorum.reset,
+        )
+        if failures[0].part.role == NETWORK:
+            text = str(result.quorum) or "all hosts are isolated, and stop their VMs"
+            return Reason(Sort.NETWORK, "", text)
+        has_failed = host in lost_voters(self._datacenter, failures)
+        if spec.cluster in self.without_quorum(result) and (
+            is_protected if has_failed else is_reset
+        ):
+            text = str(result.quorum) or f"cluster {spec.cluster} loses its quorum"
+            return Reason(Sort.NO_QUORUM, spec.cluster, text)
+        if is_reset and failures[0].part.role in ("uplink", "switch"):
+            sort = Sort.UPLINK if failures[0].part.role == "uplink" else Sort.SWITCH
+            return Reason(sort, failures[0].part.name * (sort is Sort.SWITCH), str(result.quorum))
+        if is_reset and not is_protected:
+            text = f"the watchdog resets {host}, which also stops its VMs without HA"
+            return Reason(Sort.WATCHDOG, spec.cluster, text)
+        is_lost = any(each.vm == vm for each in result.recoveries)
+        if (
+            is_lost
+            and is_protected
+            and self._manager.needed_for_ha
+            and self._has_no_management(result)
+        ):
+            text = (
+                f"management is down without {' and '.join(self._manager.vms)}, so nothing restarts"
+            )
+            return Reason(Sort.MANAGEMENT, "", text)
+        return None
+
+    def _has_no_management(self, result: Result) -> bool:
+        """Return whether the VRM is in VMs, none of which runs before the repair."""
+        last = {each.vm: each for each in result.recoveries}
+        arrays = [each for _, each in result.case.failures if each.part.role == "array"]
+        own = [vm for vm in self._manager.vms if vm in self._placement]
+        return bool(own) and all(
+            (vm in last and ended_s(last[vm]) >= result.case.repair_s)
+            or any(self._outlook.carries(each, vm, self._placement) for each in arrays)
+            for vm in own
+        )
 
     def _hit(self, failure: Failure, vm: str, host: str) -> Reason | None:
         """Return the reason if ``failure`` silences ``vm`` where it is."""
@@ -176,7 +244,7 @@ class Reasons:
                 )
             case FaultKind.PARTITION if part.name == host and not (cluster.ha and spec.ha):
                 return None  # no response of the cluster would restart it
-            case FaultKind.PARTITION if part.name == host and failure.words == "loses storage":
+            case FaultKind.PARTITION if part.name == host and failure.cuts_storage:
                 if cluster.storage_fault is StorageFault.WAIT:
                     text = f"{vm} is not restarted elsewhere: storage_fault is wait"
                     return Reason(Sort.STORAGE_FAULT, cluster.name, text)
@@ -231,7 +299,9 @@ class Reasons:
         priority would help it: they come first, or serve nobody.
         """
         free = {
-            host.name: host.vm_memory_bytes for host in self._datacenter.hosts if host.name in left
+            host.name: host.restart_memory_bytes
+            for host in self._datacenter.hosts
+            if host.name in left
         }
         for vm, host in self._placement.items():
             if host in free:
@@ -280,8 +350,15 @@ class Reasons:
             return Reason(Sort.SLOW, str(group), text)
         # The outage ends with this one; those that return later cost nothing.
         awaited = sorted(restarted.values(), key=ended_s)[:missing][-1]
+        if awaited.outcome != "running" and awaited.from_host in result.quorum.reset:
+            text = f"the watchdog resets {awaited.from_host}, and {awaited.vm} waits for its boot"
+            return Reason(Sort.WATCHDOG, self._specs[awaited.vm].cluster, text)
         phases = dict(awaited.phases)
         queued_s = phases.get("queue", 0.0) + phases.get("place", 0.0)
+        managing = [each.vm for each in result.recoveries if each.vm in self._manager.vms[:1]]
+        if queued_s >= QUEUED_S and managing and self._manager.needed_for_ha:
+            text = f"{awaited.vm} waits {queued_s:.0f} s while management is down without {managing[0]}"
+            return Reason(Sort.MANAGEMENT, "takeover", text)
         if queued_s >= QUEUED_S and awaited.vm in result.waits:
             text = f"{awaited.vm} waits {queued_s:.0f} s until a host has room for it"
             return Reason(Sort.NO_ROOM, awaited.vm, text)

@@ -4,11 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from cluster.tools.survey.reasons import Sort
+from cluster.tools.survey.reasons import Reason, Sort
+from fusion.policy.availability.lost_votes import more_votes
+from fusion.spec import Datacenter
 
 #: They name no VM, so that a weak spot of many services has few. ``Sort.OTHER`` has none.
 REMEDIES: Mapping[Sort, str] = {
     Sort.ONE_RACK: "put hosts into a second rack, or write their real racks into the file",
+    Sort.NETWORK: "give the management network a second, independent path",
+    Sort.NO_QUORUM: "add a vote",
+    Sort.MANAGEMENT: (
+        "let hosts restart VMs without management (vrm: {needed_for_ha: false}), or keep two VMs "
+        "of the VRM on different hosts, with a short vrm.takeover"
+    ),
+    Sort.WATCHDOG: "switch high availability on (ha: true), or keep VMs with HA off such hosts",
     Sort.TOGETHER: (
         "separate the VMs with an anti-affinity (keep-apart) rule, across racks if they share one"
     ),
@@ -34,3 +43,33 @@ REMEDIES: Mapping[Sort, str] = {
     Sort.ALONE: "add a second VM that can answer in its place",
     Sort.NO_VRM: "shorten the repair of the VRM, or add a VM on another host",
 }
+
+#: Remedies in place of settings that a platform lacks, or has under another name.
+_OF_PLATFORMS: Mapping[str, Mapping[Sort, str]] = {
+    "proxmox": {
+        Sort.NETWORK: "give Corosync a second link, on another network",
+        Sort.NO_ROOM: "add memory or a host",
+        Sort.PRIORITY: "add memory or a host",
+        Sort.QUEUE: "spread the VMs over more hosts",
+        Sort.STORAGE_FAULT: "give each host a second path to its storage",
+        Sort.ISOLATION: "give each host a second path to its networks",
+        Sort.GUEST: "give the VM a watchdog device (on_guest_fault: restart)",
+    },
+    "vsphere": {
+        Sort.STORAGE_FAULT: "let VM Component Protection restart VMs (storage_fault: restart)",
+        Sort.GUEST: "switch VM Monitoring on (on_guest_fault: restart)",
+    },
+}
+
+
+def remedy_for(reason: Reason, datacenter: Datacenter, *, stays_down: bool) -> str:
+    """Return what helps against ``reason``. If a service ``stays_down``, the repair does not."""
+    sort, voting = reason.sort, {each.name for each in datacenter.clusters if each.quorum}
+    if sort is Sort.NO_QUORUM:
+        return more_votes(datacenter, reason.about)
+    if sort is Sort.NO_VRM and reason.about == "VRM" and datacenter.platform == "fusioncompute":
+        return "switch host autonomy on (vrm: {needed_for_ha: false})"
+    remedy = _OF_PLATFORMS.get(datacenter.platform, {}).get(sort) or REMEDIES.get(sort, "")
+    if sort in (Sort.HA, Sort.WATCHDOG) and voting and stays_down:
+        return f"{remedy}; with autostart, a VM at least returns with its host"
+    return remedy

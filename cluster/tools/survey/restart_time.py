@@ -5,7 +5,12 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping
 
-from fusion.policy.availability.failover_times import failover_bound
+from fusion.policy.availability.failover_times import (
+    failover_bound,
+    isolation_delay_s,
+    reset_s,
+    storage_delay_s,
+)
 from fusion.spec import Datacenter
 from fusion.vms.guest_faults.faults import HANG_DETECTED_S
 
@@ -47,4 +52,7 @@ def longest_restart_s(datacenter: Datacenter, placement: Mapping[str, str]) -> f
                     boot_s=boots_s,
                 )
                 longest_s = max(longest_s, bound.total_s)
-    return longest_s + max((host.boot_s for host in datacenter.hosts), default=0.0) + MARGIN_S
+    # A restart waits either for a host to boot, or for the end of a delay.
+    returns_s = max((host.boot_s for host in datacenter.hosts), default=0.0)
+    waits_s = max(returns_s, isolation_delay_s(datacenter), storage_delay_s(datacenter))
+    return max(longest_s + waits_s, reset_s(datacenter)) + MARGIN_S

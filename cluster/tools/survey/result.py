@@ -15,7 +15,7 @@ from cluster.tools.survey.moves import shifts_of
 from cluster.tools.survey.omissions import staying_down, untried_pairs_s
 from cluster.tools.survey.rates import YEAR_S
 from cluster.tools.survey.reasons import Reason, Reasons
-from cluster.tools.survey.remedies import REMEDIES
+from cluster.tools.survey.remedies import remedy_for
 from cluster.tools.survey.services import Basis
 from cluster.tools.survey.sources import FailureRate, sources_of
 from cluster.tools.survey.survey import Finding, Survey
@@ -23,6 +23,7 @@ from cluster.tools.survey.verification import Verification
 from cluster.tools.survey.year import Year, year_of
 from fusion.availability.services.outages import Step
 from fusion.availability.services.spec import ServiceSpec
+from fusion.policy.availability.lost_votes import more_votes
 from fusion.spec import Datacenter
 
 #: Periods without answers that follow each other this soon are joined.
@@ -135,12 +136,17 @@ class WeakSpot:
 
 @dataclass(frozen=True, slots=True)
 class SingleFailure:
-    """Effects of a failure on the services that lose anything; ``equal`` parts have the same."""
+    """Effects of a failure on the services that lose anything; ``equal`` parts have the same.
+
+    ``cause`` is what it does to the quorum or to management; a lost quorum has a ``remedy``.
+    """
 
     failure: str
     equal: int
     effects: tuple[Loss, ...]
     problem: str = ""
+    cause: str = ""
+    remedy: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -316,7 +322,7 @@ def _spot(survey: Survey, number: int, findings: Sequence[Finding]) -> WeakSpot:
     result, case = findings[0].result, findings[0].result.case
     reasons = Reasons(survey.run.datacenter, survey.outlook, survey.run.placement)
     why = {finding.service: reasons.of(result, finding.service) for finding in findings}
-    effects = _effects(result.harms, why)
+    effects = _effects(result.harms, why, survey.run.datacenter)
     return WeakSpot(
         finding=number,
         failure=str(case),
@@ -332,15 +338,20 @@ def _spot(survey: Survey, number: int, findings: Sequence[Finding]) -> WeakSpot:
 
 def _singles(survey: Survey) -> list[SingleFailure]:
     """Return the single failures that were tried, the most harmful first."""
-    found = []
+    found, datacenter = [], survey.run.datacenter
+    reasons = Reasons(datacenter, survey.outlook, survey.run.placement)
     for group in survey.classes:
         result = survey.run.known.get(Case.of(group[0], survey.run.lasts_s))
         if result is not None:
             effects = tuple(
                 Loss(each.name, each.lost_s, each.until_repair, each.after_repair)
-                for each in _effects(result.harms, {})
+                for each in _effects(result.harms, {}, datacenter)
             )
-            found.append(SingleFailure(str(group[0]), len(group), effects, result.problem))
+            votes = (more_votes(datacenter, each) for each in reasons.without_quorum(result))
+            cause, remedy = reasons.cause_of(result), next(votes, "")
+            found.append(
+                SingleFailure(str(group[0]), len(group), effects, result.problem, cause, remedy)
+            )
     return sorted(found, key=_harm)
 
 
@@ -349,7 +360,9 @@ def _harm(single: SingleFailure) -> tuple[float, float]:
     return -waiting, -sum(each.lost_s for each in single.effects)
 
 
-def _effects(harms: Mapping[str, Harm], why: Mapping[str, Reason]) -> tuple[Effect, ...]:
+def _effects(
+    harms: Mapping[str, Harm], why: Mapping[str, Reason], datacenter: Datacenter
+) -> tuple[Effect, ...]:
     """Return the effects on services that lose anything, the worst first."""
     found = []
     for name, harm in harms.items():
@@ -363,7 +376,7 @@ def _effects(harms: Mapping[str, Harm], why: Mapping[str, Reason]) -> tuple[Effe
                     why=reason.text,
                     sort=reason.sort,
                     about=reason.about,
-                    remedy=REMEDIES.get(reason.sort, ""),
+                    remedy=remedy_for(reason, datacenter, stays_down=harm.stay_down),
                 )
             found.append(effect)
     return tuple(sorted(found, key=lambda each: (-each.until_repair, -each.lost_s)))

@@ -101,7 +101,7 @@ def _matters(survey: Survey, each: _Explained) -> bool:
     result, harm = each.finding.result, each.finding.harm
     if harm.stuck or result.lost_entries or result.problem:
         return True
-    if each.reason.sort in (Sort.TOGETHER, Sort.QUEUE, Sort.NO_ROOM, Sort.ALONE):
+    if each.reason.sort in (Sort.TOGETHER, Sort.QUEUE, Sort.NO_ROOM, Sort.ALONE, Sort.MANAGEMENT):
         return True
     service = next(one for one in survey.run.services if one.name == each.finding.service)
     return harm.lost_s > MOST_AT_ONCE * (1.0 - service.objective) * YEAR_S

@@ -96,7 +96,9 @@ def fate_of_vms(single: SingleFailure) -> str:
         for count, one, several, how in fates
         if count
     ]
-    return ", ".join(clauses) or single.problem or "no VM is affected"
+    fate = ", ".join(clauses) or single.problem or "no VM is affected"
+    # The weak spot has the details of the remedy.
+    return "; ".join(filter(None, (single.cause, fate, single.remedy.partition(":")[0])))
 
 
 def headline(services: Sequence[ServiceYear]) -> str:

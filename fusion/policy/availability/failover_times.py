@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from fusion.policy.availability.detector import LEAST_DEVIATION
 from fusion.policy.normal_tail import quantile_of
-from fusion.spec import Datacenter, DetectorKind, DetectorSpec
+from fusion.spec import Datacenter, DetectorKind, DetectorSpec, IsolationResponse, StorageFault
 
 #: Least timeout of the failure detector, in heartbeats, so that a late heartbeat is not a failure.
 LEAST_HEARTBEATS = 2
@@ -45,6 +45,49 @@ def storage_limit_s(*, lease_s: float, renewal_s: float) -> float:
     return lease_s - renewal_s
 
 
+def isolation_delay_s(datacenter: Datacenter) -> float:
+    """Return by how much the failover of an isolated host can be later than that of a dead one."""
+    stopping = (it for it in datacenter.clusters if it.isolation_response is IsolationResponse.STOP)
+    delay_s = max((each.isolation_delay_s or 0.0 for each in stopping), default=0.0)
+    return max(delay_s, _counting_s(datacenter))
+
+
+def storage_delay_s(datacenter: Datacenter) -> float:
+    """Return the same for a host that has lost its storage."""
+    restarting = (it for it in datacenter.clusters if it.storage_fault is StorageFault.RESTART)
+    return max((each.storage_fault_delay_s for each in restarting), default=0.0)
+
+
+def management_delay_s(datacenter: Datacenter) -> float:
+    """Return for how long restarts can wait for a VRM in VMs: its takeover, and its boot."""
+    manager = datacenter.manager
+    if not (manager.needed_for_ha and manager.vms):
+        return 0.0
+    boots_s = (vm.spec.boot_s for vm in datacenter.vms if vm.spec.name in manager.vms)
+    return manager.takeover_s + max(boots_s, default=0.0)
+
+
+def reset_s(datacenter: Datacenter) -> float:
+    """Return the time within which a host that is cut off or hangs has been reset, and has booted
+    with the VMs that have ``autostart``; 0 without a quorum.
+    """
+    watchdogs_s = {it.name: it.quorum.watchdog_s for it in datacenter.clusters if it.quorum}
+    up_s = [
+        watchdogs_s[it.cluster] + it.boot_s for it in datacenter.hosts if it.cluster in watchdogs_s
+    ]
+    return max(up_s) + _counting_s(datacenter) + autostart_s(datacenter) if up_s else 0.0
+
+
+def autostart_s(datacenter: Datacenter) -> float:
+    """Return the longest boot of a VM with ``autostart``."""
+    return max((vm.spec.boot_s for vm in datacenter.vms if vm.spec.autostart), default=0.0)
+
+
+def _counting_s(datacenter: Datacenter) -> float:
+    """Return the time within which a host finds that it has lost, or regained, its quorum."""
+    return 2 * datacenter.renewal_s if any(each.quorum for each in datacenter.clusters) else 0.0
+
+
 @dataclass(frozen=True, slots=True)
 class FailoverBound:
     """Longest outage of a VM after its host has died, by phases, in emulated seconds.
@@ -57,10 +100,11 @@ class FailoverBound:
     queue_s: float  # waiting for the restarts of other VMs
     placement_s: float
     boot_s: float
+    management_s: float = 0.0  # until another VM of the VRM has taken over
 
     @property
     def total_s(self) -> float:
-        awaited_s = max(self.detection_s, self.lease_s)
+        awaited_s = max(self.detection_s, self.lease_s) + self.management_s
         return awaited_s + self.queue_s + self.placement_s + self.boot_s
 
 
@@ -87,4 +131,5 @@ def failover_bound(
         queue_s=max(waves - 1, 0) * wave_s,
         placement_s=interval_s,
         boot_s=wave_s,
+        management_s=management_delay_s(datacenter),
     )

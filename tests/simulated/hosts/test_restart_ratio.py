@@ -57,6 +57,7 @@ def test_a_host_reclaims_memory_only_while_it_is_overfull(tmp_path: Path, packed
         lose_a_host(dc)
         assert host.memory().mechanisms
         assert host.memory().free_bytes >= 0
+        assert "host.memory" in {event.kind for event in dc.events}
         first, second, *_ = (vm for vm in dc.vms if vm.host == host)
         first.reboot()
         with pytest.raises(TaskFailed, match="memory"):

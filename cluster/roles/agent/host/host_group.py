@@ -264,8 +264,8 @@ class HostGroup:
 
     @property
     def overcommits(self) -> bool:
-        """Whether any host here has VMs with more memory than it has."""
-        return bool(self._fleet.frames)
+        """Whether any host here may have VMs with more memory than it has."""
+        return self._fleet.frames.may_reclaim
 
     @property
     def frames(self) -> FleetFrames:

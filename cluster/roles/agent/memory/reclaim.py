@@ -42,7 +42,8 @@ class MemoryReclaim:
         self._host_group = host_group
         self._copies = copies
         self._notices = notices
-        self._active: Bools | None = None
+        self._followed: Bools | None = None  # mechanisms of the hosts that reclaim now
+        self._active = np.zeros((len(Mechanism), len(host_group.specs)), dtype=np.bool_)
         self._silent: dict[str, None] = {}  # arrays that do not answer
         if host_group.overcommits:
             host_group.viewed.follow(self._follow)
@@ -50,15 +51,14 @@ class MemoryReclaim:
     def _follow(self, view: FleetView) -> None:
         """Report each mechanism that has started or ended since the last view."""
         use = self._host_group.memory_use
-        if use is None or use.reclaim.active is self._active:
+        if use is None or use.reclaim.active is self._followed:
             return
-        before = np.zeros_like(use.reclaim.active) if self._active is None else self._active
-        self._active = use.reclaim.active
-        for mechanism, place in np.argwhere(before != self._active).tolist():
-            host_row = int(use.host_row[place])
+        before, self._active = self._active, np.zeros_like(self._active)
+        self._active[:, use.host_row] = self._followed = use.reclaim.active
+        for mechanism, host_row in np.argwhere(before != self._active).tolist():
             if not view.hosts.on[host_row]:
                 continue
-            active = bool(self._active[mechanism, place])
+            active = bool(self._active[mechanism, host_row])
             kind, start, end = _NEWS[Mechanism(mechanism)]
             severe = active and mechanism == Mechanism.SWAPPING
             self._notices.add_about_host(
