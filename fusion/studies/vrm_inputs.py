@@ -11,6 +11,7 @@ import numpy as np
 from fusion.arrays import Codes, Floats, Ints, sums
 from fusion.hosts.states import HostState
 from fusion.policy.availability.admission import spares
+from fusion.policy.availability.quorum import spare_votes
 from fusion.policy.placement import HOST_STATES, NORMAL, HostsSnapshot, PlacementRequest
 from fusion.policy.rules import Tenancy
 from fusion.policy.snapshot import companions
@@ -80,11 +81,13 @@ class VrmInputs:
         estate, members, loads = self._estate, self.hosts.members, self.hosts.loads
         on = np.flatnonzero(state.on & (estate.host_cluster == cluster))
         vms = np.flatnonzero((state.vm_host >= 0) & (estate.vm_cluster == cluster))
-        return spares(
+        by_admission = spares(
             estate.clusters[cluster].admission,
             [members[row] for row in on.tolist()],
             [loads[group] for group in estate.vm_group[vms].tolist()],
         )
+        quorum, hosts = estate.clusters[cluster].quorum, int((estate.host_cluster == cluster).sum())
+        return min(by_admission, spare_votes(quorum, hosts, len(on))) if quorum else by_admission
 
     def tenancy(self, state: State) -> Tenancy | None:
         """Return the VMs of each rule on each host; VMs that migrate count on both."""

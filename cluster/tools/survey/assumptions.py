@@ -68,5 +68,5 @@ def _single_parts(datacenter: Datacenter) -> Iterator[str]:
     if datacenter.hosts_per_actor > 1 and any(each.quorum for each in datacenter.clusters):
         yield (
             f"Up to {datacenter.hosts_per_actor} hosts share a process: they hang and are isolated "
-            "together, and always have each other's votes. Write hosts_per_actor: 1 to separate them."
+            "together, and always have each other's votes. hosts_per_actor: 1 separates them."
         )

@@ -185,11 +185,8 @@ class Reasons:
             text = str(result.quorum) or "all hosts are isolated, and stop their VMs"
             return Reason(Sort.NETWORK, "", text)
         has_failed = host in lost_voters(self._datacenter, failures)
-        if spec.cluster in self.without_quorum(result) and (
-            is_protected if has_failed else is_reset
-        ):
-            text = str(result.quorum) or f"cluster {spec.cluster} loses its quorum"
-            return Reason(Sort.NO_QUORUM, spec.cluster, text)
+        if spec.cluster in self.without_quorum(result) and (has_failed or is_reset):
+            return _no_quorum(result, spec.cluster)
         if is_reset and failures[0].part.role in ("uplink", "switch"):
             sort = Sort.UPLINK if failures[0].part.role == "uplink" else Sort.SWITCH
             return Reason(sort, failures[0].part.name * (sort is Sort.SWITCH), str(result.quorum))
@@ -350,14 +347,16 @@ class Reasons:
             return Reason(Sort.SLOW, str(group), text)
         # The outage ends with this one; those that return later cost nothing.
         awaited = sorted(restarted.values(), key=ended_s)[:missing][-1]
+        if (cluster := self._specs[awaited.vm].cluster) in self.without_quorum(result):
+            return _no_quorum(result, cluster)
         if awaited.outcome != "running" and awaited.from_host in result.quorum.reset:
             text = f"the watchdog resets {awaited.from_host}, and {awaited.vm} waits for its boot"
-            return Reason(Sort.WATCHDOG, self._specs[awaited.vm].cluster, text)
+            return Reason(Sort.WATCHDOG, cluster, text)
         phases = dict(awaited.phases)
         queued_s = phases.get("queue", 0.0) + phases.get("place", 0.0)
-        managing = [each.vm for each in result.recoveries if each.vm in self._manager.vms[:1]]
+        managing = any(each.vm in self._manager.vms[:1] for each in result.recoveries)
         if queued_s >= QUEUED_S and managing and self._manager.needed_for_ha:
-            text = f"{awaited.vm} waits {queued_s:.0f} s while management is down without {managing[0]}"
+            text = f"{awaited.vm} waits {queued_s:.0f} s while management is down"
             return Reason(Sort.MANAGEMENT, "takeover", text)
         if queued_s >= QUEUED_S and awaited.vm in result.waits:
             text = f"{awaited.vm} waits {queued_s:.0f} s until a host has room for it"
@@ -413,6 +412,11 @@ class Reasons:
 
 def _group(service: ServiceSpec, text: str) -> ServiceGroup | None:
     return next((group for group in service.groups if str(group) == text), None)
+
+
+def _no_quorum(result: Result, cluster: str) -> Reason:
+    text = str(result.quorum) or f"cluster {cluster} loses its quorum"
+    return Reason(Sort.NO_QUORUM, cluster, text)
 
 
 def _no_second(vm: str) -> str:

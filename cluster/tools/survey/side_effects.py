@@ -40,7 +40,7 @@ def armed_hosts(datacenter: Datacenter, placement: Mapping[str, str]) -> set[str
 def stranded(
     datacenter: Datacenter, placement: Mapping[str, str], dead: Collection[str]
 ) -> set[str]:
-    """Return the hosts whose VMs wait for the repair of the ``dead`` ones, even if there is room."""
+    """Return the hosts whose VMs wait for the repair of the ``dead`` ones, despite any room."""
     found = set[str]()
     if clusters := without_quorum(datacenter, dead):
         down = armed_hosts(datacenter, placement).union(dead)

@@ -78,7 +78,8 @@ def main_causes(service: ServiceYear, most: int) -> list[YearlyCause]:
 
 def remedies(spot: WeakSpot) -> list[str]:
     """Return what helps against ``spot``, each once."""
-    return list(dict.fromkeys(each.remedy for each in spot.services if each.remedy))
+    found = dict.fromkeys(each.remedy for each in spot.services if each.remedy)
+    return [each for each in found if not any(other.startswith(f"{each};") for other in found)]
 
 
 def fate_of_vms(single: SingleFailure) -> str:
