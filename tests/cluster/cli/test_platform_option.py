@@ -26,7 +26,7 @@ question: Does it run?
 datacenter: lab.yaml
 platform: fusioncompute
 duration: 5s
-faults: [{kind: host_crash, at: 1s, targets: {names: [h3]}}]
+faults: [{kind: host_crash, at: 1s, lasts: 3s, targets: {names: [h3]}}]
 expectations: [lost_durable_entries == 0]
 clients: [{vms: [web]}]
 """
