@@ -21,6 +21,7 @@ from cluster.telemetry.observe.places import DASHBOARDS, RULES
 from cluster.telemetry.observe.prometheus import alerts_yaml, recordings_yaml
 from cluster.telemetry.observe.timing import RuleTimes, Timing
 from cluster.telemetry.observe.variables import DATACENTER
+from fusion.availability.platforms import PLATFORMS
 
 FILES = Path(__file__).parent.parent / "helm" / "fusion" / "files"
 PLACEHOLDER = "@datacenter@"
@@ -46,7 +47,10 @@ def of_release(text: str) -> str:
 def chart_files() -> dict[Path, str]:
     """Return the contents of the chart's files, by path."""
     timing = ChartTiming.of(load("demo"))
+    defaults = {name: it.defaults.get("heartbeat.misses") for name, it in PLATFORMS.items()}
+    misses = "".join(f"{name}: {each.value}\n" for name, each in defaults.items() if each)
     texts = {
+        Path("heartbeat-misses.yaml"): f"# Defaults of platforms; generated.\n{misses}",
         Path(RULES, "alerts.yaml"): of_release(alerts_yaml(PLACEHOLDER, timing, "@grafana@")),
         Path(RULES, "recordings.yaml"): recordings_yaml(PLACEHOLDER, timing),
     }

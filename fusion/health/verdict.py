@@ -17,6 +17,12 @@ FIRST_ANSWER_S = 10.0
 
 #: Alarms that repeat what the states of services say.
 _OF_SERVICES = ("service.down", "service.degraded")
+#: Alarms that have sentences of their own.
+_MANAGEMENT = "vrm.management-down"
+_OF_HOSTS = {
+    "host.no-quorum": ("has no quorum", "have no quorum"),
+    "host.watchdog-reset": ("was reset by its watchdog", "were reset by their watchdogs"),
+}
 #: A standby VRM starts when it takes over, and raises both alarms within this time.
 _TAKEOVER_S = 5.0
 #: Names that a sentence lists; more are counted.
@@ -78,6 +84,7 @@ class Observations:
     hosts_without_storage: Sequence[str] = ()
     alarms: Sequence[ActiveAlarm] = ()
     vrm_answers: bool = True
+    management_down: bool = False  # its alarm counts too
     gateway_answers: bool = True
     lost_site: str = ""  # name of this datacenter, while it has no power
 
@@ -153,10 +160,21 @@ def _of_platform(seen: Observations) -> Iterator[Problem]:
             yield Problem(Level.OUTAGE, f"{_vms_are(count)} {state}")
     if not seen.vrm_answers:
         yield Problem(Level.UNKNOWN, "The VRM does not answer")
+    yield from _of_causes(seen)
     if seen.hosts_down:
         yield Problem(Level.DEGRADED, f"{_are(seen.hosts_down, 'host')} down")
     if seen.hosts_without_storage:
         yield Problem(Level.DEGRADED, f"{_are(seen.hosts_without_storage, 'host')} without storage")
+
+
+def _of_causes(seen: Observations) -> Iterator[Problem]:
+    """Yield why hosts are down or VMs wait, which more recent alarms would hide."""
+    if seen.management_down or any(alarm.name == _MANAGEMENT for alarm in seen.alarms):
+        yield Problem(Level.DEGRADED, "Management is down")
+    for name, (one, several) in _OF_HOSTS.items():
+        if hosts := [alarm.about for alarm in seen.alarms if alarm.name == name]:
+            predicate = one if len(hosts) == 1 else several
+            yield Problem(Level.DEGRADED, f"{_named(hosts, 'host')} {predicate}")
 
 
 def _of_alarms(alarms: Sequence[ActiveAlarm]) -> Iterator[Problem]:
@@ -166,7 +184,7 @@ def _of_alarms(alarms: Sequence[ActiveAlarm]) -> Iterator[Problem]:
     def repeats_another(alarm: ActiveAlarm) -> bool:
         if alarm.name == "vrm.restarted":
             return any(abs(alarm.raised_s - at_s) <= _TAKEOVER_S for at_s in takeovers_s)
-        return alarm.name in _OF_SERVICES
+        return alarm.name in (*_OF_SERVICES, *_OF_HOSTS, _MANAGEMENT)
 
     def rank(alarm: ActiveAlarm) -> tuple[bool, int, float]:
         level = ALARM_LEVELS.index(alarm.level) if alarm.level in ALARM_LEVELS else 0

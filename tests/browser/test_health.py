@@ -13,6 +13,7 @@ from fusion.chaos.experiment.evidence import Run
 from fusion.chaos.faults.kinds import FaultKind
 from tests.browser.browser import Page, needs_chromium
 from tests.support.one_fault import recorded_under
+from tests.support.platform_estates import simulate
 
 pytestmark = needs_chromium
 
@@ -85,3 +86,14 @@ def test_unknown_kinds_appear_in_a_record_of_a_released_version(page: Page, tmp_
     page.shows("fan 3 has stopped", "aside")
     page.shows("a fan has stopped (fan-3)", "aside")
     page.lacks("All is well")
+
+
+def test_the_map_names_a_lost_quorum_a_reset_and_management(page: Page, tmp_path: Path) -> None:
+    with simulate("proxmox", 2) as dc:
+        dc.fault("vrm_crash")
+        dc.fault("host_crash", "h1")
+        dc.run("80s")
+        dc.write_run(tmp_path / "run")
+        opened(page, tmp_path / "run", f"map?at={dc.now - 2:.0f}&host=h2", tmp_path)
+    page.shows("management is down", ".parties")
+    page.shows("no quorum · reset by its watchdog", "aside")

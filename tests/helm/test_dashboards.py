@@ -156,6 +156,8 @@ DURATIONS = ["2", "2.5s", "500ms", "1m", "1m30s", "2 minutes and 5 secs", "1:30"
 TIMES: dict[str, Values] = {
     **{f"heartbeat {text}": {"heartbeat": {"interval": text}} for text in DURATIONS},
     "heartbeat of a number": {"heartbeat": {"interval": 0.75, "misses": 7}},
+    "platform": {"platform": "vSphere"},
+    "platform with slow heartbeats": {"platform": "vsphere", "heartbeat": {"interval": "3s"}},
     "fast": {"speed": 3.5},
     "fast with slow heartbeats": {"speed": 2.5, "heartbeat": {"interval": "10s", "misses": 4}},
     "very fast": {"speed": 60, "heartbeat": {"interval": 60}},

@@ -10,7 +10,22 @@ from cluster.api.operations.clusters import cluster_details, cluster_row, cluste
 from cluster.api.operations.hosts import host_row
 from cluster.api.operations.rows import Row
 
-__all__ = ["Cluster", "ClusterDetails", "ClusterMigration", "ClusterSummary", "Clusters"]
+__all__ = [
+    "Cluster",
+    "ClusterDetails",
+    "ClusterMigration",
+    "ClusterQuorum",
+    "ClusterSummary",
+    "Clusters",
+]
+
+
+class ClusterQuorum(Record):
+    """Settings of a cluster whose hosts need a majority."""
+
+    watchdog_s: float
+    #: Whether the arbiter has a vote.
+    arbiter: bool
 
 
 class ClusterFields(Fields):
@@ -22,6 +37,15 @@ class ClusterFields(Fields):
     drs: bool
     memory_overcommit: bool
     cpu_baseline: str | None
+    isolation_response: str
+    #: ``None`` if an isolated host responds by itself.
+    isolation_delay_s: float | None
+    storage_fault: str
+    storage_fault_delay_s: float
+    unprotected_vms: str
+    quorum: ClusterQuorum | None
+    #: Overcommit of memory for failovers, if that is higher.
+    restart_ratio: float | None
     #: Number of its hosts.
     hosts: int
     hosts_normal: int

@@ -60,6 +60,10 @@ class Status(Record):
 
     datacenter: str
     world: str
+    #: The real platform whose defaults it has, if any.
+    platform: str | None
+    #: The reason why changes are refused; ``None`` while management is up.
+    management_down: str | None
     now_s: float
     speed: float
     vrm: VrmProcess

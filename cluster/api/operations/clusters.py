@@ -8,6 +8,8 @@ from cluster.rpc.v1 import vrm_pb2 as vrm
 
 
 def cluster_row(cluster: vrm.Cluster) -> Row:
+    quorum = {"watchdog_s": cluster.quorum.watchdog_s, "arbiter": cluster.quorum.arbiter}
+    has = cluster.HasField
     return {
         "name": cluster.name,
         "placement": cluster.placement,
@@ -15,6 +17,13 @@ def cluster_row(cluster: vrm.Cluster) -> Row:
         "drs": cluster.drs,
         "memory_overcommit": cluster.memory_overcommit,
         "cpu_baseline": cluster.cpu_baseline or None,
+        "isolation_response": cluster.isolation_response,
+        "isolation_delay_s": cluster.isolation_delay_s if has("isolation_delay_s") else None,
+        "storage_fault": cluster.storage_fault,
+        "storage_fault_delay_s": cluster.storage_fault_delay_s,
+        "unprotected_vms": "keep" if cluster.keeps_unprotected_vms else "stop",
+        "quorum": quorum if has("quorum") else None,
+        "restart_ratio": cluster.restart_ratio or None,
         "hosts": cluster.hosts,
         "hosts_normal": cluster.hosts_normal,
         "hosts_standby": cluster.hosts_standby,

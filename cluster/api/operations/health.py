@@ -67,6 +67,7 @@ async def read_health(
                 if each.storage_less and each.state not in _HOSTS_DOWN
             ],
             alarms=[_alarm(each) for each in alarms],
+            management_down=bool(status.management_down),
             gateway_answers=waiting is not None,
         )
     )

@@ -71,6 +71,8 @@ def status_row(summary: Summary) -> Row:
     return {
         "datacenter": status.datacenter,
         "world": status.world,
+        "platform": status.platform or None,
+        "management_down": status.management_down or None,
         "now_s": status.now_s,
         "speed": summary.time.speed,
         "vrm": {

@@ -107,9 +107,13 @@ def cluster_columns(clusters: Iterable[vrm.Cluster]) -> list[Column]:
         Column("MEMORY", [_load(c.memory_used_bytes, c.memory_bytes) for c in found], right=True),
         Column("OF", [format_size(c.memory_bytes) for c in found], right=True, dispensable=2),
         Column("PLACEMENT", [cluster.placement for cluster in found], dispensable=3),
-        Column("HA", [_yes(cluster.ha) for cluster in found], dispensable=4),
+        Column("HA", [_availability(cluster) for cluster in found], dispensable=4),
         Column("DRS", [_balancing(cluster) for cluster in found], dispensable=5),
     ]
+
+
+def _availability(cluster: vrm.Cluster) -> str:
+    return _yes(cluster.ha) + (", quorum" if cluster.HasField("quorum") else "")
 
 
 def _balancing(cluster: vrm.Cluster) -> str:

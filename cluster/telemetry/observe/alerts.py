@@ -81,8 +81,28 @@ def _of_hosts(of: str, times: RuleTimes, past: LastKnown) -> tuple[Alert, ...]:
             past.condition(HOST_DOWN),
             "Host {{ $labels.host }} is down",
             "It sends no heartbeats to the VRM, or is cut off. If its storage heartbeats "
-            "ended too, its VMs are fenced and restarted elsewhere; see 'fusion failover list'.",
+            "ended too, its VMs are fenced and restarted elsewhere once their leases have ended; "
+            "see 'fusion failover list'.",
             times.settled,
+        ),
+        Alert(
+            "FusionNoQuorum",
+            AlertSeverity.CRITICAL,
+            f"fusion_vrm_host_no_quorum{{{of}}} == 1",
+            "Host {{ $labels.host }} has no quorum",
+            "It reaches at most half of the votes of cluster {{ $labels.cluster }}, and takes no "
+            "VMs. If it has VMs with HA, its watchdog resets it. Repair the management network, or "
+            "switch more hosts on.",
+            times.settled,
+        ),
+        Alert(
+            "FusionWatchdogReset",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_clock_seconds{{{of}}} - on (datacenter) group_right ()"
+            f" fusion_vrm_host_reset_seconds{{{of}}} < {_recently(of, times)}",
+            "Host {{ $labels.host }} was reset by its watchdog",
+            "It had no quorum, or hung, and has lost all its VMs. Those with HA restart on hosts "
+            "with the quorum once their leases have ended.",
         ),
         Alert(
             "FusionHeartbeatLate",
@@ -138,6 +158,15 @@ def _of_the_vrm(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
             times.settled,
         ),
         Alert(
+            "FusionManagementDown",
+            AlertSeverity.CRITICAL,
+            f"fusion_vrm_management_down{{{of}}} == 1",
+            "Management of {{ $labels.datacenter }} is down",
+            "VMs keep running, but changes are refused, and DRS and schedules rest. 'fusion alarm "
+            "list' has the reason, and says whether HA waits.",
+            times.settled,
+        ),
+        Alert(
             "FusionVrmRestarted",
             AlertSeverity.WARNING,
             f"fusion_vrm_clock_seconds{{{of}}} - fusion_vrm_started_seconds{{{of}}}"
@@ -184,8 +213,8 @@ def _of_pairs(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f"max by (datacenter, pair) (fusion_node_lag_seconds{{{of}}}) > {times.late}",
             "The standby of {{ $labels.pair }} lags by {{ $value | humanizeDuration }}",
-            "Answers wait for the standby. The active node continues alone after half a lease, "
-            "unless it cannot reach the witness either.",
+            "Answers wait for the standby. The active node continues alone after half a lease "
+            "of the pair, unless it cannot reach the witness either.",
             times.settled,
         ),
         Alert(

@@ -41,8 +41,15 @@ SECTIONS = {
     **_on(
         "host",
         HostDown="A host is disconnected, isolated or faulty. If its storage heartbeats have ended "
-        "too, its VMs are restarted elsewhere: see `fusion failover list`. `fusion host on` starts "
-        "a dead host again. An empty host in maintenance mode does not count.",
+        "too, its VMs are restarted elsewhere after `storage.lease`, which can be minutes: see "
+        "`fusion failover list`. `fusion host on` starts a dead host again. An empty host in "
+        "maintenance mode does not count.",
+        NoQuorum="A host reaches at most half of the votes of its cluster, and takes no VMs. If it "
+        "has VMs with HA, its watchdog resets it. Repair the management network, or switch more "
+        "hosts on. If the loss of one host caused this, add a vote: a host, or `quorum.arbiter`.",
+        WatchdogReset="The watchdog has recently reset a host that had no quorum, or hung. Its VMs "
+        "with HA restart after `storage.lease`, on hosts with the quorum. Start the others, or "
+        "give them `autostart`.",
         HeartbeatLate="The last heartbeat of a host in use is, on average, one and a half "
         "intervals old. Look for loss or delay on its management network.",
         HostSwapping=(
@@ -88,6 +95,9 @@ SECTIONS = {
         VrmDown="The VRM does not respond to scrapes. VMs keep running, but none is placed, "
         "migrated or restarted until it is back. A standby that reaches the witness has a minute "
         "to take over before this alert fires, and a launch has five minutes to start the VRM.",
+        ManagementDown="The VRM refuses changes, and DRS and schedules rest. With "
+        "`vrm.needed_for_ha`, restarts wait too. `fusion status` has the reason. Heal the fault, "
+        "wait for the takeover, or start the VRM's VM or its host.",
         VrmRestarted="The VRM has recently restarted, and resumes operations from its store. Its "
         "log has the reason.",
         ProcessDown="A process does not respond to scrapes: it is dead, hangs, or is cut off from "

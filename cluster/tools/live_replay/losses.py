@@ -20,6 +20,7 @@ from fusion.spec import Datacenter
 #: Faults after which hosts register again, and those after which the VRM starts again.
 _OF_HOSTS = (FaultKind.HOST_CRASH, FaultKind.POWER_OFF)
 _RESTARTED = "vrm.restarted"
+_NO_QUORUM = "host.no-quorum"
 
 #: Heartbeats by which the VRM detects a loss later than its own limit, at most.
 _LATE = 3
@@ -65,7 +66,7 @@ class Losses:
         if self._softened:
             yield (
                 f"the process of the VRM restarted without a fault at "
-                f"{self._softened[0].ends_s:.1f} s, which is repeated as an outage of management alone"
+                f"{self._softened[0].ends_s:.1f} s, which is repeated as a management outage"
             )
         if self._silences:
             hosts = sorted({event.host for event in self._silences})
@@ -81,20 +82,29 @@ class Losses:
         if strikes_management(fault, self._datacenter):
             yield fault  # no process has to start
         elif fault.kind is FaultKind.VRM_CRASH and not self._paired:
-            yield self._until(fault, _RESTARTED, "")
+            yield _lasting(fault, self._next(_RESTARTED, "", fault.at_s))
         elif fault.kind in _OF_HOSTS:
             for host in fault.targets:
-                yield self._until(replace(fault, targets=(host,)), "host.registered", host)
+                yield self._until_powered(replace(fault, targets=(host,)))
         else:
             yield fault
 
-    def _until(self, fault: Fault, kind: str, host: str) -> Fault:
-        """Return ``fault`` up to the next event of a ``kind``, if there is one.
+    def _until_powered(self, crash: Fault) -> Fault:
+        """Return the ``crash`` of a host up to the beginning of its next boot, if there was one.
 
         That can be earlier than its end, where healing took too long for the command.
         """
-        back_s = self._next(kind, host, fault.at_s)
-        return fault if back_s is None else _lasting(fault, back_s)
+        (host,) = crash.targets
+        boot_s = next((it.boot_s for it in self._datacenter.all_hosts if it.name == host), 0.0)
+        signs_s = (
+            self._next(it, host, crash.at_s + boot_s) for it in ("host.registered", _NO_QUORUM)
+        )
+        return _lasting(crash, min((at_s - boot_s for at_s in signs_s if at_s), default=None))
+
+    def _lost_quorum(self, silent: HostEvent) -> bool:
+        """Return whether a host fell silent for lack of a quorum, which needs no fault."""
+        found_s = self._next(_NO_QUORUM, silent.host, silent.time_s)
+        return found_s is not None and found_s - silent.time_s <= _LATE * self._datacenter.renewal_s
 
     def _next(self, kind: str, host: str, from_s: float) -> float | None:
         """Return the instant of the next event of a ``kind`` from ``from_s`` on."""
@@ -110,6 +120,8 @@ class Losses:
         for silent in self._events:
             if silent.kind != "host.disconnected" or self._explained(silent):
                 continue
+            if self._lost_quorum(silent):
+                continue
             at_s = max(silent.time_s - self._detection_s, 0.0)
             again_s = self._next("host.reconnected", silent.host, silent.time_s)
             back_s = self._next("host.registered", silent.host, silent.time_s)
@@ -117,7 +129,7 @@ class Losses:
                 self._silences.append(silent)
                 continue
             crash = Fault(FaultKind.HOST_CRASH, at_s, 2 * self._until_s, (silent.host,))
-            yield crash if back_s is None else _lasting(crash, back_s)
+            yield self._until_powered(crash)
 
     def _restarts(self) -> Iterator[Fault]:
         """Yield crashes of the VRM without a fault. The time for which it was away is unknown."""
@@ -138,8 +150,10 @@ class Losses:
         )
 
 
-def _lasting(fault: Fault, back_s: float) -> Fault:
-    """Return ``fault`` with an end after which its target is back at ``back_s``."""
+def _lasting(fault: Fault, back_s: float | None) -> Fault:
+    """Return ``fault`` with an end after which its target is back at ``back_s``, if ever."""
+    if back_s is None:
+        return fault
     start_s = _START_S if fault.kind in _OF_HOSTS else 0.0
     return replace(fault, lasts_s=max(back_s - start_s - fault.at_s, 0.0))
 

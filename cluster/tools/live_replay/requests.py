@@ -101,7 +101,9 @@ class Translation:
                     raise _Unknown(f"{task.entity_name} was imported, and exists no longer")
                 if transfers_pb2.TransferPiece.FromString(entry.message).order.vm.memory:
                     raise _Unknown(f"{task.entity_name} was imported with its memory")
-                yield _CREATE, vrm_pb2.CreateVmRequest(spec=spec)
+                creation = vrm_pb2.CreateVmRequest(spec=spec)
+                creation.spec.on_guest_fault = spec.on_guest_fault  # unset, the platform decides
+                yield _CREATE, creation
             case _:
                 yield entry.method, method_of(entry.method).request.FromString(entry.message)
 

@@ -114,6 +114,12 @@ class FaultSpec:
         return keys_of(self.parameters)
 
 
+_OF_MANAGEMENT = (
+    "With `vrm.needed_for_ha: false` and no standby, only management is down: changes are refused, "
+    "while HA and reads go on. See `fusion docs management`."
+)
+
+
 class FaultKind(StrEnum):
     """Kinds of faults. Those of one instant occur in this order."""
 
@@ -211,6 +217,7 @@ class FaultKind(StrEnum):
         "vrm_crash",
         FaultSpec(
             effect="the VRM crashes, and is started again when the fault ends",
+            details=_OF_MANAGEMENT,
             targets=(PartyRole.VRM,),
             stops_target=True,
         ),
@@ -228,6 +235,8 @@ class FaultKind(StrEnum):
         FaultSpec(
             sort=FaultSort.LINK,
             effect="links are cut, so that no message arrives",
+            details="With `vrm.needed_for_ha: false`, a partition of the VRM from all hosts only "
+            "takes management down.",
             targets=ENDS,
             parameters=LinkCut,
         ),
@@ -282,6 +291,7 @@ class FaultKind(StrEnum):
         "vrm_hang",
         FaultSpec(
             effect="the VRM freezes until the fault ends",
+            details=_OF_MANAGEMENT,
             targets=(PartyRole.VRM,),
             stops_target=True,
             in_plans=False,

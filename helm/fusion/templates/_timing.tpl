@@ -45,7 +45,9 @@ the wrong kind count as missing: the launcher refuses them with a better message
 {{- $file := include "fusion.datacenter" (first .) | fromYaml -}}
 {{- $heartbeat := kindIs "map" $file.heartbeat | ternary $file.heartbeat dict -}}
 {{- $beat := include "fusion.seconds" ($heartbeat.interval | default 1) | float64 -}}
-{{- $misses := $heartbeat.misses | default 3 | int64 -}}
+{{- $platforms := (first .).Files.Get "files/heartbeat-misses.yaml" | fromYaml -}}
+{{- $usual := get $platforms (toString $file.platform | lower) | default 3 -}}
+{{- $misses := $heartbeat.misses | default (divf $usual (maxf 1 $beat) | ceil | maxf 3) | int64 -}}
 {{- $speed := float64 $file.speed | default 1.0 | maxf 0.001 -}}
 {{- $plans := 0.0 -}}
 {{- range kindIs "slice" $file.clusters | ternary $file.clusters (list dict) -}}

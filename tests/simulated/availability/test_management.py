@@ -105,7 +105,7 @@ def test_a_hung_manager_returns_by_a_forced_reboot():
     with simulate("vsphere", vrm=ONE) as dc:
         dc.fault("guest_hang", "vm-1")
         dc.wait_until(lambda: is_down(dc), timeout="40s", every="1s")
-        dc.vms["vm-1"].reboot(forced=True)
+        dc.vms["vm-1"].reboot("force")
         dc.wait_until(lambda: not is_down(dc), timeout="3s")
 
 
@@ -129,3 +129,48 @@ def test_management_returns_with_the_end_of_the_last_fault():
         dc.fault("partition", "vrm", duration="8s")
         dc.run("10s")
         assert changes_s(dc, at_s) == pytest.approx([0, 8], abs=0.2)
+
+
+def test_a_site_that_is_lost_has_no_vrm_on_any_platform():
+    with simulate("vsphere", second_site={"name": "far"}) as dc:
+        dc.fault("site_loss", dc.name)
+        with pytest.raises(Unreachable, match="does not answer"):
+            dc.status()
+
+
+def test_the_vm_of_the_manager_stays_at_its_site():
+    with (
+        simulate("vsphere", second_site={"name": "far"}, vrm=ONE) as dc,
+        pytest.raises(Refused, match="the VRM runs in it"),
+    ):
+        dc.site_groups.protect("all", vms=["vm-*"])
+
+
+BUSY = {"vcpus": 4, "workload": {"kind": "constant", "percent": 100}, "initial_host": "h1"}
+
+
+@pytest.mark.parametrize(
+    ("event", "cluster", "vms"),
+    [
+        ("drs.applied", {"drs": {"interval": "5s"}}, dict.fromkeys("abc", BUSY)),
+        ("drs.applied", {"drs": {"interval": "5s"}, "power_management": {"least_hosts": 1}}, {}),
+        ("vm.scaling", {}, {"a": BUSY | {"auto_scale": "4..6"}}),
+        (
+            "vm.hiberna*",
+            {},
+            {"a": {"workload": {"kind": "constant", "percent": 0}, "hibernation": {"idle": "1m"}}},
+        ),
+    ],
+    ids=["drs", "power", "scaling", "hibernation"],
+)
+def test_automation_rests_and_continues_afterwards(event, cluster, vms):
+    with simulate("vsphere", cluster=cluster, vms=vms) as dc:
+        with dc.fault("vrm_crash"):
+            dc.run("100s")
+            assert not dc.events.matching(event)
+        dc.wait_until(lambda: dc.events.matching(event), timeout="100s", every="5s")
+
+
+def test_new_vms_have_the_response_of_the_platform_to_guest_faults():
+    with simulate("vsphere") as dc:
+        assert dc.vms.create("new", vcpus=1, memory="1GiB").on_guest_fault == "leave"

@@ -15,6 +15,7 @@ from cluster.telemetry.metrics.discovery import SCRAPE_S
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.spec import Datacenter
 from tests.support.one_fault import BY_HAND, datacenter_for, start_fault
+from tests.support.platform_estates import estate
 from tests.support.scraped_runs import ScrapedRun
 from tests.support.simulations import launching, simulate
 
@@ -168,3 +169,26 @@ def test_power_management_fires_none(tmp_path: Path) -> None:
         assert any(host.standby for host in dc.hosts)
 
     assert not any(run.firing(tmp_path))
+
+
+@pytest.mark.parametrize(
+    ("fault", "problem", "alert"),
+    [
+        (["vrm_crash"], "Management is down", "FusionManagementDown"),
+        (["partition", "h1"], "h1 has no quorum", "FusionNoQuorum"),
+    ],
+)
+def test_management_and_quorum_have_alerts_while_they_are_lost(
+    fault: list[str], problem: str, alert: str, tmp_path: Path
+) -> None:
+    with simulate(described(estate("proxmox"), tmp_path)) as dc:
+        run = ScrapedRun(dc)
+        with dc.fault(*fault):
+            run.run(6)
+            assert problem in [each.text for each in dc.status().health.problems]
+        run.run(5)
+        assert dc.status().health.level == "ok"
+
+    firing = run.firing(tmp_path)
+    assert firing[5] - {"FusionHostDown", "FusionVmDown"} == {alert}
+    assert not firing[-1]

@@ -26,6 +26,7 @@ Subject = tuple[str, str, str]
 _EVENT_TYPES = {
     "host.disconnected": "communications",
     "host.isolated": "communications",
+    "host.no-quorum": "communications",
     "host.uplink": "communications",
     "host.": "equipment",
     "datastore.": "equipment",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.roles.vrm.alarms import quorum_metrics
 from cluster.roles.vrm.alarms.alarm_log import AlarmLog
 from cluster.roles.vrm.alarms.event_follower import EventFollower
 from cluster.roles.vrm.alarms.scan import ThresholdScan
@@ -27,5 +28,6 @@ def build(core: Core) -> ThresholdScan:
         log.most_urgent,
         *("alarm", "level", "object", "vm_name", "host"),
     )
+    quorum_metrics.publish(core, log)
     core.published.show(log)
     return ThresholdScan(core, log, thresholds)

@@ -9,7 +9,6 @@ from typing import Any, Literal
 
 from google.protobuf.field_mask_pb2 import FieldMask
 
-from fusion.errors import Refused
 from cluster.roles.vrm import messages
 from cluster.roles.vrm.agents.array_client import ArrayClient
 from cluster.roles.vrm.alarms.alarm_log import AlarmLog
@@ -273,9 +272,6 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         if not request.mask.paths and not request.HasField("definition"):
             raise InvalidInput("mask: empty; name the fields to change, for example cpu.limit_mhz")
         field_mask.check_paths(request.mask.paths)
-        vm = self._inventory.known_vm(request.vm) if "name" in request.mask.paths else None
-        if vm is not None and vm.name != request.spec.name and self._inventory.hooks.runs_vrm(vm):
-            raise Refused(f"VM {vm.title} cannot be renamed: the VRM runs in it (vrm.vms)")
         return self._reconfigure(request)
 
     @unary

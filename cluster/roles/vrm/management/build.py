@@ -14,7 +14,9 @@ def build(core: Core, datacenter: Datacenter, resync: HostResync, faults: Manage
     """Add the switch, unless management can only go down with the process of the VRM."""
     manager, hooks = datacenter.manager, core.hooks
     text = "1 while management is down although the process of the VRM runs"
-    core.published.gauge("fusion_vrm_management_down", text, lambda: bool(hooks.management_down()))
+    core.published.gauge(
+        "fusion_vrm_management_down", text, lambda: float(bool(hooks.management_down()))
+    )
     if manager.needed_for_ha and not manager.vms:
         return
     vms = ManagerVms(core, datacenter, resync)

@@ -76,5 +76,5 @@ class ManagerVms:
         store, lost_ms = self._core.store, math.ceil((active.lost_s or 0.0) * 1e3)
         with store.transaction():
             for key, value in ((_PLACE, active.place), (_LOST_MS, lost_ms)):
-                store.raise_counter(key, by=value - store.raise_counter(key, by=0))
+                store.raise_counter(key, by=value - store.counter(key))
         self._active = active

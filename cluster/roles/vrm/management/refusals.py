@@ -56,8 +56,6 @@ class Refusals:
                 return bool(request.action == vrm_pb2.POWER_ACTION_ON)
             case "LeaveMaintenance":
                 return not request.bring_back
-            case "FailOverGroup":  # back from the other site
-                return any(vm.holds.barred for vm in vms.present())
         return False
 
     def _remedy(self) -> str:

@@ -153,6 +153,8 @@ class GroupProtection:
         check_copyable(request.group, vms)
         for vm in vms:
             check_no_program(self.core, vm, NotWithProgram.SITE)
+            if self.core.hooks.runs_vrm(vm):  # nothing could bring it back
+                raise Refused(f"VM {vm.title} stays at its site: the VRM runs in it; leave it out")
         used = {group_of(card) for vm in vms for card in cards_of(vm.spec).values()}
         mapped = [pair.here for pair in request.port_groups]
         for name in mapped:

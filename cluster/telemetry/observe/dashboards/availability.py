@@ -38,6 +38,7 @@ from cluster.telemetry.observe.vm_states import (
 )
 from fusion.policy.sites import SiteRole
 
+_RAISED = "fusion_vrm_alarm_raised_seconds"
 _REQUESTS = "fusion_client_requests_total"
 
 _NUMBERS = PanelRow(
@@ -80,7 +81,7 @@ _NUMBERS = PanelRow(
         ),
         Stat(
             "Waiting for a host",
-            "VMs that are fenced and wait for a restart or for capacity.",
+            "VMs that are fenced and wait for a restart, for capacity or for management.",
             (Query(f"sum(fusion_vrm_restarts_waiting{{{HERE}}})", "VMs"),),
             Unit.NUMBER,
             thresholds=ANY_IS_WORTH_A_LOOK,
@@ -202,6 +203,24 @@ _PLATFORM = PanelRow(
             Unit.STATE,
             absent="All have answered",
             states=(("answers", Colour.GOOD), ("silent", Colour.BAD)),
+        ),
+        States(
+            "Management and quorum",
+            "Times at which management was down, a host had no quorum, or a host had yet to return "
+            "from a reset by its watchdog.",
+            (
+                Query(f"max(fusion_vrm_management_down{{{HERE}}}) == 1", "management is down"),
+                Query(f"fusion_vrm_host_no_quorum{{{HERE}}}", "{{host}} has no quorum"),
+                Query(
+                    f'1 + 0 * {_RAISED}{{{HERE}, alarm="host.watchdog-reset"}}',
+                    "{{host}} was reset",
+                ),
+            ),
+            Unit.STATE,
+            width=24,
+            height=6,
+            absent="Neither was lost",
+            states=(("no", Colour.GOOD), ("yes", Colour.BAD)),
         ),
         States(
             "Alerts",

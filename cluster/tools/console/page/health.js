@@ -17,6 +17,10 @@ const UNKNOWN = { began: 0, ended: null, level: "unknown", summary: "Health is n
 /** @param {Run} run @param {number} time @returns {Health} */
 export const healthAt = ({ about }, time) => knownAt(about.health, time) ?? UNKNOWN;
 
+/** Hosts of the alarms of a name that are active at an instant. @param {Run} run @param {string} alarm @param {number} time @returns {string[]} */
+export const alarmed = ({ about }, alarm, time) => /** @type {any[]} */ (about.alarms ?? [])
+  .filter(({ name, raised, cleared }) => name === alarm && raised <= time && !isOver(cleared, time)).map(({ host }) => host);
+
 /** Downtimes of each service that has had one. @param {Run} run @returns {Map<string, Downtime[]>} */
 export const downtimes = ({ about }) => Map.groupBy(/** @type {Downtime[]} */ (about.downtimes ?? []), ({ name }) => name);
 

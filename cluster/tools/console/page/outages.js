@@ -154,7 +154,9 @@ export function lossOf({ worst, services, gaps, vms }, time) {
 }
 
 /** What failed, as a sentence without an end. @param {Run} run @param {Outage} outage */
-export function causeOf(run, { hosts, rows, silences, freezes, faults: [fault] }) {
+export function causeOf(run, { hosts: all, rows, silences, freezes, faults }) {
+  // Hosts that only lost their quorum with another one are no part of the cause.
+  const [fault] = faults, struck = all.filter((host) => faults.some(({ targets }) => targets.includes(host))), hosts = struck.length ? struck : all;
   const { about } = run, cause = rows[0]?.cause, ofHosts = fault && Object.hasOwn(FAULTS, fault.kind) && fault.targets.some((target) => hosts.includes(target));
   if (fault && !ofHosts) return faultOf(run, fault);
   if (!hosts.length) return freezes.length ? "Hosts froze VMs" : "Clients lost their answers";

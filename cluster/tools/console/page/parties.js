@@ -9,6 +9,7 @@
  */
 import { wordsOf } from "./fault_words.js";
 import { seconds } from "./format.js";
+import { alarmed } from "./health.js";
 import { presentAt } from "./inventory.js";
 import { h } from "./ui.js";
 
@@ -41,7 +42,8 @@ export function partiesAt(page) {
   const single = (answers) => answers === undefined ? { state: "unknown", level: "unknown" } : answers ? { state: "answers", level: "good" } : { state: "does not answer", level: "error" };
 
   const vrm = pairs.find(({ name }) => name === "vrm");
-  add({ id: "vrm", kind: "Virtual resource manager", title: "VRM", role: "vrm", target: "vrm", pair: vrm, ...(vrm ? pairState(vrm) : single(!frame.gap)) });
+  add({ id: "vrm", kind: "Virtual resource manager", title: "VRM", role: "vrm", target: "vrm", pair: vrm, ...(vrm ? pairState(vrm) : single(!frame.gap)),
+    ...(!frame.gap && alarmed(page.run, "vrm.management-down", time).length ? { state: "management is down", level: "error" } : {}) });
 
   const stores = Map.groupBy(/** @type {Datastore[]} */ (about.datastores ?? []), ({ array }) => array);
   for (const array of new Set([...stores.keys(), ...pairs.map(({ name }) => name).filter((name) => name !== "vrm")])) {

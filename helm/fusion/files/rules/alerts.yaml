@@ -17,11 +17,46 @@ groups:
     annotations:
       summary: Host {{ $labels.host }} is down
       description: It sends no heartbeats to the VRM, or is cut off. If its storage heartbeats ended too,
-        its VMs are fenced and restarted elsewhere; see 'fusion failover list'.
+        its VMs are fenced and restarted elsewhere once their leases have ended; see 'fusion failover
+        list'.
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=2'
       manual: docs/guides/alerts.md#fusionhostdown
+  - alert: FusionNoQuorum
+    expr: (fusion_vrm_host_no_quorum{datacenter="@datacenter@"} == 1) unless ignoring (rule, datacenter)
+      (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNoQuorum"} + (time() +
+      5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNoQuorum"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
+    labels:
+      severity: critical
+      datacenter: '@datacenter@'
+    annotations:
+      summary: Host {{ $labels.host }} has no quorum
+      description: It reaches at most half of the votes of cluster {{ $labels.cluster }}, and takes no
+        VMs. If it has VMs with HA, its watchdog resets it. Repair the management network, or switch more
+        hosts on.
+      dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
+        }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=3'
+      manual: docs/guides/alerts.md#fusionnoquorum
+  - alert: FusionWatchdogReset
+    expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - on (datacenter) group_right () fusion_vrm_host_reset_seconds{datacenter="@datacenter@"}
+      < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
+      - min(min_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])), @news@))
+    labels:
+      severity: warning
+      datacenter: '@datacenter@'
+    annotations:
+      summary: Host {{ $labels.host }} was reset by its watchdog
+      description: It had no quorum, or hung, and has lost all its VMs. Those with HA restart on hosts
+        with the quorum once their leases have ended.
+      dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
+        }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=4'
+      manual: docs/guides/alerts.md#fusionwatchdogreset
   - alert: FusionHeartbeatLate
     expr: (avg_over_time(host:fusion_heartbeat_age:seconds{datacenter="@datacenter@"}[@window@]) > @late@
       unless on (datacenter) min_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]) <=
@@ -41,7 +76,7 @@ groups:
         the host counts as disconnected.'
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=3'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=5'
       manual: docs/guides/alerts.md#fusionheartbeatlate
   - alert: FusionHostSwapping
     expr: (fusion_host_memory_reclaimed_bytes{datacenter="@datacenter@",mechanism="swapping"} > 0) unless
@@ -60,7 +95,7 @@ groups:
         the cluster.'
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=4'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=6'
       manual: docs/guides/alerts.md#fusionhostswapping
   - alert: FusionRealtimeVmsWait
     expr: (fusion_host_realtime_wake_seconds{datacenter="@datacenter@"} > 0.001) unless ignoring (rule,
@@ -78,7 +113,7 @@ groups:
         its share, or the host has fewer CPUs than realtime vCPUs. Migrate some VMs.
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=5'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=7'
       manual: docs/guides/alerts.md#fusionrealtimevmswait
   - alert: FusionVrmDown
     expr: (absent(fusion_vrm_clock_seconds{datacenter="@datacenter@"}) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
@@ -96,8 +131,25 @@ groups:
       summary: The VRM of {{ $labels.datacenter }} does not respond to scrapes
       description: VMs keep running, but none is placed, migrated or restarted until the VRM is back.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=16'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=18'
       manual: docs/guides/alerts.md#fusionvrmdown
+  - alert: FusionManagementDown
+    expr: (fusion_vrm_management_down{datacenter="@datacenter@"} == 1) unless ignoring (rule, datacenter)
+      (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionManagementDown"} + (time()
+      + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionManagementDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
+    labels:
+      severity: critical
+      datacenter: '@datacenter@'
+    annotations:
+      summary: Management of {{ $labels.datacenter }} is down
+      description: VMs keep running, but changes are refused, and DRS and schedules rest. 'fusion alarm
+        list' has the reason, and says whether HA waits.
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=19'
+      manual: docs/guides/alerts.md#fusionmanagementdown
   - alert: FusionVrmRestarted
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
       < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
@@ -110,7 +162,7 @@ groups:
       summary: The VRM of {{ $labels.datacenter }} has restarted
       description: It resumes operations from its store; its logs have the reason for the restart.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=17'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=20'
       manual: docs/guides/alerts.md#fusionvrmrestarted
   - alert: FusionProcessDown
     expr: (up{job="fusion-@datacenter@"} == 0 unless on (process) label_replace(fusion_vrm_host_state{datacenter="@datacenter@",state=~"powered-off|booting"},
@@ -126,7 +178,7 @@ groups:
       summary: '{{ $labels.process }} does not respond to scrapes'
       description: The process (role {{ $labels.role }}) is dead, hangs, or is cut off from Prometheus.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=18'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=21'
       manual: docs/guides/alerts.md#fusionprocessdown
   - alert: FusionNoStandby
     expr: (max by (datacenter, pair) (fusion_node_state{datacenter="@datacenter@",state="paired"}) ==
@@ -143,7 +195,7 @@ groups:
       description: Only the active node has the current data, so it must not be lost. The other node is
         down, cut off or too slow; it rejoins automatically when it recovers.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=19'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=22'
       manual: docs/guides/alerts.md#fusionnostandby
   - alert: FusionWitnessAway
     expr: (max by (datacenter, pair) (fusion_node_witness_away{datacenter="@datacenter@"}) == 1) unless
@@ -160,7 +212,7 @@ groups:
       description: 'Roles cannot change: the standby cannot take over, and the active node stops if it
         loses the standby. Check the arbiter, and the management network.'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=20'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=23'
       manual: docs/guides/alerts.md#fusionwitnessaway
   - alert: FusionStandbyLags
     expr: (max by (datacenter, pair) (fusion_node_lag_seconds{datacenter="@datacenter@"}) > @late@) unless
@@ -174,10 +226,10 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: The standby of {{ $labels.pair }} lags by {{ $value | humanizeDuration }}
-      description: Answers wait for the standby. The active node continues alone after half a lease, unless
-        it cannot reach the witness either.
+      description: Answers wait for the standby. The active node continues alone after half a lease of
+        the pair, unless it cannot reach the witness either.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=21'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=24'
       manual: docs/guides/alerts.md#fusionstandbylags
   - alert: FusionTakeover
     expr: max by (datacenter) (fusion_vrm_clock_seconds{datacenter="@datacenter@"}) - on (datacenter)
@@ -192,7 +244,7 @@ groups:
       description: The previously active node stopped responding. Nothing that it had acknowledged is
         lost.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=22'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=25'
       manual: docs/guides/alerts.md#fusiontakeover
   - alert: FusionNodeDiskFailed
     expr: (max by (datacenter, pair, node) (fusion_node_disk_failed{datacenter="@datacenter@"}) == 1)
@@ -209,7 +261,7 @@ groups:
       description: It can be neither active nor the standby. Free space on its machine; the node then
         rejoins automatically.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=23'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=26'
       manual: docs/guides/alerts.md#fusionnodediskfailed
   - alert: FusionSiteCopyLate
     expr: (fusion_site_copy_late{datacenter="@datacenter@"} == 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteCopyLate"}
@@ -225,7 +277,7 @@ groups:
       description: The loss of its site would cost more data than the interval promises. The other site
         does not respond, or the link is too slow for what the VMs write.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=24'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=27'
       manual: docs/guides/alerts.md#fusionsitecopylate
   - alert: FusionSiteSilent
     expr: (fusion_site_peer_up{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionSiteSilent"}
@@ -241,7 +293,7 @@ groups:
       description: It is lost, or the link to it is cut. No group fails over until an operator requests
         that.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=25'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=28'
       manual: docs/guides/alerts.md#fusionsitesilent
   - alert: FusionSiteOvertaken
     expr: (fusion_site_group_role{datacenter="@datacenter@",state="overtaken"} == 1) unless ignoring (rule,
@@ -258,7 +310,7 @@ groups:
       description: It took over while this site did not respond, and lacks the data that the VMs wrote
         here after their last copy.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=26'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=29'
       manual: docs/guides/alerts.md#fusionsiteovertaken
   - alert: FusionVmRestarted
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - on (datacenter) group_right () fusion_vrm_vm_restarted_seconds{datacenter="@datacenter@"}
@@ -273,7 +325,7 @@ groups:
         list' for the effect on clients.
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=7'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=9'
       manual: docs/guides/alerts.md#fusionvmrestarted
   - alert: FusionGuestFaulty
     expr: (fusion_vm_guest_fault{datacenter="@datacenter@"} == 1) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionGuestFaulty"}
@@ -290,7 +342,7 @@ groups:
         vm set {{ $labels.vm_name }} --on-guest-fault restart''.'
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=8'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=10'
       manual: docs/guides/alerts.md#fusionguestfaulty
   - alert: FusionMigrationNotConverging
     expr: (fusion_vrm_migration_dirty_bytes_per_second{datacenter="@datacenter@"} >= fusion_vrm_migration_rate_bytes_per_second{datacenter="@datacenter@"}
@@ -308,7 +360,7 @@ groups:
       description: Its guest writes memory as fast as {{ $labels.source }} sends it, although it is slowed
         down as far as its cluster allows. Cancel it, or retry at lower load.
       dashboard_url: '@grafana@/d/fusion-migrations@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=30'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=33'
       manual: docs/guides/alerts.md#fusionmigrationnotconverging
   - alert: FusionVmUnprotected
     expr: (fusion_vrm_vm_protected{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter)
@@ -326,7 +378,7 @@ groups:
         copy is not complete; 'fusion ft list' has the reason.
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=9'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=11'
       manual: docs/guides/alerts.md#fusionvmunprotected
   - alert: FusionCheckpointsLate
     expr: (fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"} > 1.5 * fusion_vrm_pair_wanted_interval_seconds{datacenter="@datacenter@"})
@@ -344,7 +396,7 @@ groups:
         migration network carries, so its answers are late. Allow a longer interval, or end its protection.'
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=10'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=12'
       manual: docs/guides/alerts.md#fusioncheckpointslate
   - alert: FusionHibernationPlanLate
     expr: (fusion_vrm_vms_due{datacenter="@datacenter@"} > 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHibernationPlanLate"}
@@ -360,7 +412,7 @@ groups:
       description: Their hosts or arrays do not respond, or no host has room. The events 'vm.hibernation-plan'
         name a VM and its reason.
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=36'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=39'
       manual: docs/guides/alerts.md#fusionhibernationplanlate
   - alert: FusionServiceDown
     expr: ((max by (datacenter, service) (fusion_service_up{datacenter="@datacenter@"} < bool 1) == 1)
@@ -379,7 +431,7 @@ groups:
       description: Some or all of its users get no answers. 'fusion status' names the VMs that do not
         answer, and their hosts.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=12'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=14'
       manual: docs/guides/alerts.md#fusionservicedown
   - alert: FusionVmDown
     expr: ((max by (datacenter, cluster, vm, vm_name) (fusion_vrm_vm_down{datacenter="@datacenter@"})
@@ -399,7 +451,7 @@ groups:
         alarm list' have the cause.
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=6'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=8'
       manual: docs/guides/alerts.md#fusionvmdown
   - alert: FusionClientsUnanswered
     expr: (max by (datacenter, vm) (fusion_client_unanswered{datacenter="@datacenter@"}) == 1) unless
@@ -416,7 +468,7 @@ groups:
       description: 'They had answers before. If the VM runs, check its guest, its storage and its network:
         ''fusion net trace client {{ $labels.vm }} --port N''.'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=13'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=15'
       manual: docs/guides/alerts.md#fusionclientsunanswered
   - alert: FusionProbeFailing
     expr: (fusion_probe_up{datacenter="@datacenter@"} == 0 unless on (probe) (fusion_probe_attempts_total{datacenter="@datacenter@",outcome="answered"}
@@ -434,7 +486,7 @@ groups:
       description: The real programs that it calls do not answer as expected. 'fusion status' shows their
         states.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=14'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=16'
       manual: docs/guides/alerts.md#fusionprobefailing
   - alert: FusionSiteDown
     expr: (max(up{job="fusion-@datacenter@",role=~"vrm|standby|agent|array"}) == 0 and on () up{job="fusion-@datacenter@",role="agent"}
@@ -452,7 +504,7 @@ groups:
       description: 'No host, array or VRM responds to scrapes: the site has no power, or is cut off from
         Prometheus.'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=15'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=17'
       manual: docs/guides/alerts.md#fusionsitedown
   - alert: FusionDatastoreNearlyFull
     expr: (datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} > 0.85 and datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"}
@@ -469,7 +521,7 @@ groups:
         }} full
       description: Thin volumes grow as guests write. Delete volumes, or create new ones elsewhere.
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=31'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=34'
       manual: docs/guides/alerts.md#fusiondatastorenearlyfull
   - alert: FusionDatastoreFull
     expr: (datastore:fusion_space_utilisation:ratio{datacenter="@datacenter@"} > 0.95) unless ignoring
@@ -486,7 +538,7 @@ groups:
         }} full
       description: 'Writes of guests are about to fail: thin volumes can no longer grow.'
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=32'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=35'
       manual: docs/guides/alerts.md#fusiondatastorefull
   - alert: FusionArrayOverloaded
     expr: (array:fusion_guest_service:ratio{datacenter="@datacenter@"} < 0.95) unless ignoring (rule,
@@ -503,7 +555,7 @@ groups:
       description: Guests get {{ $value | humanizePercentage }} of the IOPS that they demand, and boot
         and work more slowly. Start fewer VMs at once, limit the busiest volumes, or use another array.
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=33'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=36'
       manual: docs/guides/alerts.md#fusionarrayoverloaded
   - alert: FusionGuestClusterDown
     expr: (sum by (datacenter, guest_cluster) (fusion_guest_cluster_members{datacenter="@datacenter@",state=~"active|unknown"})
@@ -520,7 +572,7 @@ groups:
       summary: Guest cluster {{ $labels.guest_cluster }} has no active member
       description: Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=27'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=30'
       manual: docs/guides/alerts.md#fusionguestclusterdown
   - alert: FusionGuestClusterNoWrites
     expr: (max by (datacenter, guest_cluster) (fusion_guest_cluster_no_writes{datacenter="@datacenter@"})
@@ -537,7 +589,7 @@ groups:
       description: Its volume or its datastore is full, or its array does not answer. 'fusion alarm list'
         has the reason.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=28'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=31'
       manual: docs/guides/alerts.md#fusionguestclusternowrites
   - alert: FusionClusterUnbalanced
     expr: fusion_vrm_balancing_unbalanced{datacenter="@datacenter@"} == 1
@@ -550,7 +602,7 @@ groups:
         rules forbid it, or moves would cost more than they gain. ''fusion drs show {{ $labels.cluster
         }}'' has the reason.'
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=34'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=37'
       manual: docs/guides/alerts.md#fusionclusterunbalanced
   - alert: FusionRecommendationsWaiting
     expr: (fusion_vrm_recommendations{datacenter="@datacenter@",state="open"} > 0) unless ignoring (rule,
@@ -567,7 +619,7 @@ groups:
       description: Its automation is manual, for all VMs or some. See 'fusion drs recommendations', and
         apply them with 'fusion drs apply --all'.
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=35'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=38'
       manual: docs/guides/alerts.md#fusionrecommendationswaiting
   - alert: FusionUplinkDown
     expr: (fusion_uplink_up{datacenter="@datacenter@"} == 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionUplinkDown"}
@@ -584,7 +636,7 @@ groups:
         'fusion net trace client VM --port N' shows which VMs are affected.
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=37'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=40'
       manual: docs/guides/alerts.md#fusionuplinkdown
   - alert: FusionUplinkFull
     expr: (uplink:fusion_utilisation:ratio{datacenter="@datacenter@"} > 0.95) unless ignoring (rule, datacenter)
@@ -602,7 +654,7 @@ groups:
         ones; limit them, or migrate VMs.
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=38'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=41'
       manual: docs/guides/alerts.md#fusionuplinkfull
   - alert: FusionDom0Full
     expr: (host:fusion_dom0_utilisation:ratio{datacenter="@datacenter@"} >= 1) unless ignoring (rule,
@@ -620,7 +672,7 @@ groups:
         Migrate busy VMs, or use network cards that need less of it.
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=39'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=42'
       manual: docs/guides/alerts.md#fusiondom0full
   - alert: FusionNetworkOutdated
     expr: (max by (datacenter, cluster, host) (fusion_host_network_revision{datacenter="@datacenter@"})
@@ -639,7 +691,7 @@ groups:
         it reaches the VRM again.
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=40'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=43'
       manual: docs/guides/alerts.md#fusionnetworkoutdated
   - alert: FusionRequestsBlocked
     expr: increase(fusion_port_refused_requests_total{datacenter="@datacenter@",reason="security-rule"}[@window@])
@@ -653,7 +705,7 @@ groups:
         If they should pass, ''fusion net trace client {{ $labels.vm_name }} --port N'' names the rule.'
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=11'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=13'
       manual: docs/guides/alerts.md#fusionrequestsblocked
   - alert: FusionExperimentRunning
     expr: fusion_experiment_running{datacenter="@datacenter@"} > 0
@@ -664,5 +716,5 @@ groups:
       summary: Experiment {{ $labels.experiment }} is running in {{ $labels.datacenter }}
       description: It injects faults until it ends; expect alerts about their effects.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
-      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=29'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=32'
       manual: docs/guides/alerts.md#fusionexperimentrunning

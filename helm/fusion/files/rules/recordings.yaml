@@ -76,6 +76,16 @@ groups:
       rule: FusionHostDown
       datacenter: '@datacenter@'
   - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNoQuorum"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionNoQuorum"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_vrm_host_no_quorum{datacenter="@datacenter@"}
+      == 1) or ignoring (rule, datacenter) 0 * (fusion_vrm_host_no_quorum{datacenter="@datacenter@"} ==
+      1)
+    labels:
+      rule: FusionNoQuorum
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHeartbeatLate"} + (time()
       - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHeartbeatLate"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
@@ -121,6 +131,16 @@ groups:
       (fusion_node_witness_away{datacenter="@datacenter@",pair="vrm"} == 0 and on () last_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])))
     labels:
       rule: FusionVrmDown
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionManagementDown"} +
+      (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionManagementDown"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_vrm_management_down{datacenter="@datacenter@"}
+      == 1) or ignoring (rule, datacenter) 0 * (fusion_vrm_management_down{datacenter="@datacenter@"}
+      == 1)
+    labels:
+      rule: FusionManagementDown
       datacenter: '@datacenter@'
   - record: rule:fusion_condition_age:seconds
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"} + (time()

@@ -143,6 +143,9 @@ SCRAPED = 'job="fusion-lab",instance="127.0.0.1:17001",role="vrm",process="vrm"'
 
 #: A datacenter in which everything that there are rules for goes wrong, until the VRM dies.
 TROUBLE = {
+    "fusion_vrm_management_down{%s}": "1x60",
+    'fusion_vrm_host_no_quorum{%s,cluster="c",host="cna-02"}': "1x60",
+    'fusion_vrm_host_reset_seconds{%s,cluster="c",host="cna-02"}': "290x60",
     'fusion_guest_cluster_members{%s,guest_cluster="orders",state="active"}': "0x60",
     "fusion_vrm_clock_seconds{%s}": "0+5x60 stale",
     "fusion_vrm_started_seconds{%s}": "290x60 stale",
@@ -692,4 +695,15 @@ def test_a_probe_that_had_answers_fails_while_its_program_starts_again(tmp_path:
     }
     name = "FusionProbeFailing"
     expected = {f"20s {name}": NOBODY, f"35s {name}": {"probe": "page"}, f"1m {name}": NOBODY}
+    assert fires(tmp_path, series, expected) == ""
+
+
+@needs_promtool
+def test_a_reset_by_the_watchdog_is_news_for_a_while(tmp_path: Path) -> None:
+    series = {
+        f"fusion_vrm_clock_seconds{{{OF}}}": "0+5x60",
+        f'fusion_vrm_host_reset_seconds{{{OF},cluster="c",host="h1"}}': "_x10 50x50",
+    }
+    name, labels = "FusionWatchdogReset", {"cluster": "c", "host": "h1"}
+    expected = {f"45s {name}": {}, f"105s {name}": labels, f"115s {name}": {}}
     assert fires(tmp_path, series, expected) == ""

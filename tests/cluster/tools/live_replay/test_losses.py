@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from cluster.runtime.parties import VRM
 from cluster.simulated.runs.changes import AddedFault, FollowedChoices
 from cluster.simulated.runs.journal import Journal
@@ -10,6 +12,7 @@ from cluster.tools.live_replay.losses import HostEvent, Losses
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkCut
 from fusion.chaos.faults.schedule import Fault
+from fusion.spec import Manager
 from tests.support.ha_world import disk_vm, stored
 from tests.support.small_worlds import small_request
 
@@ -101,3 +104,26 @@ def test_the_vrm_is_away_until_its_restart() -> None:
         ("vrm_crash", (VRM,), 100.0, 109.0),
         ("vrm_crash", (VRM,), 297.0, 300.0),
     ]
+
+
+def test_boots_lost_quorums_and_management_outages_extend_no_crash() -> None:
+    facts = stored([disk_vm("web-01")])
+    facts = facts.with_hosts(replace(host, boot_s=120.0) for host in facts.hosts)
+    facts = replace(facts, manager=Manager(needed_for_ha=False))
+    a, b, *_ = (host.name for host in facts.hosts)
+    events = [
+        HostEvent(103.0, "host.disconnected", a),
+        HostEvent(106.0, "host.disconnected", b),
+        HostEvent(108.0, "host.no-quorum", b),
+        HostEvent(241.0, "host.registered", a),
+        HostEvent(290.0, "host.registered", b),
+        HostEvent(400.0, "vrm.restarted", ""),
+    ]
+    faults = fault(FaultKind.VRM_CRASH, 5.0, 9.0, VRM), fault(FaultKind.HOST_CRASH, 100.0, 20.0, a)
+    found = Losses(facts, events, faults, UNTIL_S)
+    assert spans(found) == [
+        ("vrm_crash", (VRM,), 5.0, 14.0),
+        ("host_crash", (a,), 100.0, 120.5),
+        ("vrm_crash", (VRM,), 397.0, 400.0),
+    ]
+    assert len([*found.unexplained]) == 1

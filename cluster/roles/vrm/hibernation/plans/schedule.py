@@ -64,7 +64,9 @@ class HibernationSchedule:
         self._add_turns()
         await self.resync.wait()  # before, the states of VMs are not certain
         while True:
-            await self.core.hooks.wait_for_management()
+            if self.core.hooks.management_down():  # idle times begin again, as loads are not read
+                self._idle = IdleVms(self.core.inventory, self.core.interval_s)
+                await self.core.hooks.wait_for_management()
             now_s = self.core.clock.now()
             self._add_turns()
             self._add_idle(now_s)

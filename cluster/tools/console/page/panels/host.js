@@ -1,4 +1,5 @@
 /** The chosen host with its VMs, and the chosen VM with its way. @import { Page } from "../types.js" */
+import { alarmed } from "../health.js";
 import { clock, number, percent, plural, seconds } from "../format.js";
 import { HostActions } from "../host_actions.js";
 import { movesUntil, stateAt } from "../migrations.js";
@@ -22,7 +23,9 @@ export function Host(page) {
     Number(frame.vmState[a] === RUNS) - Number(frame.vmState[b] === RUNS) || frame.vmLoad[b] - frame.vmLoad[a]);
   const shown = state.vms === name ? vms : vms.slice(0, SHOWN);
   return h("section", { key: "host", paint: !state.vm && reveal(name) },
-    h("h2", name, h("small", [...where, plural(vms.length, "VM"), look !== 0 && HOST_STATES[look], reports(look) && `CPU ${percent(frame.hostLoad[host] / 255)}`]
+    h("h2", name, h("small", [...where, plural(vms.length, "VM"), look !== 0 && HOST_STATES[look],
+      alarmed(page.run, "host.no-quorum", page.time).includes(name) && "no quorum",
+      alarmed(page.run, "host.watchdog-reset", page.time).includes(name) && "reset by its watchdog", reports(look) && `CPU ${percent(frame.hostLoad[host] / 255)}`]
       .filter(Boolean).join(" · "))),
     HostActions(page, name),
     HostDetails(page, host),

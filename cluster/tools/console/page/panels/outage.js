@@ -54,7 +54,7 @@ function Loss({ run, frame, time, go }, outage) {
     alive = silences.every(({ name }) => frame.hostState[run.about.hosts.indexOf(name)] === ISOLATED);
   return h("section", h("h2", causeOf(run, outage), h("small", `${lossOf(outage, time)}.`), waits && h("small", alive
     ? `Storage still gets heartbeats from ${silences.length === 1 ? "it" : "them"}, so ${plural(vms, "VM")} ${vms === 1 ? "stays" : "stay"} there.`
-    : `${plural(vms, "VM")} may still run there. If not, they start elsewhere in a few seconds.`)),
+    : `${plural(vms, "VM")} may still run there. HA can restart them only after their storage leases have ended.`)),
     h("div.acts", h("button.button", { onclick: () => go({ view: "failures", failure: key }) }, "See it second by second")));
 }
 

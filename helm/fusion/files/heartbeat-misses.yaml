@@ -1,0 +1,2 @@
+# Defaults of platforms; generated.
+vsphere: 10
