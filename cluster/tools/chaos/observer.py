@@ -236,7 +236,7 @@ class Observer:
             self._records_read_s = at_s
             kinds = self._events, self._failovers, self._migrations, self._moves
             await asyncio.gather(*(self._try(each.read(self._limit_s)) for each in kinds))
-        values = {"vrm_up": float(states is not None)}
+        values = {"vrm_up": float(states is not None and not states.management_down)}
         elsewhere = await sites if sites else SiteMeasurement()
         values.update(elsewhere.gauges(self.wanted, self._classes) if sites else ())
         requests = await self._with_probes(self._requests_of(attempts))

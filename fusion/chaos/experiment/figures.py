@@ -59,7 +59,7 @@ FIGURES: dict[str, Figure] = {
             "vms_hibernated", FigureKind.GAUGE, "VMs", "VMs that are hibernated", by=FigureScope.VM
         ),
         Figure("migrations_running", FigureKind.GAUGE, "migrations", "live migrations in progress"),
-        Figure("vrm_up", FigureKind.GAUGE, "share", "1 while the VRM answers, else 0"),
+        Figure("vrm_up", FigureKind.GAUGE, "share", "1 while the VRM serves operators, else 0"),
         Figure(
             "cpu_used_share",
             FigureKind.GAUGE,

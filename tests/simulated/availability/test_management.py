@@ -1,10 +1,13 @@
 """Management that is down, beside the outcomes and times of vSphere and FusionCompute."""
 
+import json
+
 import pytest
 
 from cluster import Datacenter, Refused, Unreachable
 from fusion.policy.availability.management import KIND
-from tests.support.platform_estates import between, running, simulate, starts
+from tests.support.cli_output import run_command
+from tests.support.platform_estates import between, estate, running, simulate, starts
 
 ONE = {"vms": ["vm-1"]}
 TWO = {"vms": ["vm-1", "vm-2"]}
@@ -143,7 +146,7 @@ def test_the_vm_of_the_manager_stays_at_its_site():
         simulate("vsphere", second_site={"name": "far"}, vrm=ONE) as dc,
         pytest.raises(Refused, match="the VRM runs in it"),
     ):
-        dc.site_groups.protect("all", vms=["vm-*"])
+        dc.sites.protect("all", vms=["vm-*"])
 
 
 BUSY = {"vcpus": 4, "workload": {"kind": "constant", "percent": 100}, "initial_host": "h1"}
@@ -174,3 +177,16 @@ def test_automation_rests_and_continues_afterwards(event, cluster, vms):
 def test_new_vms_have_the_response_of_the_platform_to_guest_faults():
     with simulate("vsphere") as dc:
         assert dc.vms.create("new", vcpus=1, memory="1GiB").on_guest_fault == "leave"
+
+
+def test_an_experiment_measures_the_outage(tmp_path):
+    (tmp_path / "lab.yaml").write_text(json.dumps(estate("vsphere")), "utf-8")
+    experiment = {
+        "question": "Is management up?",
+        "datacenter": "lab.yaml",
+        "duration": "20s",
+        "faults": [{"kind": "vrm_crash", "at": "5s", "lasts": "10s", "targets": "vrm"}],
+        "hypotheses": [{"name": "up", "that": "vrm_up == 1", "when": "continuous"}],
+    }
+    (tmp_path / "trial.yaml").write_text(json.dumps(experiment), "utf-8")
+    assert run_command("chaos", "run", str(tmp_path / "trial.yaml")).code == 1

@@ -131,6 +131,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         answer.task_changes = self._tasks.changes
         answer.alarm_changes = self._alarms.revision
         answer.service_changes = self._services.changes
+        answer.management_down = bool(self._management_down())
         answer.events = self._events.last
         return answer
 
