@@ -36,7 +36,8 @@ BALANCING = Feature(
     "'drs' or 'power_management'", lambda it: any(each.planned for each in it.clusters)
 )
 OVERCOMMIT = Feature(
-    "'memory_overcommit'", lambda it: any(each.memory_overcommit for each in it.clusters)
+    "'memory_overcommit'",
+    lambda it: any(each.memory_overcommit or each.restart_ratio for each in it.clusters),
 )
 NUMA = Feature("'numa_nodes'", lambda it: any(host.numa.nodes > 1 for host in it.hosts))
 GPUS = Feature("'gpus'", lambda it: any(host.gpus for host in it.hosts))
