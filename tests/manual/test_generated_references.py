@@ -1,4 +1,4 @@
-"""The references of faults, metrics, alarms, alerts and routes are what their scripts write."""
+"""The generated references are what their scripts write."""
 
 import re
 from pathlib import Path
@@ -9,6 +9,7 @@ from scripts import (
     write_alarm_reference,
     write_fault_reference,
     write_metric_reference,
+    write_platform_reference,
     write_route_reference,
 )
 
@@ -17,6 +18,7 @@ SCRIPTS = (
     write_alarm_reference,
     write_fault_reference,
     write_metric_reference,
+    write_platform_reference,
     write_route_reference,
 )
 
