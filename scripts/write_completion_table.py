@@ -17,6 +17,7 @@ from cluster.cli.main import _command
 from cluster.rpc.alarms import LEVELS as ALARM_LEVELS
 from cluster.simulated.operators.operations import MIXES
 from cluster.tools.support.collection.folder import PARTS
+from fusion.availability.platforms import NO_PLATFORM, PLATFORMS
 from fusion.chaos.faults.kinds import ENDS, FaultKind, PartyRole
 from fusion.chaos.faults.parameters import PLANES
 from fusion.policy.balancing.settings import LEVELS
@@ -92,6 +93,7 @@ EXCEPTIONS: Mapping[str, str] = {
     r"docs 1": "<pages>",
     r"example 1": "<examples>",
     r"exec 1|vm exec 2": "<files>",
+    r".* --platform": " ".join((*PLATFORMS, NO_PLATFORM)),
     r"study --policy": f"<files> {' '.join(POLICIES)}",
     r"chaos heal 1": "<active-faults>",
     r"chaos inject --peer": " ".join(TARGETS[role] for role in ENDS),

@@ -9,6 +9,8 @@ from fusion.base.plausible import GUEST_MEMORY
 from fusion.spec import LEAST_RESERVATION, MOST_MEMORY_RATIO
 from fusion.units import TIB, format_size
 
+#: Hosts that a launched datacenter runs in a process each; more share processes.
+_PROCESSES = 16
 #: Volumes of one VM that the datacenter file allows.
 _MOST_VOLUMES = 64
 _LEAST_VOLUME_BYTES = 1 << 20
@@ -44,6 +46,7 @@ def fit(inventory: Inventory) -> None:
     _fit_reservations(inventory)
     _fit_datastores(inventory)
     _assume_places(inventory)
+    _pack(inventory)
     unknown = sum(vm.start and vm.percent is None for vm in inventory.vms)
     if unknown:
         inventory.assume(
@@ -69,6 +72,16 @@ def _assume_places(inventory: Inventory) -> None:
             "storage",
             "datastores without an array are on one array, so they all fail with it; --table can "
             "name arrays",
+        )
+
+
+def _pack(inventory: Inventory) -> None:
+    inventory.hosts_per_process = shared = -(-len(inventory.hosts) // _PROCESSES)
+    if shared > 1:
+        inventory.assume(
+            "datacenter",
+            f"{shared} hosts share a process and its links, so a network fault of one also hits "
+            "the rest; write hosts_per_actor: 1 to cut off single hosts",
         )
 
 

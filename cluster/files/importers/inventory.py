@@ -190,6 +190,7 @@ class Inventory:
     name: str
     source: str
     platform: str = NO_PLATFORM
+    hosts_per_process: int = 1
     has_host_autonomy: bool = False
     clusters: list[Cluster] = field(default_factory=list)
     hosts: list[Host] = field(default_factory=list)

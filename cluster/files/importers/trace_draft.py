@@ -124,7 +124,7 @@ def _lines(
     cores, memory_gib = _host(found.vms)
     hosts = _hosts(found.vms, peak, cores, memory_gib)
     if hosts > PROCESSES:
-        yield f"hosts_per_actor: {-(-hosts // PROCESSES)}  # when launched"
+        yield f"hosts_per_actor: {-(-hosts // PROCESSES)}  # they share their links"
     yield ""
     yield f"# Assumed: hosts with {VCPUS_PER_CORE} vCPUs for each core and some free memory."
     watts = assumed_watts(POWER_CLASS, SOCKETS * cores, memory_gib * GIB)

@@ -23,9 +23,6 @@ from cluster.files.importers.yaml_text import comment, escaped, listing, mapping
 from fusion.errors import InvalidInput
 from fusion.spec import SHARES_PER_VCPU
 
-#: Hosts that a launched datacenter runs in a process each; more share processes.
-_PROCESSES = 16
-
 
 def datacenter_text(inventory: Inventory) -> str:
     """Return the datacenter file of an inventory whose names are usable.
@@ -53,9 +50,8 @@ def _lines(inventory: Inventory) -> Iterator[str]:
     yield f"# As imported, {timers(inventory)}."
     if inventory.has_host_autonomy:
         yield "vrm: {needed_for_ha: false}  # host autonomy"
-    if len(inventory.hosts) > _PROCESSES:
-        shared = -(-len(inventory.hosts) // _PROCESSES)
-        yield f"hosts_per_actor: {shared}  # when launched; write 1 for a process each"
+    if inventory.hosts_per_process > 1:
+        yield f"hosts_per_actor: {inventory.hosts_per_process}"
     if inventory.loads_from:
         yield f"starts_at: {inventory.loads_from}  # that of the measured loads"
     several = len(inventory.clusters) > 1  # with one cluster, nothing has to name it

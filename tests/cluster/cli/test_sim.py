@@ -250,7 +250,7 @@ def test_many_seeds_are_tallied_and_recorded_in_a_folder_each(
     command = begin_alone(in_a_session, said, "sim", file, *options, "--out", str(folder))
     command.join(PATIENCE_S)
     assert command.exitcode == 0
-    assert said.read_text().startswith("2 seeds in ")
+    assert said.read_text().splitlines()[1].startswith("2 seeds in ")
     assert said.read_text().endswith("0 with invariant violations, 0 failed\n")
     assert sorted(path.name for path in folder.iterdir()) == ["seed-4", "seed-5"]
     assert fusion("replay", str(folder / "seed-5")).code == 0

@@ -141,6 +141,12 @@ def test_the_quorum_needs_a_majority_online(tmp_path, on, off, quorum, warned):
         load(str(tmp_path / "estate.yaml"), replaced={"platform": platform})
 
 
+@pytest.mark.parametrize(("nodes", "shared"), [(16, 1), (17, 2)])
+def test_hosts_that_share_their_links_are_named(tmp_path, nodes, shared):
+    found, said = imported(proxmox_export(tmp_path, [{}], ["online"] * nodes))
+    assert (found.hosts_per_actor, "share a process" in said) == (shared, shared > 1)
+
+
 @pytest.mark.parametrize(("platform", "lease_s"), [("none", 2700), ("vsphere", 30)])
 def test_traces_have_rare_heartbeats_only_without_a_platform(tmp_path, platform, lease_s):
     (traces := tmp_path / "traces").mkdir()
