@@ -25,8 +25,8 @@ def wait_for_all(dc):
 @pytest.mark.parametrize("kind", ["host_crash", "cut", "host_hang"])
 def test_vms_start_after_two_minutes_and_a_living_host_resets_before(kind):
     with Datacenter.launch(estate("proxmox"), speed=SPEED) as dc:
+        at_s = dc.now
         (fault,) = cut(dc, "h1") if kind == "cut" else [dc.fault(kind, "h1")]
-        at_s = fault.began_s
         dc.wait_until(lambda: starts(dc), timeout="5m")
         print(kind, resets(dc, at_s), starts(dc, at_s))
         assert between(50, 70, resets(dc, at_s)) == ([] if kind == "host_crash" else ["h1"])
@@ -39,9 +39,10 @@ def test_vms_start_after_two_minutes_and_a_living_host_resets_before(kind):
 @pytest.mark.parametrize("packed", [1, 2])
 def test_the_survivor_of_two_hosts_resets(packed):
     with Datacenter.launch(estate("proxmox", 2, hosts_per_actor=packed), speed=SPEED) as dc:
-        with dc.fault("host_crash", "h1") as fault:
+        at_s = dc.now
+        with dc.fault("host_crash", "h1"):
             dc.run("200s")
-            print(resets(dc, fault.began_s))
-            assert between(50, 70, resets(dc, fault.began_s)) == ["h2"]
+            print(resets(dc, at_s))
+            assert between(50, 70, resets(dc, at_s)) == ["h2"]
             assert (starts(dc), running(dc)) == ({}, [])
         wait_for_all(dc)

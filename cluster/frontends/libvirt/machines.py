@@ -179,7 +179,7 @@ class Wanted(NamedTuple):
     disks: Sequence[str] = ()  # paths of volumes
     cards: Sequence[WantedCard] = ()
     emulated_disks: bool = False  # not virtio
-    on_crash: str = "restart"  # or destroy, preserve
+    on_crash: str = ""  # restart, destroy or preserve; empty: as on the platform
     definition: str = ""  # the whole XML
 
 

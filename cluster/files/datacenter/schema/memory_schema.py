@@ -54,7 +54,8 @@ class MemoryOvercommit(Entry):
     ratio: Ratio = DEFAULT_MEMORY_RATIO
     """Memory of the VMs as a multiple of the memory of their host. `200%` is the same as `2`."""
     restart_ratio: Ratio | None = None
-    """A higher ratio for failovers alone. Reservations must still fit. Default: `ratio`."""
+    """A higher ratio for failovers alone. Reservations must still fit. Default: the same
+    as for any start."""
 
     def check(self) -> None:
         if self.restart_ratio is not None and self.restart_ratio < self.ratio:

@@ -37,8 +37,8 @@ def wanted(xml: str, pools: Sequence[Pool]) -> Wanted:
     if not name:
         raise bad_document("missing domain name")
     _check_kind(root)
-    on_crash = text_of(root, "on_crash") or "restart"
-    if on_crash not in _ON_CRASH:
+    on_crash = text_of(root, "on_crash") or ""
+    if on_crash and on_crash not in _ON_CRASH:
         raise bad_document(f"unsupported value {on_crash!r} of <on_crash>")
     try:
         identity = uuid_from(uuid) if uuid else None
@@ -52,7 +52,7 @@ def wanted(xml: str, pools: Sequence[Pool]) -> Wanted:
         disks=list(_disks(root, pools)),
         emulated_disks=any(map(_is_emulated, disk_elements(root))),
         cards=[_card(each) for each in root.findall("devices/interface")],
-        on_crash=_ON_CRASH[on_crash],
+        on_crash=_ON_CRASH.get(on_crash, ""),
         definition=xml,
     )
 

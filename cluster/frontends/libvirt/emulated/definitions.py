@@ -39,7 +39,8 @@ class Definitions:
         for card in wanted.cards:
             spec.vnics.add(port_group=card.network, mac=card.mac)
         spec.disk_device = "emulated" if wanted.emulated_disks else ""
-        spec.on_guest_fault = _ON_CRASH[wanted.on_crash]
+        if wanted.on_crash:
+            spec.on_guest_fault = _ON_CRASH[wanted.on_crash]
         if wanted.uuid is not None:
             spec.labels.add(name="uuid", value=uuid_text(wanted.uuid))
         order = pb.CreateVmRequest(

@@ -44,7 +44,8 @@ def _is_right(vm: Row, truth: Truth, plan: Plan) -> bool:
 
 
 def _is_left(vm: str, plan: Plan) -> bool:
-    return any(it["name"] == vm and it.get("on_guest_fault") == "leave" for it in plan.file["vms"])
+    written = next((it for it in plan.file["vms"] if it["name"] == vm), {})
+    return written.get("on_guest_fault", "leave" if "platform" in plan.file else "") == "leave"
 
 
 def _may_rest(vm: str, plan: Plan) -> bool:

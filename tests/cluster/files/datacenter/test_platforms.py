@@ -1,0 +1,101 @@
+"""Defaults of platforms in datacenter files, and the rules for their keys."""
+
+import json
+
+import pytest
+
+from cluster.files.datacenter.loader import NO_FILE, load
+from cluster.files.datacenter.schema.mistakes import DatacenterFileError
+from cluster.files.datacenter_json import from_json, to_json
+from cluster.rpc.clusters import cluster_from_message, cluster_to_message
+from fusion.availability.platforms import PLATFORMS
+from tests.support.platform_estates import estate
+
+
+def loaded(*arguments, **keys):
+    return load(NO_FILE, replaced=estate(*arguments, **keys))
+
+
+@pytest.mark.parametrize("platform", PLATFORMS)
+def test_the_defaults_survive_records_and_messages(platform):
+    datacenter = loaded(platform)
+    (cluster,) = datacenter.clusters
+    assert from_json(to_json(datacenter)) == datacenter
+    assert cluster_from_message(cluster_to_message(cluster), cluster.admission) == cluster
+    assert datacenter.vms[0].spec.on_guest_fault == datacenter.on_guest_fault == "leave"
+
+
+def test_written_keys_win_also_if_they_switch_something_off():
+    keys = {"cluster": {"quorum": False, "memory_overcommit": False}, "host": {"boot": "0s"}}
+    for platform in PLATFORMS:
+        datacenter = loaded(platform, vms={"vm-1": {"on_guest_fault": "restart"}}, **keys)
+        (cluster,) = datacenter.clusters
+        assert (cluster.quorum, cluster.restart_ratio, datacenter.hosts[0].boot_s) == (None, 0, 0)
+        assert [vm.spec.on_guest_fault for vm in datacenter.vms] == ["restart", "leave", "leave"]
+
+
+@pytest.mark.parametrize(
+    ("keys", "times"),
+    [
+        ({}, (30, 3, 10)),
+        ({"heartbeat": {"interval": "2s"}}, (30, 6, 5)),
+        ({"heartbeat": {"interval": "10s"}}, (90, 30, 3)),
+        ({"heartbeat": {"interval": "10s", "misses": 7}}, (90, 30, 7)),
+        ({"storage": {"lease": "6s"}}, (6, 2, 10)),
+        ({"storage": {"lease": "90s"}}, (90, 3, 10)),
+        ({"storage": {"renewal": "1s"}}, (30, 1, 10)),
+        ({"storage": {"renewal": "20s"}}, (60, 20, 10)),
+    ],
+)
+def test_timers_of_the_platform_fit_the_written_ones(keys, times):
+    datacenter = loaded("vsphere", **keys)
+    assert (datacenter.lease_s, datacenter.renewal_s, datacenter.heartbeat_misses) == times
+
+
+@pytest.mark.parametrize(
+    ("keys", "mistake"),
+    [
+        ({"storage": {"lease": "60s"}}, "lease > quorum.watchdog must hold"),
+        ({"off": 3}, "needs 4 of its 6 hosts for a quorum, but launches with 3"),
+        ({"vrm": {"vms": ["vm-1"], "standby": True}}, "leave out standby"),
+        ({"vrm": {"vms": ["vm-7"]}}, "there is no VM 'vm-7'"),
+        ({"vrm": {"vms": "vm-1"}, "vms": {"vm-1": {"start": False}}}, "none of these VMs starts"),
+        ({"vrm": {"takeover": "1m"}}, "no effect without vrm.vms"),
+        ({"cluster": {"memory_overcommit": {"ratio": 2, "restart_ratio": 1.9}}}, "below ratio 2"),
+    ],
+)
+def test_keys_that_cannot_work_are_refused(keys, mistake):
+    with pytest.raises(DatacenterFileError, match=mistake):
+        loaded("proxmox", **keys)
+
+
+@pytest.mark.parametrize(
+    ("hosts", "keys", "warns"),
+    [
+        (1, {"storage": {"lease": "61s"}}, False),
+        (2, {}, True),
+        (2, {"cluster": {"quorum": {"arbiter": True}}}, False),
+        (3, {}, False),
+        (3, {"off": 2}, True),
+        (5, {"cluster": {"power_management": {"least_hosts": 3}}}, True),
+        (5, {"cluster": {"power_management": {"least_hosts": 4}}}, False),
+    ],
+)
+def test_a_quorum_that_ends_with_one_host_is_named(hosts, keys, warns):
+    assert any("quorum" in note for note in loaded("proxmox", hosts, **keys).notes) == warns
+
+
+@pytest.mark.parametrize(
+    ("written", "replaced", "platform"),
+    [
+        ({}, {}, "proxmox"),
+        ({"platform": "vsphere"}, {}, "vsphere"),
+        ({"platform": "vsphere"}, {"platform": "none"}, "none"),
+    ],
+)
+def test_a_second_site_has_the_platform_unless_it_names_one(tmp_path, written, replaced, platform):
+    first = estate("proxmox", second_site={"file": "second.yaml"})
+    (tmp_path / "first.yaml").write_text(json.dumps(first), "utf-8")
+    (tmp_path / "second.yaml").write_text(json.dumps({"hosts": first["hosts"], **written}), "utf-8")
+    site = load(str(tmp_path / "first.yaml"), replaced=replaced).second_site
+    assert site.datacenter.platform == platform
