@@ -113,9 +113,25 @@ class FleetFrames:
         return self._last_s + STEP_S if len(self._there) else math.inf
 
     def lacks_memory(self) -> bool:
-        """Return whether the VMs of any host have more pages than it has frames."""
-        guests = self._use.guests
-        return some(sums(guests.host, guests.size, len(self._frames)) > self._frames)
+        """Return whether the VMs of any host have more pages than it has frames.
+
+        A host that failovers have overfilled may stay so for good. It counts only until its guests
+        have filled their memory, or if it could swap at their full load.
+        """
+        guests, hosts = self._use.guests, len(self._frames)
+        lacking = sums(guests.host, guests.size, hosts) > self._frames
+        if not self._overfills or not some(lacking):
+            return some(lacking)
+        there, busy_need = self._use.places, self._domains.vms.busy_need[self._there.rows]
+        kept = guests.filled - guests.size * memory.MOST_BALLOONED
+        most = np.max([kept, guests.size * busy_need, guests.needed, guests.reserved], axis=0)
+        may_swap = (
+            sums(guests.host, most, hosts)
+            > memory.STARTS[memory.Mechanism.BALLOONING] * self._frames
+        )
+        fills = guests.works & (there.written + there.ballooned < guests.filled)
+        restless = sums(guests.host, fills + self._use.slowdown.wanted_s, hosts) > 0
+        return some(lacking & (self._always[self._host_row] | may_swap | restless))
 
     def use(self) -> MemoryUse | None:
         """Return the places of pages now; None without overcommitted hosts."""

@@ -68,32 +68,31 @@ def vm_effects(run: Run, datacenter: Datacenter, course: FaultInstants) -> Itera
     restarts = {each.vm: each for each in run.recoveries if _ended_s(each) > course.began_s}
     silent_s, before = _silences(run, datacenter, course)
     reasons = _reasons(run)
-    kept = _kept(run, datacenter, course)
     down = {
         vm: state
         for vm, state in _down_at(run, course.healed_s).items()
         if state != "unknown" or vm in reasons or vm in silent_s  # else only the VRM lacks it
-    } | dict.fromkeys(kept, "unknown")
+    } | dict(_kept(run, datacenter, course))
     quorum = QuorumLosses.of(run.events, course.end_s)
     voteless = _without_quorum(
         datacenter, quorum, _down_at(run, min(course.healed_s, run.looks[-1].at_s))
     )
-    held = datacenter.manager.needed_for_ha and bool(_management(run))
     before |= _down_at(run, course.began_s).keys()
     for planned in datacenter.vms:
         vm = planned.spec.name
         restart, lost_s, already = restarts.get(vm), silent_s.get(vm), vm in before
-        if not planned.at_launch or (restart is None and vm not in down and lost_s is None):
-            continue
         host = planned.initial_host if restart is None else restart.from_host
+        is_lost = restart is not None or host in quorum.reset
+        if not planned.at_launch or not (is_lost or vm in down or lost_s is not None):
+            continue
         if restart is not None and (ran_s := _ended_s(restart)) <= course.end_s:
             runs_after_s = course.since(ran_s)
             yield VmEffect(vm, host, restart.to_host, runs_after_s, lost_s, already=already)
             continue
-        if restart and planned.spec.autostart and (back_s := _back_s(run, vm)) < run.looks[-1].at_s:
+        if is_lost and planned.spec.autostart and (back_s := _back_s(run, vm)) < run.looks[-1].at_s:
             yield VmEffect(vm, host, host, course.since(back_s), lost_s, already=already)
             continue
-        reason = reasons.get(vm, "management is down" if held and restart else "")
+        reason = reasons.get(vm, "")
         if restart and planned.spec.ha and planned.spec.cluster in voteless:
             reason = f"cluster {planned.spec.cluster} has no quorum"
         elif reason and host in quorum.reset:
@@ -110,11 +109,7 @@ def causes_of(run: Run, datacenter: Datacenter, fault: Fault) -> Iterator[str]:
     if text := str(quorum):
         lacking = without_quorum(datacenter, reach(fault, datacenter, ()).hosts)
         yield "; ".join((text, *(more_votes(datacenter, each) for each in lacking)))
-    yield from _management(run)[:1]
-
-
-def _management(run: Run) -> list[str]:
-    return [event.message for event in run.events if event.kind == "vrm.management-down"]
+    yield from [each.message for each in run.events if each.kind == "vrm.management-down"][:1]
 
 
 def _without_quorum(
@@ -125,14 +120,15 @@ def _without_quorum(
     return lost - {it.cluster for it in datacenter.hosts if it.start and it.name not in down}
 
 
-def _kept(run: Run, datacenter: Datacenter, course: FaultInstants) -> Iterator[str]:
-    """Yield the VMs that stay on a host which seems dead, without a failover."""
+def _kept(run: Run, datacenter: Datacenter, course: FaultInstants) -> Iterator[tuple[str, str]]:
+    """Yield the VMs that are down without a failover when the run ends early, and their states."""
     down = _down_at(run, min(course.healed_s, run.looks[-1].at_s))
     keeping = {it.name for it in datacenter.clusters if it.unprotected_vms is UnprotectedVms.KEEP}
     for vm in datacenter.vms:
         states = down.get(vm.spec.name), down.get(vm.initial_host)
-        if vm.spec.cluster in keeping and states == ("unknown", "faulty"):
-            yield vm.spec.name
+        has_halted = states[0] in ("paused", "stopped") and vm.lasting
+        if has_halted or (vm.spec.cluster in keeping and states == ("unknown", "faulty")):
+            yield vm.spec.name, down[vm.spec.name]
 
 
 def _back_s(run: Run, vm: str) -> float:

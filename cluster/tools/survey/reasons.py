@@ -330,6 +330,11 @@ class Reasons:
         """Return why a service was down until its VMs had restarted."""
         under = self._part_under(result, group)
         restarted = {each.vm: each for each in result.recoveries if each.vm in group.vms}
+        for vm in (vm for vm in group.vms if self._specs[vm].autostart):
+            has_moved = vm in restarted and restarted[vm].outcome == "running"
+            if not has_moved and (host := self._placement[vm]) in result.quorum.reset:
+                text = f"the watchdog resets {host}, and {vm} waits for its boot"
+                return Reason(Sort.WATCHDOG, self._specs[vm].cluster, text)
         if not restarted:
             [*_, (_, last)] = result.case.failures
             boots_s = max(self._specs[vm].boot_s for vm in group.vms)
@@ -349,9 +354,6 @@ class Reasons:
         awaited = sorted(restarted.values(), key=ended_s)[:missing][-1]
         if (cluster := self._specs[awaited.vm].cluster) in self.without_quorum(result):
             return _no_quorum(result, cluster)
-        if awaited.outcome != "running" and awaited.from_host in result.quorum.reset:
-            text = f"the watchdog resets {awaited.from_host}, and {awaited.vm} waits for its boot"
-            return Reason(Sort.WATCHDOG, cluster, text)
         phases = dict(awaited.phases)
         queued_s = phases.get("queue", 0.0) + phases.get("place", 0.0)
         managing = any(each.vm in self._manager.vms[:1] for each in result.recoveries)

@@ -8,6 +8,8 @@ from pathlib import Path
 import pytest
 
 from cluster import Datacenter, Refused, SimulationFailed, TaskFailed
+from cluster.files.datacenter import load
+from fusion.fleet.fleet import Fleet
 from fusion.fleet.frames import FleetFrames
 
 #: Three hosts with room for four VMs each.
@@ -87,6 +89,20 @@ def test_a_forecast_begins_with_all_vms(tmp_path: Path) -> None:
         found = dc.forecast("host_crash", "h2")
         assert not found.notes
         assert [vm.restarts_on for vm in found.vms] == ["h3"] * 6
+
+
+@pytest.mark.parametrize(("vms", "lacks"), [(4, False), (6, False), (11, True)])
+def test_time_is_skipped_unless_a_host_may_swap(tmp_path: Path, vms: int, lacks: bool) -> None:
+    file = tmp_path / "tight.yaml"
+    file.write_text(FILE.format(ratio=3, more=", memory_profile: windows-desktop", packed=1))
+    datacenter = load(file)
+    fleet = Fleet(datacenter.hosts)
+    fleet.power_on("h1")
+    for number, vm in enumerate(datacenter.vms[:vms], 1):
+        fleet.start("h1", number, vm.spec, 1)
+    for now_s in range(0, 400, 10):
+        fleet.advance(now_s)
+    assert bool(fleet.why_loads_matter()) == lacks
 
 
 @pytest.mark.planted

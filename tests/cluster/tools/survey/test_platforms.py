@@ -1,0 +1,131 @@
+"""Surveys and forecasts with a quorum, with delays, and with a VRM in VMs."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+import yaml
+
+from cluster import Datacenter
+from cluster.cli.chaos.survey_runs import Design, Options
+from cluster.files.datacenter import load
+from cluster.tools.survey.causes import costs_of
+from cluster.tools.survey.equality import Equality
+from cluster.tools.survey.failures import failures_of
+from cluster.tools.survey.harm import Harm
+from cluster.tools.survey.outlook import Outlook
+from cluster.tools.survey.rates import rates_of
+from cluster.tools.survey.result import SurveyResult, surveyed
+from cluster.tools.survey.services import services_of
+from cluster.tools.survey.survey import Measured, Survey
+from cluster.tools.survey.trials import trials
+from cluster.tools.survey.weak_spots import weak_spots
+from tests.support.single_role import result_alone
+
+QUORUM = {"quorum": {"watchdog": "5s"}}
+NETWORK = "management network is down"
+
+
+def design(folder: Path, hosts: int, cluster: dict[str, Any], **more: Any) -> Path:
+    """Write a file with an HA VM on each host, and one with autostart on the second."""
+    size = {"vcpus": 1, "mhz": 500, "memory": "1GiB", "boot": "1s"}
+    vms = [{"name": f"vm{n}", "initial_host": f"h{n}", **size} for n in range(1, hosts + 1)]
+    tree = {
+        "clusters": [{"name": "c", **cluster}],
+        "hosts": [{"name": "h{}", "count": hosts, "cores": 8, "mhz": 2600, "memory": "16GiB"}],
+        "vms": [
+            *vms,
+            {"name": "own", "initial_host": "h2", "ha": False, "autostart": True, **size},
+        ],
+    }
+    file = folder / "design.yaml"
+    file.write_text(yaml.safe_dump(tree | more))
+    return file
+
+
+def survey_one(file: Path, failure: str) -> SurveyResult:
+    with trials(services_of(load(file)), str(file), 1) as run:
+        survey = Survey(run)
+        survey.classes = [[each] for each in survey.failures if str(each) == failure]
+        survey.try_singles()
+        return surveyed(survey, weak_spots(survey, lambda: True)).result
+
+
+@pytest.mark.parametrize(
+    ("hosts", "cluster", "vrm", "failure", "sort", "waiting"),
+    [
+        (2, QUORUM, {}, "host h1 dies", "no quorum", {"vm1", "vm2", "own"}),
+        (3, QUORUM, {}, "host h2 is isolated", "watchdog", {"own"}),
+        (2, QUORUM, {}, NETWORK, "management network", {"vm1", "vm2", "own"}),
+        (2, {}, {"vms": ["vm1"], "takeover": "1s"}, "host h1 dies", "management", {"vm1"}),
+    ],
+)
+def test_a_weak_spot_has_its_cause(
+    tmp_path: Path,
+    *,
+    hosts: int,
+    cluster: Any,
+    vrm: Any,
+    failure: str,
+    sort: str,
+    waiting: set[str],
+) -> None:
+    [spot] = result_alone(survey_one, design(tmp_path, hosts, cluster, vrm=vrm), failure).weak_spots
+    assert {each.name for each in spot.services if each.until_repair} == waiting
+    assert {(each.sort, each.after_repair) for each in spot.services} == {(sort, False)}
+
+
+@pytest.mark.parametrize(
+    ("cluster", "vrm", "failure"),
+    [
+        ({"isolation_response": "stop", "isolation_delay": "50s"}, {}, "host h1 is isolated"),
+        ({"storage_fault": "restart", "storage_fault_delay": "50s"}, {}, "host h1 loses storage"),
+        ({}, {"vms": ["vm1", "vm2"], "takeover": "50s"}, "host h1 dies"),
+    ],
+)
+def test_a_trial_outlasts_a_delay(tmp_path: Path, cluster: Any, vrm: Any, failure: str) -> None:
+    [single] = result_alone(survey_one, design(tmp_path, 2, cluster, vrm=vrm), failure).singles
+    [effect] = single.effects
+    assert not effect.until_repair
+    assert 50 < effect.lost_s < 65
+
+
+@pytest.mark.parametrize(("repair_s", "lost_s"), [(59, 0), (61, 130), (180, 130), (600, 550)])
+def test_a_reset_costs_the_boot_of_hosts(tmp_path: Path, repair_s: float, lost_s: float) -> None:
+    datacenter = load(design(tmp_path, 3, {}, platform="proxmox"))
+    [failure] = (each for each in failures_of(datacenter, ()) if str(each) == NETWORK)
+    measured = Measured((failure,), 1, {"vm1": Harm(200, 1, 10, lasted_s=260, resets=True)})
+    [rate] = rates_of(datacenter, failure)
+    assert costs_of(datacenter, measured, {}, rate, repair_s)["vm1"].mean() == lost_s
+
+
+@pytest.mark.parametrize(
+    ("cluster", "vrm", "classes"), [({}, {}, 1), (QUORUM, {}, 2), ({}, {"vms": ["vm1"]}, 2)]
+)
+def test_duties_set_hosts_apart(tmp_path: Path, cluster: Any, vrm: Any, classes: int) -> None:
+    datacenter = load(design(tmp_path, 2, cluster, vrm=vrm))
+    equality = Equality(Outlook(datacenter), {"vm1": "h1", "own": "h2"})
+    assert len(equality.classes([*failures_of(datacenter, ())][:2])) == classes
+
+
+@pytest.mark.parametrize("platform", ["none", "vsphere"])
+def test_the_option_reaches_failures_and_experiments(tmp_path: Path, platform: str) -> None:
+    file = design(tmp_path, 3, {}, platform="proxmox")
+    found = Design.of(str(file), None, Options(platform=platform))
+    assert found.origin.tree(tmp_path)["platform"] == platform
+    assert (NETWORK in map(str, failures_of(found.datacenter, ()))) == (platform != "none")
+
+
+def test_a_forecast_names_the_lost_quorum(tmp_path: Path) -> None:
+    with Datacenter.simulate(design(tmp_path, 2, QUORUM)) as dc:
+        found = dc.forecast("host_crash", "h1")
+    assert [vm.restarts_on for vm in found.vms] == [None] * 3
+    assert found.causes[0].startswith("h2 loses its quorum and resets; add a vote")
+
+
+def test_a_forecast_follows_autostart(tmp_path: Path) -> None:
+    with Datacenter.simulate(design(tmp_path, 3, QUORUM)) as dc:
+        found = dc.forecast("host_hang", "h2")
+    assert [(vm.restarts_on, vm.why_down) for vm in found.vms if vm.vm == "own"] == [("h2", None)]
