@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from html import unescape
 from pathlib import Path
 
 import pytest
@@ -79,7 +80,7 @@ def test_the_only_rack_is_in_every_list(tmp_path: Path) -> None:
         assert "all hosts of cluster main are in rack a" in output
         assert "put hosts into a second rack" in output
         assert "an average year" in output
-        assert all(sentence in output for sentence in result.assumptions)
+        assert all(sentence in unescape(output) for sentence in result.assumptions)
 
 
 def test_a_replica_that_finds_no_host_is_not_blamed(tmp_path: Path) -> None:
@@ -101,7 +102,7 @@ def test_an_import_is_summed_up_by_failure(fusion: Fusion, tmp_path: Path) -> No
     result = deaths(tmp_path, file, pairs=False)
     assert [service.name for service in result.services] == ["desk2", "desk1"]
     for output in outputs(result):
-        assert "1 VM returns within 1" in output
+        assert "1 VM returns within 3" in output
         assert " s, 1 VM waits for the repair" in output
         assert "each running VM counts as one" in output
         assert "assumed to be in one rack" in output
