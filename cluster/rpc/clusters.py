@@ -39,8 +39,9 @@ def cluster_to_message(cluster: ClusterSpec) -> vrm_pb2.Cluster:
         isolation_delay_s=cluster.isolation_delay_s,
         storage_fault_delay_s=cluster.storage_fault_delay_s,
         keeps_unprotected_vms=cluster.unprotected_vms is UnprotectedVms.KEEP,
-        quorum=quorum
-        and vrm_pb2.Cluster.Quorum(watchdog_s=quorum.watchdog_s, arbiter=quorum.arbiter),
+        quorum=None
+        if quorum is None
+        else vrm_pb2.Cluster.Quorum(watchdog_s=quorum.watchdog_s, arbiter=quorum.arbiter),
         restart_ratio=cluster.restart_ratio,
     )
 

@@ -107,6 +107,7 @@ def new_vm(
     message = deepcopy(vm_to_message(spec))
     if on_guest_fault is not None:  # otherwise the VRM sets that of its platform
         message.on_guest_fault = GUEST_FAULT_RESPONSES[_response(on_guest_fault)]
+        message.on_guest_fault_given = True
     return message
 
 

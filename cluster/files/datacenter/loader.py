@@ -12,7 +12,7 @@ from typing import Any
 
 from cluster.files.datacenter.checks import checks
 from cluster.files.datacenter.checks.fault_tolerance_checks import unprotected
-from cluster.files.datacenter.checks.platform_checks import fragile_quorums
+from cluster.files.datacenter.checks.platform_checks import fragile_quorums, paired_manager
 from cluster.files.datacenter.expansion.expansion import expand
 from cluster.files.datacenter.expansion.plan import (
     HostPlan,
@@ -157,7 +157,7 @@ class CheckedFile:
             found = replace(found, environment=tuple(self.file.client_environment.items()))
             datacenter = with_programs(datacenter, found)
         notes = *datacenter.notes, *unprotected(datacenter), *fragile_quorums(datacenter)
-        return replace(datacenter, notes=notes)
+        return replace(datacenter, notes=(*notes, *paired_manager(datacenter)))
 
 
 def check_file(

@@ -113,7 +113,7 @@ def changed_size(spec: common_pb2.VmSpec, config: Fields) -> list[str]:
     response = (properties.text("vmFaultProcess") or "").lower()
     for kind, name in FAULT_RESPONSES.items():
         if name == response:
-            spec.on_guest_fault = kind
+            spec.on_guest_fault, spec.on_guest_fault_given = kind, True
             changed.append("on_guest_fault")
     return changed
 

@@ -26,7 +26,9 @@ async def management_down(world: SimulatedWorld, fault: Fault) -> AsyncIterator[
 
     if world.vrm is not None:
         strike(world.vrm)
+    world.vrm_made.follow(strike)
     yield
+    world.vrm_made.unfollow(strike)
     for vrm in struck:
         vrm.management_faults.sources.remove(reasons)
         vrm.management_faults.changed.notify()

@@ -52,7 +52,7 @@ class Convergence(Invariant):
             report(text="everything has healed, and there is no VRM")
             return
         busy = _balanced(scene, scene.facts) | _planned(scene, scene.facts)
-        busy |= _without_quorum(scene, scene.facts)
+        busy |= _without_quorum(scene, scene.facts) | _without_management(scene, scene.facts)
 
         def report_settled(*entities: str, text: str, at_s: float | None = None) -> None:
             if not any(entity in busy for entity in entities):
@@ -111,6 +111,15 @@ def _without_quorum(scene: Scene, facts: VrmInspection) -> dict[str, None]:
             found += hosts
             found += [vm_id(vm.number) for vm in facts.vms() if vm.spec.cluster == cluster.name]
     return dict.fromkeys(found)
+
+
+def _without_management(scene: Scene, facts: VrmInspection) -> dict[str, None]:
+    """Return the VMs whose restarts wait for an operator to repair the VRM's own VMs."""
+    manager = scene.datacenter.manager
+    if not (manager.needed_for_ha and facts.management_down()):
+        return {}
+    waiting = (each.vm for each in facts.failovers() if not each.ended)
+    return {vm.id: None for vm in waiting if vm.name not in manager.vms}
 
 
 def _check_tasks(scene: Scene, facts: VrmInspection, report: Report) -> None:

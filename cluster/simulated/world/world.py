@@ -118,6 +118,8 @@ class SimulatedWorld:
         self.resumed = False
         self._resuming = False
         self.vrm: Vrm | None = None
+        #: Called with each new incarnation of the VRM, before it runs.
+        self.vrm_made = Event[[Vrm]]()
         self.gateway: Gateway | None = None
         self.policies = WorldPolicies(datacenter, self.clock)
         self.vrm_process: SimulatedProcess | None = None
@@ -334,7 +336,7 @@ class SimulatedWorld:
         open_store: OpenStore = VrmStore.open,
         may_begin: Callable[[], Awaitable[None]] | None = None,
     ) -> Vrm:
-        return Vrm(
+        vrm = Vrm(
             datacenter=self.datacenter,
             endpoint=self.fabric.endpoints(VRM),
             world="simulated",
@@ -348,6 +350,8 @@ class SimulatedWorld:
             may_begin=may_begin,
             program_data=self.program_data,
         )
+        self.vrm_made(vrm)
+        return vrm
 
     def _make_vrm_pair(self) -> SimulatedPair[Vrm]:
         policies: dict[str, DirectPolicies] = {}  # by node

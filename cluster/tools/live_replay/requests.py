@@ -102,7 +102,7 @@ class Translation:
                 if transfers_pb2.TransferPiece.FromString(entry.message).order.vm.memory:
                     raise _Unknown(f"{task.entity_name} was imported with its memory")
                 creation = vrm_pb2.CreateVmRequest(spec=spec)
-                creation.spec.on_guest_fault = spec.on_guest_fault  # unset, the platform decides
+                creation.spec.on_guest_fault_given = True
                 yield _CREATE, creation
             case _:
                 yield entry.method, method_of(entry.method).request.FromString(entry.message)

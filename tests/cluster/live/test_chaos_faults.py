@@ -228,8 +228,8 @@ def test_records_hold_every_kind_of_parameters(run: RunState) -> None:
 
 
 def test_a_fault_that_has_failed_to_begin_is_not_kept_for_a_repetition(run: RunState) -> None:
-    reboot = Fault(FaultKind.REBOOT, 0.0, 0.0, ("cna-02",))  # it has no power
-    with pytest.raises(Refused):
+    reboot = Fault(FaultKind.REBOOT, 0.0, 0.0, ("cna-02",))  # power control does not answer
+    with pytest.raises(FusionError, match="unavailable"):
         with_injector(run, lambda injector: injector.inject(reboot))
     assert (FaultRegistry(Path(run.folder)).faults(), HealedFaults(Path(run.folder)).faults()) == (
         [],

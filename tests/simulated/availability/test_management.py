@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from cluster import Datacenter, Refused, Unreachable
+from cluster import Datacenter, FusionError, Refused, Unreachable
 from fusion.policy.availability.management import KIND
 from tests.support.cli_output import run_command
 from tests.support.platform_estates import between, estate, running, simulate, starts
@@ -190,3 +190,38 @@ def test_an_experiment_measures_the_outage(tmp_path):
     }
     (tmp_path / "trial.yaml").write_text(json.dumps(experiment), "utf-8")
     assert run_command("chaos", "run", str(tmp_path / "trial.yaml")).code == 1
+
+
+def test_management_stays_down_when_another_process_of_the_vrm_takes_over():
+    with simulate("vsphere", vrm={"standby": True}) as dc:
+        with dc.fault("partition", "vrm"):
+            dc.fault("vrm_crash")
+            dc.wait_until(lambda: dc.status().vrm.generation == 2, every="1s")
+            assert dc.status().management_down
+        assert len(changes_s(dc)) == 2
+
+
+def test_without_ha_its_host_starts_the_vm_of_the_manager():
+    with simulate("fusioncompute", cluster={"ha": False}, host={"boot": "10s"}, vrm=ONE) as dc:
+        dc.fault("reboot", "h1")
+        dc.wait_until(lambda: len(changes_s(dc)) == 2, timeout="1m", every="1s")
+
+
+def test_vms_of_the_file_are_created_once_management_is_back():
+    with simulate("vsphere", vms={"late": {"created_at": "20s"}}) as dc:
+        with dc.fault("vrm_crash"):
+            dc.run("15s")
+            assert len(dc.vms) == 3
+        dc.wait_until(lambda: len(dc.vms) == 4, timeout="2s")
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {"vms": {"vm-1": {"deleted_at": "1h"}}},
+        {"second_site": {"name": "far"}, "site_groups": [{"name": "all", "vms": ["vm-*"]}]},
+    ],
+)
+def test_a_file_cannot_take_the_vm_of_the_manager_away(keys):
+    with pytest.raises(FusionError, match=r"vrm\.vms: vm-1 must"):
+        simulate("vsphere", vrm=ONE, **keys)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from fnmatch import fnmatchcase
 
 from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, VmPlan
 from cluster.files.datacenter.expansion.storage_expansion import lease_and_renewal_s
@@ -74,3 +75,18 @@ def check_vrm_vms(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistake
         mistakes.add("vrm.vms", f"there is no VM {name!r}; {did_you_mean(name, plans, 'there is')}")
     if not unknown and not any(plans[name].group.start for name in file.vrm.vms):
         mistakes.add("vrm.vms", "none of these VMs starts, so nobody could start one later")
+    patterns = [pattern for group in file.site_groups for pattern in group.vms]
+    for name in (name for name in file.vrm.vms if name in plans):
+        if plans[name].group.created_at or plans[name].group.deleted_at is not None:
+            mistakes.add("vrm.vms", f"{name} must always exist; remove created_at and deleted_at")
+        if any(fnmatchcase(name, pattern) for pattern in patterns):
+            mistakes.add("vrm.vms", f"{name} must stay at its site; leave it out of site_groups")
+
+
+def paired_manager(datacenter: Datacenter) -> Iterator[str]:
+    """Yield a warning if HA depends on the nodes of the VRM, although it should need no manager."""
+    if datacenter.standby_vrm and not datacenter.manager.needed_for_ha:
+        yield (
+            "with vrm.standby, crashes and hangs strike the nodes of the VRM: HA waits for the "
+            "takeover, and while both are down"
+        )

@@ -151,7 +151,7 @@ def cluster_of(cluster: schema.Cluster) -> spec.ClusterSpec:
         isolation_delay_s=cluster.isolation_delay,
         storage_fault_delay_s=cluster.storage_fault_delay,
         unprotected_vms=spec.UnprotectedVms(cluster.unprotected_vms),
-        quorum=quorum and spec.Quorum(quorum.watchdog, quorum.arbiter),
+        quorum=None if quorum is None else spec.Quorum(quorum.watchdog, quorum.arbiter),
         restarts_per_host=cluster.restarts_per_host,
         protected_vms_per_host=cluster.protected_vms_per_host,
         protected_vcpus_per_host=cluster.protected_vcpus_per_host,

@@ -48,16 +48,16 @@ def _filled(entry: Any, path: Sequence[str], value: object) -> Any:
 
 def _fitted(filled: DatacenterFile, written: DatacenterFile) -> DatacenterFile:
     """Fit the platform's timers, which are for heartbeats of a second, to the written ones."""
-    storage, heartbeat = filled.storage, filled.heartbeat
+    heartbeat = filled.heartbeat
     if "misses" not in written.heartbeat.given:
         misses = max(math.ceil(heartbeat.misses / heartbeat.interval), Heartbeat.misses)
         heartbeat = heartbeat.changed(misses=min(misses, heartbeat.misses))
-    if storage.lease is not None and storage.renewal is not None:
-        _, own_s = lease_and_renewal_s(written)
-        if written.storage.lease is not None:
-            storage = storage.changed(renewal=min(storage.renewal, own_s))
-        else:
-            renewal_s = max(storage.renewal, own_s)
-            lease_s = max(storage.lease, RENEWALS_PER_LEASE * renewal_s)
-            storage = storage.changed(lease=lease_s, renewal=renewal_s)
+    lease_s, renewal_s = lease_and_renewal_s(filled)
+    _, without_platform_s = lease_and_renewal_s(written)
+    if written.storage.lease is not None:
+        renewal_s = min(renewal_s, without_platform_s)
+    else:
+        renewal_s = max(renewal_s, without_platform_s)
+        lease_s = max(lease_s, RENEWALS_PER_LEASE * renewal_s)
+    storage = filled.storage.changed(lease=lease_s, renewal=renewal_s)
     return filled.changed(storage=storage, heartbeat=heartbeat)

@@ -40,7 +40,7 @@ class Definitions:
             spec.vnics.add(port_group=card.network, mac=card.mac)
         spec.disk_device = "emulated" if wanted.emulated_disks else ""
         if wanted.on_crash:
-            spec.on_guest_fault = _ON_CRASH[wanted.on_crash]
+            spec.on_guest_fault, spec.on_guest_fault_given = _ON_CRASH[wanted.on_crash], True
         if wanted.uuid is not None:
             spec.labels.add(name="uuid", value=uuid_text(wanted.uuid))
         order = pb.CreateVmRequest(

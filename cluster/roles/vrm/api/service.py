@@ -196,7 +196,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
 
     def _new_spec(self, message: common_pb2.VmSpec) -> VmSpec:
         spec = convert.vm_from_message(message)
-        is_named = message.HasField("on_guest_fault")
+        is_named = message.on_guest_fault or message.on_guest_fault_given
         return spec if is_named else replace(spec, on_guest_fault=self._on_guest_fault)
 
     @unary

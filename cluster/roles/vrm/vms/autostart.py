@@ -29,7 +29,8 @@ class Autostart:
     def _note_ready(self, host: Host) -> None:
         if host.incarnation <= max(self._core.store.counter(_key(host)), 1):
             return
-        vms = [vm for vm in self._core.inventory.vms.values() if vm.spec.autostart]
+        runs_vrm = self._core.hooks.runs_vrm
+        vms = [vm for vm in self._core.inventory.vms.values() if vm.spec.autostart or runs_vrm(vm)]
         if vms:
             own = [vm for vm in vms if (name_of(vm.host) or vm.last_host) == host.name]
             self._core.spawn(self._start_all(own, host, host.incarnation))
