@@ -42,7 +42,10 @@ class NodesAddUp(Invariant):
         held_bytes = use.memory_at()
         over = held_bytes > use.node_bytes[:, None] + PAGE_BYTES
         for place, node in np.argwhere(over).tolist():
-            host = scene.names[process.rows[use.host_row[place]]]
+            spec = scene.hosts[process.rows[use.host_row[place]]]
+            host, excess_bytes = spec.name, held_bytes[place, node] - use.node_bytes[place]
+            if excess_bytes <= spec.restart_memory_bytes - spec.vm_memory_bytes + PAGE_BYTES:
+                continue  # pages without frames, of VMs that overfilled the host
             report(
                 host,
                 text=f"node {node} of host {host} holds {format_size(int(held_bytes[place, node]))}"

@@ -53,3 +53,10 @@ def test_hosts_that_grant_more_than_they_have_are_told() -> None:
         "host a grants more CPU than it has",
         "host b grants more memory than it has",
     ]
+
+
+def test_failovers_may_overfill_a_host_up_to_its_ratio() -> None:
+    spec = common_pb2.HostSpec(name="a", memory_bytes=4 * GIB, restart_ratio=2)
+    known = vrm_pb2.Status(hosts=[vrm_pb2.Host(spec=spec)])
+    assert not find_violations(known, [a_host("a", used_bytes=8 * GIB)])
+    assert find_violations(known, [a_host("a", used_bytes=8 * GIB + 1)])

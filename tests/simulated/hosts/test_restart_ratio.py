@@ -17,7 +17,7 @@ FILE = """
 datacenter: tight
 hosts_per_actor: {packed}
 clusters: [{{name: c, placement: pack, memory_overcommit: {{ratio: 1, restart_ratio: {ratio}}}}}]
-hosts: [{{name: "h{{}}", count: 3, cores: 16, mhz: 2600, memory: 19GiB}}]
+hosts: [{{name: "h{{}}", count: 3, cores: 16, mhz: 2600, memory: 19GiB, numa_nodes: 2}}]
 vms:
   - {{name: "vm{{}}", count: 12, vcpus: 1, mhz: 500, memory: 4GiB, boot: 1s{more}}}
   - {{name: idle, vcpus: 1, mhz: 500, memory: 1GiB, start: false}}

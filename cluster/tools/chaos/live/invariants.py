@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 import grpc
 
+from cluster.rpc.convert import host_from_message
 from cluster.rpc.v1 import agent_pb2, agent_pb2_grpc, common_pb2, vrm_pb2, vrm_pb2_grpc
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network
@@ -47,7 +48,7 @@ async def violations(network: Network, clock: Clock) -> tuple[str, ...]:
 
 def find_violations(status: vrm_pb2.Status, hosts: Sequence[Host]) -> list[str]:
     """Return the violations in the status of the VRM and the reports of all serving hosts."""
-    return [*_overfull(hosts), *_misplaced(status, _hosts_of_vms(hosts))]
+    return [*_overfull(status, hosts), *_misplaced(status, _hosts_of_vms(hosts))]
 
 
 async def _request(network: Network) -> tuple[vrm_pb2.Status, list[Host]]:
@@ -76,11 +77,13 @@ def _hosts_of_vms(hosts: Sequence[Host]) -> HostsOfVms:
     return found
 
 
-def _overfull(hosts: Sequence[Host]) -> Iterator[str]:
+def _overfull(status: vrm_pb2.Status, hosts: Sequence[Host]) -> Iterator[str]:
+    specs = (host_from_message(each.spec) for each in status.hosts if each.spec.restart_ratio)
+    after_failovers = {spec.name: spec.restart_memory_bytes for spec in specs}
     for host in hosts:
         if host.cpu_used_mhz > host.cpu_capacity_mhz * (1 + SLACK):
             yield f"host {host.name} grants more CPU than it has"
-        if host.memory_used_bytes > host.memory_bytes:
+        if host.memory_used_bytes > after_failovers.get(host.name, host.memory_bytes):
             yield f"host {host.name} grants more memory than it has"
 
 
