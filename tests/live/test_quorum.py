@@ -3,7 +3,9 @@
 import pytest
 
 from cluster import Datacenter
-from tests.support import shared_ray
+from tests.support import shared_ray, spread
+from tests.support.live_launch import becomes
+from tests.support.machines import ray_machines
 from tests.support.platform_estates import between, cut, estate, resets, running, starts
 
 pytestmark = [pytest.mark.live, pytest.mark.timeout(600)]
@@ -28,7 +30,6 @@ def test_vms_start_after_two_minutes_and_a_living_host_resets_before(kind):
         at_s = dc.now
         (fault,) = cut(dc, "h1") if kind == "cut" else [dc.fault(kind, "h1")]
         dc.wait_until(lambda: starts(dc), timeout="5m")
-        print(kind, resets(dc, at_s), starts(dc, at_s))
         assert between(50, 70, resets(dc, at_s)) == ([] if kind == "host_crash" else ["h1"])
         assert between(115, 135, starts(dc, at_s)) == ["vm-1"]
         fault.heal()
@@ -42,7 +43,30 @@ def test_the_survivor_of_two_hosts_resets(packed):
         at_s = dc.now
         with dc.fault("host_crash", "h1"):
             dc.run("200s")
-            print(resets(dc, at_s))
             assert between(50, 70, resets(dc, at_s)) == ["h2"]
             assert (starts(dc), running(dc)) == ({}, [])
         wait_for_all(dc)
+
+
+@pytest.mark.nightly
+def test_a_hung_host_on_another_machine_is_reset_while_management_is_down(tmp_path):
+    keys = (
+        "platform: proxmox\nstorage: {lease: 36s}\nclusters: [{name: a, quorum: {watchdog: 30s}}]"
+    )
+    with ray_machines(tmp_path) as (first, typing, far):
+        spread.launch(first, spread.FILE.replace("rack: r1", "boot: 5s") + keys)
+        host = spread.host_on(far)
+        pid = spread.pid_on(far, host)
+        spread.done(typing, "chaos", "inject", "vrm_crash")
+        spread.done(typing, "chaos", "inject", "host_hang", host)
+        assert "management is down" in typing.fusion("vm", "stop", "db-01").stderr
+        becomes(lambda: spread.condition(far, pid), "dead", spread.PATIENCE_S)
+        becomes(
+            lambda: spread.column(typing, "outcome", "failover", "list"),
+            ["running"],
+            spread.PATIENCE_S,
+        )
+        spread.done(typing, "chaos", "heal")
+        spread.wait_until_healthy(typing)
+        assert spread.done(typing, "events").count("was reset by its watchdog") == 1
+        spread.done(typing, "down")

@@ -14,6 +14,9 @@ SIGN_S = 1.0
 
 DEFAULT_TAKEOVER_S = 5.0
 
+#: Time for which a member leaves a new volume to each one before it.
+HEAD_START_S = 2.0
+
 #: Each member has a place for its signs on the volume.
 MOST_MEMBERS = 16
 
@@ -36,6 +39,7 @@ class GuestClusterSpec:
     volume: VolumeSpec
     mode: Mode = Mode.FAILOVER
     takeover_s: float = DEFAULT_TAKEOVER_S
+    head_start_s: float = HEAD_START_S
 
     @property
     def together(self) -> bool:

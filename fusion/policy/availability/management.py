@@ -7,9 +7,6 @@ from typing import NamedTuple
 
 from fusion.spec import Manager
 
-#: Kind of the event and the alarm.
-KIND = "vrm.management-down"
-
 
 class ActiveVm(NamedTuple):
     """Place of the active VM in ``Manager.vms``, and the instant since which it does not work."""

@@ -5,7 +5,7 @@ import json
 import pytest
 
 from cluster import Datacenter, FusionError, Refused, Unreachable
-from fusion.policy.availability.management import KIND
+from cluster.roles.vrm.management.switch import KIND
 from tests.support.cli_output import run_command
 from tests.support.platform_estates import between, estate, running, simulate, starts
 

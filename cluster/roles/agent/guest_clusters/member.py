@@ -40,8 +40,6 @@ OVERDUE_S = 2 * SIGN_S
 RETRY_S = 0.1
 #: Time between two reads of new entries by a member that does not write, to keep takeovers short.
 FOLLOW_S = 10.0
-#: Time for which a member leaves a new volume to each one before it.
-HEAD_START_S = 2.0
 #: Time between two checks of a planned takeover.
 CHECK_S = 0.01
 #: Time for which a lack of room counts as lasting, if no client sends further entries.
@@ -256,7 +254,7 @@ class Member:
     def _has_waited_for_earlier_members(self, now_s: float) -> bool:
         """Let the first member be the first active one, where all boot at about the same time."""
         self._unused_s = min(self._unused_s, now_s)
-        return now_s >= self._unused_s + HEAD_START_S * self._cluster.vms.index(
+        return now_s >= self._unused_s + self._cluster.head_start_s * self._cluster.vms.index(
             self.guest.copy.name
         )
 

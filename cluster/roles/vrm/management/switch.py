@@ -11,7 +11,9 @@ from cluster.roles.vrm.management.manager_vms import ManagerVms
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity, active_objects
 from cluster.rpc.errors import MANAGEMENT_DOWN
-from fusion.policy.availability.management import KIND
+
+#: Kind of the event and the alarm.
+KIND = "vrm.management-down"
 
 
 @dataclass(slots=True)

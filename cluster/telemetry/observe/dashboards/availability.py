@@ -209,12 +209,12 @@ _PLATFORM = PanelRow(
             "Times at which management was down, a host had no quorum, or a host had yet to return "
             "from a reset by its watchdog.",
             (
-                Query(f"max(fusion_vrm_management_down{{{HERE}}}) == 1", "management is down"),
                 Query(f"fusion_vrm_host_no_quorum{{{HERE}}}", "{{host}} has no quorum"),
                 Query(
                     f'1 + 0 * {_RAISED}{{{HERE}, alarm="host.watchdog-reset"}}',
                     "{{host}} was reset",
                 ),
+                Query(f"max(fusion_vrm_management_down{{{HERE}}}) == 1", "management is down"),
             ),
             Unit.STATE,
             width=24,

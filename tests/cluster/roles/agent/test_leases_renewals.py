@@ -11,6 +11,7 @@ from unittest.mock import Mock
 import pytest
 from structlog.testing import capture_logs
 
+from cluster.roles.agent.host.connectivity import SilentHosts
 from cluster.roles.agent.vms.leases import LeaseRenewals, _RenewalTimes
 from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
 from cluster.rpc.v1.storage_pb2 import RenewReply, RenewRequest
@@ -66,7 +67,7 @@ class Bench:
                 arrays={"san": Mock(Renew=self._renew)},
                 host_group=self,
                 copies=self,
-                connectivity=Mock(isolated={"b": 1}),
+                connectivity=Mock(isolated={"b": 1}, not_renewing=SilentHosts()),
                 disk_loads=Mock(),
                 clock=clock,
                 counters=Mock(renewals=Counter()),

@@ -25,6 +25,7 @@ def _compare(run: LibraryRun, host: str) -> None:
     # The forecast is the middle one of its tries, so it can be at one end of their spread.
     error_s = 2 * forecast.spread_s + retry_s(truth)
     ends_s = [*(it.runs_after_s for it in forecast.vms), *(it.lost_s for it in forecast.services)]
+    ends_s += [it.quorum.watchdog_s for it in truth.world.datacenter.clusters if it.quorum]
     run.wait(max([20, *filter(None, ends_s)]) + error_s + notice_s(truth))
     if any(it.restarts_per_host < len(forecast.vms) for it in truth.world.datacenter.clusters):
         # VMs wait for each other, and chance decides their order.

@@ -93,6 +93,7 @@ class Bench:
         core.failovers.succeed.side_effect = self._step("running")
         core.failovers.give_up = self._step("give up")
         core.inventory.epochs.raise_epoch = self._step("raise epoch")
+        core.inventory.cluster.return_value.quorum = None
         core.inventory.disk_use.of = lambda _: SimpleNamespace(slowness=2.0)
         self.ha = HighAvailability(
             core, fencing=self, restarts=self, power_losses=self, copies=Mock(),
