@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import grpc
 
-from cluster.rpc.errors import management_refusal
-from cluster.rpc.errors import NO_ANSWER, error_of
+from cluster.rpc.errors import NO_ANSWER, error_of, management_refusal
 from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 
 

@@ -8,9 +8,8 @@ from typing import Any
 
 import grpc
 
-from cluster.rpc.errors import management_refusal
 from cluster.api.connection import Connection, Result
-from cluster.rpc.errors import NO_ANSWER, error_of
+from cluster.rpc.errors import NO_ANSWER, error_of, management_refusal
 from fusion.errors import FusionError
 
 #: Time for which an order waits for a VRM that does not answer. One that died is back by then.

@@ -48,6 +48,7 @@ class ServiceEffect:
     already: bool = False
 
 
+_HALTED = re.compile(r"VM (?P<vm>.+?) \(i-\d+\) is no longer on ")
 _NOT_RESTARTED = re.compile(
     r"VM (?P<vm>.+?) \(i-\d+\).* (?:waits for a host|is not restarted): (?P<why>.+)"
 )
@@ -78,11 +79,14 @@ def vm_effects(run: Run, datacenter: Datacenter, course: FaultInstants) -> Itera
         datacenter, quorum, _down_at(run, min(course.healed_s, run.looks[-1].at_s))
     )
     before |= _down_at(run, course.began_s).keys()
+    # A host that returns before it is found dead ends its VMs without a failover.
+    halted = {found["vm"] for each in run.events if (found := _HALTED.match(each.message))}
+    down |= {vm: it for vm, it in _down_at(run, run.looks[-1].at_s).items() if vm in halted}
     for planned in datacenter.vms:
         vm = planned.spec.name
         restart, lost_s, already = restarts.get(vm), silent_s.get(vm), vm in before
         host = planned.initial_host if restart is None else restart.from_host
-        is_lost = restart is not None or host in quorum.reset
+        is_lost = restart is not None or host in quorum.reset or vm in halted
         if not planned.at_launch or not (is_lost or vm in down or lost_s is not None):
             continue
         if restart is not None and (ran_s := _ended_s(restart)) <= course.end_s:

@@ -29,6 +29,7 @@ from fusion.spec import (
     PlannedVm,
     PresentDatacenter,
 )
+from fusion.vms.guest_faults.faults import HANG_DETECTED_S
 from fusion.vms.states import VmState
 
 #: States of hosts that do not report. They may have died just now.
@@ -89,6 +90,9 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
     faults += deaths
     if closed := tuple(dict.fromkeys(each.vm for each in reading.ports if each.port.down)):
         faults.append(ActiveFault(Fault(FaultKind.CLOSED_PORT, 0.0, 0.0, closed), CLOSED_S))
+    if hung := tuple(vm.spec.name for vm in status.vms if vm.guest_fault):
+        faults.append(ActiveFault(Fault(FaultKind.GUEST_HANG, 0.0, 0.0, hung), HANG_DETECTED_S))
+    active_first = tuple(sorted(running.manager.vms, key=lambda vm: vm != status.vrm_vm))
     ports, planned = ports_of(reading.ports), {vm.spec.name: vm for vm in running.vms}
     vms = [
         _vm(vm, planned.get(vm.spec.name), now_s, ports.get(vm.spec.name, {}))
@@ -114,6 +118,7 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
             arrays=tuple(_array(array, reading) for array in running.arrays),
             vms=(*placed, *coming),
             faults=None,
+            manager=replace(running.manager, vms=active_first),
             site_groups=tuple(
                 it for it in running.site_groups if any(matches(it.vms, vm) for vm in names)
             ),

@@ -104,6 +104,24 @@ def test_an_operator_can_undo_what_took_management_down(away, back):
         dc.vms["vm-2"].stop()
 
 
+def test_a_forecast_knows_the_active_vm_of_the_manager():
+    with simulate("fusioncompute", vrm=TWO | {"takeover": "40s"}) as dc:
+        dc.vms["vm-1"].stop()
+        dc.run("45s")
+        dc.vms["vm-1"].start()
+        (vm,) = dc.forecast("host_crash", "h2").vms
+        assert vm.runs_after_s > 50
+
+
+@pytest.mark.parametrize("hangs", [False, True])
+def test_a_forecast_knows_that_the_vm_of_the_manager_does_not_work(hangs):
+    with simulate("fusioncompute", vrm=ONE) as dc:
+        dc.fault("guest_hang", "vm-1") if hangs else dc.vms["vm-1"].stop()
+        dc.run("40s")
+        restarts = {it.vm: it.restarts_on for it in dc.forecast("host_crash", "h2").vms}
+        assert restarts["vm-2"] is None
+
+
 def test_a_hung_manager_returns_by_a_forced_reboot():
     with simulate("vsphere", vrm=ONE) as dc:
         dc.fault("guest_hang", "vm-1")

@@ -74,3 +74,11 @@ def test_autostart_waits_until_admission_control_has_its_hosts():
             dc.fault("host_crash", host, duration=lasts_s)
         dc.run("90s")
         assert (dc.vms["vm-1"].state, dc.vms["vm-1"].host) == ("running", "h1")
+
+
+def test_a_forecast_names_the_vms_of_a_host_that_returns_within_the_lease():
+    vms = AUTO | {"plain": {"ha": False, "initial_host": "h1"}}
+    with simulate("proxmox", vms=vms, host={"boot": "40s"}) as dc:
+        found = dc.forecast("host_crash", "h1", duration="10s").vms
+        effects = {it.vm: (it.restarts_on, it.why_down) for it in found}
+        assert effects == {"vm-1": ("h1", None), "plain": (None, "nothing starts it again")}

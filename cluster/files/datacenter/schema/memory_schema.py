@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Annotated
+from typing import Annotated, Any
 
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.readers import Before, Limits, Parsed
@@ -52,10 +52,15 @@ Ratio = Annotated[Number, Limits(1, MOST_MEMORY_RATIO), Before(_ratio, PercentTe
 
 class MemoryOvercommit(Entry):
     ratio: Ratio = DEFAULT_MEMORY_RATIO
-    """Memory of the VMs as a multiple of the memory of their host. `200%` is the same as `2`."""
+    """Memory of the VMs as a multiple of the memory of their host. `200%` is the same as `2`.
+    It is 1 if only `restart_ratio` is written."""
     restart_ratio: Ratio | None = None
     """A higher ratio for failovers alone. Reservations must still fit. Default: the same
     as for any start."""
+
+    @classmethod
+    def prepared(cls, written: dict[Any, Any]) -> dict[Any, Any]:
+        return {"ratio": 1, **written} if written.get("restart_ratio") else written
 
     def check(self) -> None:
         if self.restart_ratio is not None and self.restart_ratio < self.ratio:

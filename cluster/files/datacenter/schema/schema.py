@@ -123,7 +123,8 @@ class Cluster(Entry):
     """Action on the VMs of a host that is isolated from the network."""
     isolation_delay: DurationOrZero | None = None
     """With `isolation_response: stop`: time after which the HA VMs of an isolated host fail over,
-    if another host can take them. Default: the host stops all its VMs at once."""
+    while another host is normal, even if that has no room. Default: the host stops all its VMs at
+    once."""
     storage_fault: Literal["wait", "restart"] = "wait"
     """VMs whose host has lost their storage pause when their lease ends. Then they `wait` for the
     storage, or `restart` on another host."""

@@ -104,7 +104,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         self._host_memory = host_memory
         self._vm_lists = vm_lists
         self._on_guest_fault = on_guest_fault
-        self._management_down = core.hooks.management_down
+        self._management_down, self._vrm_vm = core.hooks.management_down, core.hooks.vrm_vm
         self._clock = core.clock
         self._alarms = core.published.part(AlarmLog)
         self._services = core.published.part(ServicesService)
@@ -115,7 +115,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         status.CopyFrom(self._about)
         status.speed = self._speed()
         status.now_s = self._clock.now()
-        status.management_down = self._management_down()
+        status.management_down, status.vrm_vm = self._management_down(), self._vrm_vm()
         status.clusters.extend(self._clusters([]))
         status.hosts.extend(
             messages.host_answer(self._inventory, host) for host in self._inventory.present_hosts
@@ -402,7 +402,8 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
     async def WakeForClient(
         self, request: vrm_pb2.WakeForClientRequest
     ) -> vrm_pb2.WakeForClientReply:
-        self._client_requests.wake(self._inventory.vm(request.vm))
+        if not self._management_down():  # the request is repeated
+            self._client_requests.wake(self._inventory.vm(request.vm))
         return vrm_pb2.WakeForClientReply()
 
     @unary

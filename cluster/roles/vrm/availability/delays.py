@@ -1,4 +1,4 @@
-"""Delays before failovers, which no timer stands for."""
+"""Delays before failovers, which are polled and have no timer."""
 
 from __future__ import annotations
 

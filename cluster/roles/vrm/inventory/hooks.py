@@ -129,6 +129,8 @@ class Hooks:
     planned_moves: Question[[], Mapping[Vm, Host]] = field(default_factory=lambda: Question(dict))
     #: A clause on why management is down; empty while it is up.
     management_down: Question[[], str] = field(default_factory=lambda: Question(str))
+    #: The active one of the VMs in which the VRM runs, if there are any.
+    vrm_vm: Question[[], str] = field(default_factory=lambda: Question(str))
     #: Returns once it is up.
     wait_for_management: Question[[], Awaitable[None]] = field(
         default_factory=lambda: Question(_settled)

@@ -26,6 +26,7 @@ def build(core: Core, datacenter: Datacenter, resync: HostResync, faults: Manage
     hooks.check_deletable.follow(vms.check_deletable)
     hooks.judge_quiet.follow(vms.judge_quiet)
     hooks.management_down.answer_with(switch.why_down)
+    hooks.vrm_vm.answer_with(vms.active_name)
     hooks.wait_for_management.answer_with(switch.wait_until_up)
     hooks.runs_vrm.answer_with(lambda vm: vm.name in manager.vms)
     if manager.needed_for_ha:

@@ -35,6 +35,9 @@ class ManagerVms:
     def present(self) -> list[Vm]:
         return [*filter(None, map(self._core.inventory.vm_named, self.names))]
 
+    def active_name(self) -> str:
+        return self.names[self._active.place] if self.names else ""
+
     def any_works(self) -> bool:
         return any(map(self._works, self.names))
 
@@ -64,11 +67,12 @@ class ManagerVms:
 
     def _is_starting(self) -> bool:
         """Return whether the launch or a resume has yet to start the active VM: no outage."""
-        core, name = self._core, self.names[self._active.place]
+        core, name = self._core, self.active_name()
         vm = core.inventory.vm_named(name)
         if vm is not None and vm.has_booted:
             return core.hooks.is_resumed(vm)
-        group = self._groups.get(name, "")
+        if (group := self._groups.get(name)) is None:  # an exported state has it stopped
+            return False
         deploying = (task.entity for task in core.tasks.under_way() if task.kind == DEPLOYMENT)
         return group in deploying or not core.inventory.tables.is_deployed(group)
 

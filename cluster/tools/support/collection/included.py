@@ -168,7 +168,8 @@ TEXTS = _words(
     restart_priority rights role router security_groups selection sender service site snapshot
     source sources spare_hosts starts_at state stopped storage_fault strength subnet switch syslog
     target task template text there to to_address to_port together traffic uncopied uplinks victim
-    vlans vm vm_name vms volume vrm_address vrm_metrics_url wake_on_request why world
+    vlans vm vm_name vms volume vrm_address vrm_metrics_url vrm_vm
+    wake_on_request why world
     management_down platform unprotected_vms
     """
 )

@@ -25,6 +25,12 @@ def test_the_defaults_survive_records_and_messages(platform):
     assert datacenter.vms[0].spec.on_guest_fault == datacenter.on_guest_fault == "leave"
 
 
+@pytest.mark.parametrize("platform", ["none", "vsphere"])
+def test_a_restart_ratio_alone_overcommits_nothing_else(platform):
+    host = loaded(platform, cluster={"memory_overcommit": {"restart_ratio": 2}}).hosts[0]
+    assert (host.memory_ratio, host.restart_ratio) == (1, 2)
+
+
 def test_written_keys_win_also_if_they_switch_something_off():
     keys = {"cluster": {"quorum": False, "memory_overcommit": False}, "host": {"boot": "0s"}}
     for platform in PLATFORMS:
