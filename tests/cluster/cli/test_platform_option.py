@@ -64,17 +64,17 @@ def test_the_line_names_what_differs_from_the_platform(keys, words):
 def test_a_record_keeps_the_platform_of_the_option(capsys):
     line = default_timers("vsphere")
     assert run(["sim", "lab.yaml", "--for", "20s", "--platform", "vSphere", "--out", "run"]) == 0
-    assert line in capsys.readouterr().out
+    assert line in " ".join(capsys.readouterr().out.split())
     assert run(["replay", "run", "--json"]) == 0
     assert json.loads(capsys.readouterr().out)["timers"] == line
 
 
 def test_the_option_wins_over_both_files_and_is_in_every_report(capsys):
     assert run(["validate", "try.yaml"]) == 0
-    assert default_timers("fusioncompute") in capsys.readouterr().out
+    assert default_timers("fusioncompute") in " ".join(capsys.readouterr().out.split())
     run(["chaos", "run", "try.yaml", "--platform", "vsphere", "--report", "r", "--junit", "j.xml"])
     files = [Path(name).read_text() for name in ("r/report.html", "r/report.json", "j.xml")]
-    for text in (capsys.readouterr().out, *files):
+    for text in (" ".join(capsys.readouterr().out.split()), *files):
         assert default_timers("vsphere") in text
         assert "--platform vsphere" in text
 
@@ -88,7 +88,7 @@ def test_unknown_platforms_and_states_of_datacenters_are_refused(capsys):
     Path("state.yaml").write_text(resolved_text(load("lab.yaml")))
     assert run(["sim", "state.yaml", "--platform", "none"]) == 2
     assert run(["sim", "lab.yaml", "--platform", "xen"]) == 2
-    assert "'xen' is no platform" in capsys.readouterr().err
+    assert "'xen' is no platform" in " ".join(capsys.readouterr().err.split())
 
 
 def test_the_library_replaces_the_platform():

@@ -259,9 +259,9 @@ def test_a_run_has_the_downtime_of_each_service(tmp_path: Path) -> None:
         "lost_s": 0.0,
         "unmeasured_s": 0.0,
     }
-    assert list(outcome_lines(outcome))[-2] == "services      no downtime"
+    assert list(outcome_lines(outcome))[-3] == "services      no downtime"
     struck = replace(outcome, services=(web, data))
-    assert list(outcome_lines(struck))[-2].startswith("services      web was down for 1")
+    assert list(outcome_lines(struck))[-3].startswith("services      web was down for 1")
 
 
 @pytest.mark.parametrize(
