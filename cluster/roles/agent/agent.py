@@ -239,6 +239,10 @@ class Agent:
         """Call ``seen`` with every new view, as soon as it exists."""
         self._host_group.viewed.follow(seen)
 
+    def follow_boots(self, booted: Callable[[Sequence[str]], None]) -> None:
+        """Call ``booted`` with hosts that have booted. Those without VMs get no new view then."""
+        self._host_group.booted.follow(booted)
+
     @property
     def changes(self) -> object:
         """Something that differs after each change of hosts or VMs, and after each notice."""

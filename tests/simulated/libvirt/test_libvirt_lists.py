@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from dataclasses import replace
 from typing import ClassVar
 
 import pytest
@@ -21,6 +22,7 @@ from fusion.spec import StorageFault
 from tests.simulated.bugs.replacing import replaced
 from tests.support import fault_tolerance_trial, hibernation_trial
 from tests.support.seeded_tests import rest_at_night
+from tests.support.simulations import launching, world_of
 from tests.support.trial import (
     STORED_PLAN,
     run_trial,
@@ -152,3 +154,23 @@ def keeps_vms_that_left() -> Iterator[None]:
 def test_a_vm_in_two_lists_is_detected() -> None:
     found = run_trial(1, stored_datacenter(), also=[Lists], bug=keeps_vms_that_left).found
     assert "runs in the lists of" in found
+
+
+def test_an_empty_host_answers_as_soon_as_it_has_booted() -> None:
+    described = small_datacenter()
+    hosts = tuple(replace(host, boot_s=5.0) for host in described.hosts)
+    with launching(replace(described, hosts=hosts, vms=(), hosts_per_actor=len(hosts))) as dc:
+        dc.run("10s")
+        world, switched = world_of(dc), []
+        manager = Manager(
+            world.network("operator"), world.loop, clock=world.clock, speed=1.0, new_id=str
+        )
+        served = EmulatedHosts(world.agent(hosts[0].name), hosts, "a", manager, loop=world.loop)
+        served.begin()
+        served.power_changed.follow(lambda _, on: switched.append((on, world.clock.now())))
+        with dc.fault("host_crash", hosts[0].name):
+            dc.run("1s")
+        on_s = dc.now
+        dc.run("6s")
+        assert [on for on, _ in switched] == [False, True]
+        assert switched[1][1] == pytest.approx(on_s + 5, abs=0.01)

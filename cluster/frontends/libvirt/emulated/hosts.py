@@ -71,6 +71,7 @@ class EmulatedHosts:
 
     def begin(self) -> None:
         self._agent.follow(self._follow)
+        self._agent.follow_boots(lambda _: self._follow(self._agent.view))
         self._see(self._agent.view)
 
     def _follow(self, view: FleetView) -> None:
@@ -108,9 +109,6 @@ class EmulatedHosts:
                 for host in self._powered_hosts():
                     await host.delete_transient()
             await self._manager.clock.sleep(self._pause_s)
-            # A host without VMs has no new view when it has booted. This one must not overtake
-            # views that wait for this thread: a VM whose stop is missed would leave the list.
-            self._follow(self._agent.view)
 
     async def _complete_definitions(self) -> None:
         """Ask for the XML of VMs that clients defined and that run."""
