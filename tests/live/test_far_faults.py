@@ -14,6 +14,7 @@ from tests.support.live_launch import becomes, eventually
 from tests.support.machines import DISK, FUSION, PYTHON, Machine, ray_machines
 from tests.support.seeded_tests import rest_at_night
 from tests.support.spread import (
+    FAULTS,
     FILE,
     PATIENCE_S,
     STORAGE,
@@ -47,46 +48,6 @@ duration: 5s
 faults: [{kind: slow_host, at: 1s, lasts: 3s, targets: [cna-09], percent: 10}]
 expectations: [lost_durable_entries == 0]
 """
-#: One of each sort comes first.
-FAULTS = (
-    "slow_host HOST --percent=50",
-    "clock_offset HOST --offset=5s",
-    "uplink_down HOST.eth0",
-    "host_hang HOST",
-    "host_crash HOST",
-    "gateway_crash",
-    "vrm_hang",
-    "vrm_crash",
-    "full_datastore ds-1",
-    "closed_port db-01",
-    "guest_crash db-01",
-    "power_off HOST",
-    "reboot HOST",
-    "lost_limits HOST",
-    "array_crash san-1",
-    "array_hang san-1",
-    "gateway_hang",
-    "partition HOST",
-    "slow_link HOST --latency=20ms",
-    "lossy_link HOST --loss=5%",
-    "bandwidth HOST --bandwidth=10Mbit/s",
-    "flapping HOST --down=1s --up=5s",
-    "uplink_flapping HOST.eth0 --down=1s --up=5s",
-    "slow_uplink HOST.eth0 --percent=50",
-    "switch_down r1",
-    "late_ports HOST --delay=1s",
-    "wrong_vlan db-02",
-    "blocked_clients db-03",
-    "load_burst db-* --percent=50",
-    "guest_memory_hog db-* --rate=10MiB/s",
-    "guest_network_hog db-* --rate=80Mbit/s",
-    "guest_hang db-03",
-    "vrm_node_crash vrm-1",
-    "vrm_node_hang vrm-2",
-    "array_node_crash san-1-a",
-    "array_node_hang san-1-b",
-    "array_node_loss san-1-a",
-)
 LISTEN = """
 import socket, sys
 servers = [socket.create_server(("", int(port))) for port in sys.argv[1:]]

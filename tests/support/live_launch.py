@@ -53,12 +53,14 @@ def eventually(
     return answer
 
 
-def becomes(question: Callable[[], object], expected: object, within_s: float = 60.0) -> None:
+def becomes(
+    question: Callable[[], object], expected: object, within_s: float = 60.0, every_s: float = 0.1
+) -> None:
     """Wait until ``question`` returns ``expected``; fail with its last result."""
     deadline = time.monotonic() + within_s
     while (answer := question()) != expected:
         assert time.monotonic() < deadline, f"not {expected} within {within_s} s: {answer}"
-        time.sleep(0.1)
+        time.sleep(every_s)
 
 
 def free_address() -> str:
