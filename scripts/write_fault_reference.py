@@ -64,7 +64,7 @@ These affect the messages between the targets and their peers, and have three mo
 | `planes` | all | the networks: `management`, `storage`, `migration`, `service` (`--plane`) |
 
 The peers are those that exist when the fault begins. If a host is added during a fault without
-`peers`, an experiment is inconclusive, and the library warns.
+`peers`, an experiment is inconclusive, and `fusion host add` and the library warn.
 
 Random faults of a datacenter file have [keys of their own](datacenter-file.md#faults) for these.
 

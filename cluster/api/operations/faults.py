@@ -16,7 +16,7 @@ from cluster.rpc.errors import error_of
 from cluster.rpc.v1 import power_pb2, power_pb2_grpc
 from cluster.runtime.faults import HealResult, StartedFault
 from cluster.runtime.network import Plane
-from cluster.runtime.parties import BMC
+from cluster.runtime.parties import ARBITER, BMC, VRM
 from fusion.chaos.faults.given import parameters
 from fusion.chaos.faults.kinds import DISK_LOSSES, FaultKind, PartyRole
 from fusion.chaos.faults.parameters import LinkFault
@@ -61,11 +61,13 @@ async def explain_escape(connection: Connection, host: str) -> str:
         hosts = (await connection.faults.offer()).names[PartyRole.HOST] if active else ()
     except FusionError:  # a connection by address has no faults
         return ""
+    # A fault without given peers has the VRM and the arbiter, but no host that was added since.
+    signs = ({*hosts}, {VRM, ARBITER})
     names = ", ".join(
         each.name
         for each in active
         if isinstance(links := each.fault.parameters, LinkFault)
-        and {*hosts} <= {*each.fault.targets, *links.peers}
+        and any(sign <= {*each.fault.targets, *links.peers} for sign in signs)
     )
     return names and f"the links of {host} are not affected by {names}, which began before it"
 

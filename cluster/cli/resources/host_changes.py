@@ -8,11 +8,13 @@ from typing import Annotated
 import typer
 
 from cluster.api.operations import hosts as operations
+from cluster.api.operations.faults import explain_escape
 from cluster.api.operations.tasks import ENDED, task_status
 from cluster.api.worlds.remote import RemoteConnection
-from cluster.cli.terminal import submission
+from cluster.cli.terminal import output, submission
 from cluster.cli.terminal.submission import SubmissionOutcome, SubmitOptions, submits_tasks
 from cluster.cli.terminal.task_lines import took
+from cluster.rpc.v1 import vrm_pb2
 
 Names = Annotated[list[str], typer.Argument(metavar="HOST...", help="Names of the hosts.")]
 
@@ -84,7 +86,15 @@ def add(
         cpu_generation=cpu_generation,
         boot=boot,
     )
-    submission.submit("host", names, order, partial(_describe, "added"), options)
+
+    async def warn_and_add(client: RemoteConnection, name: str) -> vrm_pb2.Task:
+        warning = await explain_escape(client, name)
+        task = await order(client, name)
+        if warning:
+            output.warning(warning)
+        return task
+
+    submission.submit("host", names, warn_and_add, partial(_describe, "added"), options)
 
 
 @submits_tasks

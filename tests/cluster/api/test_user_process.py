@@ -132,8 +132,9 @@ def test_a_host_that_escapes_a_fault_is_warned_of(dc):
     with dc.fault("slow_link", "cna-1", peers="vrm", latency="1ms"):
         dc.hosts.add("first")
     slow = dc.fault("slow_link", "cna-1", latency="1ms")
-    with pytest.warns(RuntimeWarning, match=f"links of second are not affected by {slow.name}"):
-        dc.hosts.add("second")
+    for host in ("second", "third"):
+        with pytest.warns(RuntimeWarning, match=f"links of {host} are not affected by {slow.name}"):
+            dc.hosts.add(host)
 
 
 def test_the_instants_of_garbage_collections_change_nothing():
