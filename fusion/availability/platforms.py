@@ -90,3 +90,8 @@ def platform_named(written: str) -> str:
             f"{written!r} is no platform; write {', '.join(PLATFORMS)} or {NO_PLATFORM}"
         )
     return name
+
+
+def needs_quorum(platform: str) -> bool:
+    """Return whether clusters of ``platform`` have a quorum by default."""
+    return platform in PLATFORMS and "clusters.quorum" in PLATFORMS[platform].defaults

@@ -30,6 +30,7 @@ from cluster.tools.survey.weak_spots import weak_spots
 from cluster.tools.survey.words import span
 from fusion.base.shared_reasons import sentences
 from fusion.errors import InvalidInput, Refused
+from fusion.hosts.chassis import with_own_links
 from fusion.programs.notes import notes_on_models
 from fusion.spec import Datacenter
 
@@ -81,7 +82,7 @@ class Design:
         loaded = datacenter_file.load(source, datasets=datasets, replaced=replaced)
         for note in notes_on_models(loaded):
             output.note(f"{source}: {note}")
-        datacenter = services_of(loaded)
+        datacenter = with_own_links(services_of(loaded))
         if not datacenter.services:
             raise InvalidInput(f"{source}: no services and no running VMs; add VMs")
         if homeless := sentences(vms_without_room(datacenter), "will not start"):

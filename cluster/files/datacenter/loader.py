@@ -212,8 +212,9 @@ def _validate(
             [f"{source} is an experiment; run it with 'fusion chaos run {source}'"]
         )
     if isinstance(tree, dict):
-        tree = {"datacenter": Path(source).stem, **inherited, **tree, **replaced}
-        written = _with_first_names(tree)
+        own, given = {**inherited, **tree}, {**replaced}
+        written = _with_first_names(own) | _with_first_names(given)
+        tree = {"datacenter": Path(source).stem, **own, **given}
         if too_large := excesses(tree):
             raise DatacenterFileError(too_large)
     try:

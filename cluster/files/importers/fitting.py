@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from cluster.files.importers.inventory import Cluster, Datastore, Host, Inventory, Vm, Volume
+from fusion.availability.platforms import needs_quorum
 from fusion.base.plausible import GUEST_MEMORY
 from fusion.spec import LEAST_RESERVATION, MOST_MEMORY_RATIO
 from fusion.units import TIB, format_size
@@ -76,6 +77,8 @@ def _assume_places(inventory: Inventory) -> None:
 
 
 def _pack(inventory: Inventory) -> None:
+    if needs_quorum(inventory.platform):  # hosts of one process would keep each other's votes
+        return
     inventory.hosts_per_process = shared = -(-len(inventory.hosts) // _PROCESSES)
     if shared > 1:
         inventory.assume(

@@ -65,8 +65,8 @@ def _single_parts(datacenter: Datacenter) -> Iterator[str]:
             "All volumes are assumed to be on one array without a standby, since the file names "
             "no second one."
         )
-    if datacenter.hosts_per_actor > 1 and any(each.quorum for each in datacenter.clusters):
+    if datacenter.hosts_per_actor > 1:
         yield (
-            f"Up to {datacenter.hosts_per_actor} hosts share a process: they hang and are isolated "
-            "together, and always have each other's votes. hosts_per_actor: 1 separates them."
+            f"Up to {datacenter.hosts_per_actor} hosts share a process, so they hang and are "
+            "isolated together; hosts_per_process: 1 separates them."
         )

@@ -1,9 +1,14 @@
 """Quorum and watchdog, beside the outcomes and times of Proxmox VE."""
 
+import json
+
 import pytest
 
-from cluster import Datacenter
-from tests.support.platform_estates import between, cut, resets, running, simulate, starts
+from cluster import Datacenter, Refused
+from cluster.files.datacenter.loader import load
+from cluster.tools.chaos import file as experiment_file
+from tests.support.cli_output import run_command
+from tests.support.platform_estates import between, cut, estate, resets, running, simulate, starts
 
 ALL = ["vm-1", "vm-2", "vm-3"]
 ARBITER = {"quorum": {"arbiter": True}}
@@ -156,6 +161,28 @@ def test_of_packed_hosts_only_those_with_ha_vms_reset():
         cut(dc, "h1", duration="140s")
         dc.run("200s")
         assert ([*resets(dc)], [*starts(dc)], len(running(dc))) == (["h1"], ["vm-1"], 5)
+
+
+@pytest.mark.parametrize(("hosts", "packed"), [(3, 3), (3, 2), (4, 2)])
+def test_a_cut_is_refused_if_the_quorum_depends_on_the_other_hosts_of_its_process(hosts, packed):
+    with simulate("proxmox", hosts, hosts_per_actor=packed) as dc:
+        with pytest.raises(Refused, match="hosts_per_process: 1"):
+            cut(dc, "h1")
+        dc.fault("partition", "h1", planes="storage")
+        dc.fault("partition", "h1", peers="vrm")
+        dc.fault("partition", *(f"h{n + 1}" for n in range(packed)), planes="management")
+
+
+@pytest.mark.parametrize("key", ["hosts_per_actor", "hosts_per_process"])
+def test_an_experiment_that_cuts_a_host_off_gives_it_links_of_its_own(tmp_path, key):
+    (tmp_path / "lab.yaml").write_text(json.dumps(estate("proxmox", **{key: 3})))
+    fault = {"kind": "partition", "at": "1s", "lasts": "140s", "targets": "h1"}
+    keys = {"question": "Do VMs move?", "datacenter": "lab.yaml", "settle": "1s", "duration": "3m"}
+    file = tmp_path / "cut.yaml"
+    file.write_text(json.dumps(keys | {"faults": [fault], "expectations": ["failovers == 1"]}))
+    loaded = experiment_file.load(str(file))
+    assert load(str(tmp_path / "lab.yaml"), replaced=loaded.replaced).hosts_per_actor == 1
+    assert run_command("chaos", "run", str(file)).code == 0
 
 
 @pytest.mark.parametrize(("ha", "reset", "at_s"), [(True, ["h1", "h2"], 60), (False, ["h1"], 95)])

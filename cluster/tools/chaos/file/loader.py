@@ -29,7 +29,9 @@ from cluster.tools.chaos.file.mistakes import EXAMPLES, ExperimentFileError
 from cluster.tools.chaos.file.schema import ExperimentFile
 from cluster.tools.chaos.file.stand_ins import with_stand_ins
 from fusion.chaos.experiment.spec import Experiment
+from fusion.chaos.faults.kinds import FaultKind
 from fusion.errors import InvalidInput
+from fusion.hosts.chassis import shares_votes, with_own_links
 from fusion.programs.spec import CheckSpec
 from fusion.spec import Datacenter, PresentDatacenter
 
@@ -151,15 +153,25 @@ def _checked(
         ]
     if mistakes.sentences:
         raise ExperimentFileError(mistakes.sentences)
+    replaced = file.replaced()
+    if not inside and _needs_own_links(experiment) and shares_votes(datacenter):
+        datacenter, replaced["hosts_per_actor"] = with_own_links(datacenter), 1
     return Loaded(
         source,
         experiment,
         replace(datacenter, seed=experiment.seed),
-        file.replaced(),
+        replaced,
         options=() if platform is None else ("--platform", platform),
         datasets=datasets,
         checks=checks,
     )
+
+
+def _needs_own_links(experiment: Experiment) -> bool:
+    """Return whether faults strike whole processes, and none of them is meant to."""
+    kinds = {fault.kind for fault in experiment.faults}
+    shared = any(it.spec.of_links or it is FaultKind.HOST_HANG for it in kinds)
+    return (shared or experiment.random_faults) and FaultKind.NODE_LOSS not in kinds
 
 
 def _datacenter(file: ExperimentFile, source: str, datasets: Path | None) -> Datacenter:

@@ -141,9 +141,11 @@ def test_the_quorum_needs_a_majority_online(tmp_path, on, off, quorum, warned):
         load(str(tmp_path / "estate.yaml"), replaced={"platform": platform})
 
 
-@pytest.mark.parametrize(("nodes", "shared"), [(16, 1), (17, 2)])
-def test_hosts_that_share_their_links_are_named(tmp_path, nodes, shared):
-    found, said = imported(proxmox_export(tmp_path, [{}], ["online"] * nodes))
+@pytest.mark.parametrize(
+    ("platform", "nodes", "shared"), [("vsphere", 16, 1), ("vsphere", 17, 2), ("proxmox", 17, 1)]
+)
+def test_hosts_that_share_their_links_are_named(tmp_path, platform, nodes, shared):
+    found, said = imported(proxmox_export(tmp_path, [{}], ["online"] * nodes), platform)
     assert (found.hosts_per_actor, "share a process" in said) == (shared, shared > 1)
 
 
