@@ -27,8 +27,9 @@ pytestmark = [pytest.mark.live, pytest.mark.nightly, pytest.mark.timeout(600)]
 
 PAIRS = {"vrm": ("vrm-1", "vrm-2"), "san-1": ("san-1-a", "san-1-b")}
 
-#: A returning host may learn of the fence before it finds that its lease has ended.
-BY_CHANCE = {"vm.void"}
+#: Kinds that depend on the instant: the renewals of a dead host may be missed before its
+#: heartbeats, and a returning host may find the fence before the end of its lease.
+BY_CHANCE = {"host.storage-less", "vm.void"}
 
 
 @pytest.fixture(
