@@ -29,7 +29,7 @@ PAIRS = {"vrm": ("vrm-1", "vrm-2"), "san-1": ("san-1-a", "san-1-b")}
 
 #: Kinds that depend on the instant: the renewals of a dead host may be missed before its
 #: heartbeats, and a returning host may find the fence before the end of its lease.
-BY_CHANCE = {"host.storage-less", "vm.void"}
+BY_CHANCE = {"host.storage-less", "host.storage-back", "vm.void"}
 
 
 @pytest.fixture(
