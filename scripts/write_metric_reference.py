@@ -146,8 +146,8 @@ NOTES = {
     "fusion_vrm_balancing_moves_total": "`reason` is `rule`, `room`, `overload`, `balance`, "
     "`underload`, or `agent` for the agent of a policy",
     "fusion_vrm_power_switches_total": "`reason` is `underload` for switching off. For switching "
-    "on, it is `demand` (expected load), `room` (VMs without a host) or `rule`. For both, it "
-    "can be `agent`",
+    "on, it is `demand` (expected load), `room` (VMs without a host), `rule` or `quorum`. For "
+    "both, it can be `agent`",
     "fusion_datastore_guest_wanted_iops": "`kind` is `read` or `write`",
     "fusion_array_guest_wait_seconds": "The queue model gives this time",
     "fusion_port_refused_requests_total": "`reason` is `security-rule`, `port-down` and so on",

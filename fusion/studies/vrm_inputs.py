@@ -11,7 +11,7 @@ import numpy as np
 from fusion.arrays import Codes, Floats, Ints, sums
 from fusion.hosts.states import HostState
 from fusion.policy.availability.admission import spares
-from fusion.policy.availability.quorum import spare_votes
+from fusion.policy.availability.quorum import surplus_hosts
 from fusion.policy.placement import HOST_STATES, NORMAL, HostsSnapshot, PlacementRequest
 from fusion.policy.rules import Tenancy
 from fusion.policy.snapshot import companions
@@ -76,8 +76,10 @@ class VrmInputs:
         states[state.booting] = _BOOTING
         return states
 
-    def removable(self, state: State, cluster: int) -> int:
-        """Return the number of hosts that power management can switch off in a cluster."""
+    def removable(self, state: State, cluster: int, leaving: int = 0) -> int:
+        """Return the number of hosts that power management can switch off in a cluster, of whose
+        votes it has given up those of ``leaving`` hosts already.
+        """
         estate, members, loads = self._estate, self.hosts.members, self.hosts.loads
         on = np.flatnonzero(state.on & (estate.host_cluster == cluster))
         vms = np.flatnonzero((state.vm_host >= 0) & (estate.vm_cluster == cluster))
@@ -86,8 +88,9 @@ class VrmInputs:
             [members[row] for row in on.tolist()],
             [loads[group] for group in estate.vm_group[vms].tolist()],
         )
-        quorum, hosts = estate.clusters[cluster].quorum, int((estate.host_cluster == cluster).sum())
-        return min(by_admission, spare_votes(quorum, hosts, len(on))) if quorum else by_admission
+        spec, hosts = estate.clusters[cluster], int((estate.host_cluster == cluster).sum())
+        by_votes = max(surplus_hosts(spec, hosts, len(on) - leaving), 0)
+        return min(by_admission, by_votes) if spec.quorum else by_admission
 
     def tenancy(self, state: State) -> Tenancy | None:
         """Return the VMs of each rule on each host; VMs that migrate count on both."""

@@ -26,7 +26,7 @@ from fusion.policy.balancing.repair import repair
 from fusion.policy.balancing.room import make_room_for_waiting
 from fusion.policy.balancing.settings import Automation
 from fusion.policy.balancing.state import ClusterState, Plan, Reason
-from fusion.policy.balancing.wake import wake_for_rules
+from fusion.policy.balancing.wake import wake_for_rules, wake_for_votes
 
 #: VMs that a plan names at most, each with the reason for which it cannot migrate.
 _NAMED = 3
@@ -34,6 +34,7 @@ _NAMED = 3
 #: Texts about hosts that are switched, by the reasons for it.
 _SWITCHED = {
     (Reason.RULE,): "to switch on for violated rules",
+    (Reason.QUORUM,): "to switch on for the quorum",
     (Reason.ROOM, Reason.DEMAND): "to switch on",
     (Reason.UNDERLOAD,): "to switch off",
     (Reason.AGENT,): "to switch by the trained agent",
@@ -72,6 +73,8 @@ def plan(
                     agent, draft, choice, policies, balances=balances, powers=powers
                 )
                 nothing = "" if failure else f"{agent.title} chose no move"
+        if powers and state.missing_votes:
+            wake_for_votes(draft)
     except (InvalidInput, PolicyFailed) as problem:
         return Plan(why=str(problem), failed=True)
     changes = draft.moves or draft.switches

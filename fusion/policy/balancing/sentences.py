@@ -40,6 +40,8 @@ def why_switched(state: ClusterState, switch: Switch) -> str:
         return f"host {host} on: rule {switch.rule} requires it"
     if switch.reason is Reason.ROOM:
         return f"host {host} on: VMs waiting for failover need its memory"
+    if switch.reason is Reason.QUORUM:
+        return f"host {host} on: the quorum needs its vote to survive a failure"
     if switch.reason is Reason.AGENT:
         way = "on" if switch.on else "off"
         return f"host {host} {way}: the trained agent chose it ({before} load, then {after})"

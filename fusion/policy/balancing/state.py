@@ -136,7 +136,8 @@ class ClusterState:
     admission control lets power management switch off. The history of hosts has a sample every
     ``sample_s`` (0: every interval). VMs that are to wake soon demand ``coming_mhz`` and have no
     host yet. ``seed`` decides about random choices; it should differ from
-    plan to plan. Agents see the time, ``day_s`` after midnight.
+    plan to plan. Agents see the time, ``day_s`` after midnight. The quorum needs
+    ``missing_votes`` further hosts to survive the tolerated failures.
     """
 
     hosts: HostColumns
@@ -159,6 +160,7 @@ class ClusterState:
     seed: int = 0
     name: str = ""
     day_s: float = 0.0
+    missing_votes: int = 0
 
 
 class Reason(StrEnum):
@@ -169,6 +171,7 @@ class Reason(StrEnum):
     OVERLOAD = "overload"
     BALANCE = "balance"
     DEMAND = "demand"  # a host is switched on for load that is expected
+    QUORUM = "quorum"  # a host is switched on for its vote
     UNDERLOAD = "underload"  # a host is not needed
     AGENT = "agent"  # the agent of a user chose it
 

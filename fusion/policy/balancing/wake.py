@@ -1,4 +1,4 @@
-"""Hosts that are off although VMs need them to satisfy a "must" rule."""
+"""Hosts that are off although a "must" rule or the quorum needs them."""
 
 from __future__ import annotations
 
@@ -45,6 +45,20 @@ def wake_for_rules(draft: Draft, policies: Policies, *, powers: bool) -> None:
             capacity_mhz += float(hosts.cpu_mhz[host])
             loads = before, demand_mhz / max(capacity_mhz, 1.0)
             draft.switches.append(Switch(host, True, Reason.RULE, loads, rule=written.name))
+
+
+def wake_for_votes(draft: Draft) -> None:
+    """Add hosts on standby to ``draft`` in place of votes that the cluster has lost."""
+    hosts, coming = draft.state.hosts, draft.state.hosts.booting.copy()
+    coming[[switch.host for switch in draft.switches if switch.on]] = True
+    missing = max(draft.state.missing_votes - int(coming.sum()), 0)
+    demand_mhz = float(draft.held[DEMAND].sum())
+    capacity_mhz = float(hosts.cpu_mhz[draft.open | coming].sum())
+    for host in _soonest(hosts.standby & ~coming, hosts.boot_s)[:missing]:
+        before = demand_mhz / max(capacity_mhz, 1.0)
+        capacity_mhz += float(hosts.cpu_mhz[host])
+        loads = before, demand_mhz / max(capacity_mhz, 1.0)
+        draft.switches.append(Switch(host, True, Reason.QUORUM, loads))
 
 
 def _soonest(hosts: Bools, boot_s: Floats) -> tuple[int, ...]:

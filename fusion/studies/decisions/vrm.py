@@ -263,6 +263,7 @@ class _Cluster:
         columns = self._vm_columns(state, vms)
         allowed, bounds = self._bounds(state, vms)
         columns = replace(columns, bounds=bounds)
+        leaving = int((self._standby & state.on[self._rows]).sum())
         return ClusterState(
             hosts=self._host_columns(state, columns, vms),
             vms=columns,
@@ -280,7 +281,7 @@ class _Cluster:
             enforced=spec.drs and level > 0,
             moves=possible_moves(spec, columns, len(self._rows)),
             threads=float(spec.migration.compression_threads),
-            spares=self._decisions.inputs.removable(state, self._index) if switches else 0,
+            spares=self._decisions.inputs.removable(state, self._index, leaving) if switches else 0,
             name=spec.name,
             seed=int(state.now_s),
             day_s=day_s_of(self._estate.starts_at, state.now_s),

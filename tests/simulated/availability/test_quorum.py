@@ -223,11 +223,15 @@ def test_a_removed_host_has_no_vote():
         assert (resets(dc), running(dc)) == ({}, ALL)
 
 
-def test_power_management_keeps_a_majority_on():
+def test_power_management_keeps_a_vote_to_spare():
     saving = {"drs": {"interval": "1m"}, "power_management": True}
     with simulate("proxmox", 5, cluster=saving) as dc:
         dc.run("12m")
-        assert sum(host.state == "normal" for host in dc.hosts) == 3
+        for _ in range(2):  # the host on standby replaces the first that dies
+            on = [host for host in dc.hosts if host.state == "normal"]
+            assert len(on) == 4
+            on[0].crash()
+            dc.run("5m")
         assert (resets(dc), len(running(dc))) == ({}, 5)
 
 

@@ -137,6 +137,7 @@ class ClusterStates:
             threads=float(cluster.migration.compression_threads),
             waiting=self.waiting.for_plan(cluster.name, rows),
             spares=self._spares(cluster, hosts),
+            missing_votes=max(-self.operations.checks.surplus(cluster), 0),
             coming_mhz=sum(self.placer.request_of(vm.spec).expected_mhz for vm in coming),
             name=cluster.name,
             seed=int(self.core.clock.now()),

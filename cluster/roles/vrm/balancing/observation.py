@@ -43,6 +43,7 @@ SWITCHES = (
     (POWER_ON, Reason.DEMAND),
     (POWER_ON, Reason.ROOM),
     (POWER_ON, Reason.RULE),
+    (POWER_ON, Reason.QUORUM),
     (POWER_ON, Reason.AGENT),
     (POWER_OFF, Reason.UNDERLOAD),
     (POWER_OFF, Reason.AGENT),

@@ -16,7 +16,7 @@ from cluster.roles.vrm.inventory.records import Host, Vm
 from fusion.base.names import format_names
 from fusion.errors import InvalidInput, Refused
 from fusion.hosts.states import TRANSITIONS, HostEvent, HostState
-from fusion.policy.availability.quorum import spare_votes
+from fusion.policy.availability.quorum import surplus_hosts
 from fusion.spec import ClusterSpec
 
 #: VMs that a refusal names at most.
@@ -116,19 +116,23 @@ class HostChecks:
         ):
             return 0
         spares = self.admission.spares(cluster)
-        return spares if cluster.quorum is None else min(spares, self._spare_votes(cluster))
+        return spares if cluster.quorum is None else max(min(spares, self.surplus(cluster)), 0)
 
-    def _spare_votes(self, cluster: ClusterSpec, leaving: Host | None = None) -> int:
+    def surplus(self, cluster: ClusterSpec, leaving: Host | None = None) -> int:
+        """Return the number of hosts that are on beyond the needs of the quorum, or below them."""
         hosts = self.core.inventory.hosts_of(cluster.name)
         on = sum(host is leaving or (host.reachable and not host.switched_off) for host in hosts)
-        return spare_votes(cluster.quorum, len(hosts), on)
+        return surplus_hosts(cluster, len(hosts), on)
 
     def check_spare(self, host: Host) -> None:
         """Raise ``Refused`` if admission control or the quorum needs ``host``, or a VM is about to
         get it.
         """
-        if not self._spare_votes(self.core.inventory.cluster(host.spec.cluster), host):
-            raise Refused(f"cluster {host.spec.cluster} has no quorum without host {host.name}")
+        if self.surplus(self.core.inventory.cluster(host.spec.cluster), host) < 1:
+            raise Refused(
+                f"cluster {host.spec.cluster} needs the vote of host {host.name} to keep its "
+                "quorum after a failure"
+            )
         if host in self.awaited.hosts():
             raise Refused(f"host {host.name} is about to get VMs that no other host could take")
         self.admission.check_without(host)
