@@ -29,16 +29,11 @@ def fit_quorums(inventory: Inventory) -> None:
             )
 
 
-def fragile_quorums(inventory: Inventory) -> Iterator[str]:
-    """Yield a warning for each cluster whose quorum ends with the loss of one host."""
-    if not _default(inventory, "clusters.quorum"):
-        return
+def quorums(inventory: Inventory) -> Iterator[tuple[str, Quorum, int, int]]:
+    """Yield the name, the quorum, all hosts and those that are on of each cluster that has one."""
     for cluster, (on, hosts) in _votes(inventory).items():
-        if on == least_hosts(Quorum(), hosts) > 1:
-            yield (
-                f"cluster {cluster.name} has {on} of {hosts} votes, and loses its quorum with any "
-                "one host: the others then reset if they have VMs with HA, and nothing restarts"
-            )
+        if cluster.has_majority and _default(inventory, "clusters.quorum"):
+            yield cluster.name, Quorum(), hosts, on
 
 
 def timers(inventory: Inventory) -> str:

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import groupby
+from itertools import groupby, starmap
 
 from cluster.files.importers.inventory import Entry, Inventory, counted
-from cluster.files.importers.platforms import fragile_quorums
+from cluster.files.importers.platforms import quorums
 from cluster.files.importers.yaml_text import escaped
 from fusion.base.names import format_names
+from fusion.policy.availability.lost_votes import quorum_warning
 from fusion.units import format_count, format_size
 
 #: Ranges of rows, and names, in a sentence.
@@ -85,7 +86,7 @@ def warnings(inventory: Inventory) -> Iterator[str]:
     VMs have more memory than their hosts, or whose quorum is fragile.
     """
     yield from inventory.differences
-    yield from fragile_quorums(inventory)
+    yield from filter(None, starmap(quorum_warning, quorums(inventory)))
     if not inventory.vms:
         yield f"{inventory.source} has no VMs; see the rows that are left out"
     for cluster in inventory.clusters:

@@ -9,8 +9,8 @@ from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, VmPlan
 from cluster.files.datacenter.expansion.storage_expansion import lease_and_renewal_s
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
+from fusion.policy.availability.lost_votes import quorum_warning
 from fusion.policy.availability.quorum import least_hosts
-from fusion.policy.balancing.settings import Automation
 from fusion.spec import Datacenter, Quorum
 from fusion.units import format_duration
 
@@ -40,23 +40,10 @@ def check_quorums(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mis
 
 def fragile_quorums(datacenter: Datacenter) -> Iterator[str]:
     """Yield a warning for each cluster whose quorum ends with the loss of one host."""
-    for cluster in datacenter.clusters:
-        if cluster.quorum is None:
-            continue
+    for cluster in (each for each in datacenter.clusters if each.quorum):
         on = [host.start for host in datacenter.hosts if host.cluster == cluster.name]
-        least = least_hosts(cluster.quorum, len(on))
-        saves_power = cluster.power.automation is not Automation.OFF
-        if saves_power and max(cluster.power.least_hosts, 2) <= least < sum(on):
-            yield (
-                f"power management may leave cluster {cluster.name} {least} hosts, and it then "
-                f"loses its quorum with any one of them; have it keep {least + 1} hosts on"
-            )
-        elif sum(on) == least > 1:
-            remedy = "start more hosts" if not all(on) else "add a host, or quorum: {arbiter: true}"
-            yield (
-                f"cluster {cluster.name} loses its quorum with any one host: the others then reset "
-                f"if they have VMs with HA, and nothing restarts; {remedy}"
-            )
+        if warning := quorum_warning(cluster.name, cluster.quorum, len(on), sum(on)):
+            yield warning
 
 
 def check_vrm_vms(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistakes) -> None:
