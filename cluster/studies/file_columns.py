@@ -17,6 +17,7 @@ import numpy as np
 from cluster.files.datacenter.expansion.expansion import (
     cluster_of,
     hosts_of,
+    manager_of,
     notes_of,
     vms_of,
     workloads_of,
@@ -33,6 +34,7 @@ from fusion.policy.swap_room import scarce_bytes, swap_needs
 from fusion.spec import AdmissionKind, Bursts, Datacenter, HostSpec, VmSpec
 from fusion.studies.assumed_power import with_assumed_power
 from fusion.studies.estate import NO_HOST, Estate, Names
+from fusion.studies.management import needed_vms
 
 _Item = TypeVar("_Item")
 
@@ -103,6 +105,7 @@ def estate_of_file(checked: CheckedFile, expanded: Datacenter | None = None) -> 
         ),
         settings=study_settings(file.study),
         has_protected=protected > 0,
+        needed_vms=needed_vms(manager_of(file)),
         scarce_bytes=scarce,
         swap_bytes=needs,
     )

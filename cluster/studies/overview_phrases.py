@@ -7,10 +7,11 @@ from math import isfinite
 from typing import NamedTuple
 
 from cluster.studies.overview import Overview
-from cluster.studies.resource_names import resource_name
+from cluster.studies.resource_names import OUTAGES, resource_name
 from fusion.base.names import format_names
 from fusion.policy.availability.lost_votes import QUORUM
 from fusion.storage.datastores import DatastoreUse
+from fusion.studies.management import MANAGEMENT, ONE_HOST
 from fusion.studies.overview import ClusterOverview
 from fusion.units import format_count
 
@@ -42,8 +43,8 @@ def format_filling(share: float) -> str:
 
 def after_loss(found: ClusterOverview) -> str:
     """Return the share that VMs take of the scarcest resource after the worst loss of a host."""
-    if found.loss.resource == QUORUM:
-        return "no quorum"
+    if found.loss.resource in OUTAGES:
+        return OUTAGES[found.loss.resource]
     return format_filling(found.loss.share) if found.survives else "too full"
 
 
@@ -88,6 +89,8 @@ def _without_spare(found: Overview) -> Iterator[Finding]:
     why = f"without {worst.loss.host}, "
     if worst.loss.resource == QUORUM:
         why = f"without any one host, {worst.name} loses its quorum; add a vote"
+    elif worst.loss.resource == MANAGEMENT:
+        why += ONE_HOST
     elif not isfinite(share):
         why += f"{whose} have no {resource} at all"
     elif share > 1:

@@ -117,7 +117,8 @@ def fewest_bought(
             answer = planner.fewest_hosts(name, losses)
             most = max(2 * vms[name] + 1, fewest_voters(cluster, losses))
             last = name in hopeless or tried[name] >= most
-            if answer.if_hosts_fail.hosts is not None or last:
+            needed = answer.enough if answer.lacks_managers else answer.if_hosts_fail.hosts
+            if needed is not None or last:
                 later = planner.fewest_later(name, monthly, losses) if monthly else {}
                 found[name] = replace(answer, hosts=number[name], later=later)
             tried[name] = min(4 * tried[name], most)
@@ -173,8 +174,14 @@ def _with_hosts(
 ) -> Datacenter:
     """Return the datacenter with other hosts, to which no rule and no pin refers."""
     names = {cluster.name for cluster in clusters}
+    elsewhere = {
+        vm.spec.name for vm in present.vms if vm.at_launch and vm.spec.cluster not in names
+    }
+    manager = present.manager
     return replace(
         present.with_hosts(hosts),
+        # A VM of the VRM in another cluster survives all failures in these.
+        manager=manager if elsewhere.isdisjoint(manager.vms) else replace(manager, vms=()),
         clusters=tuple(map(_without_hosts, clusters)),
         vms=tuple(
             replace(vm, initial_host="", spec=replace(vm.spec, pinned_to=""))

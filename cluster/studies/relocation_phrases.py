@@ -8,9 +8,10 @@ from math import isfinite
 from typing import NamedTuple
 
 from cluster.studies.overview_phrases import format_filling
-from cluster.studies.resource_names import limited_by, resource_name
+from cluster.studies.resource_names import OUTAGES, limited_by, resource_name
 from fusion.base.names import format_names
 from fusion.policy.availability.lost_votes import QUORUM
+from fusion.studies.management import MANAGEMENT, ONE_HOST
 from fusion.studies.relocation.arrival import ADMISSION
 from fusion.studies.relocation.result import Destination, Filled, Relocation
 from fusion.units import format_count
@@ -133,6 +134,8 @@ def _without_spare(found: Destination) -> str:
     why = f"without {loss.host}, its VMs need {format_filling(loss.share)} of the {resource}"
     if loss.resource == QUORUM:
         why = "without any one host, it loses its quorum"
+    elif loss.resource == MANAGEMENT:
+        why = f"without {loss.host}, {ONE_HOST}"
     elif loss.share <= 1 or not isfinite(loss.share):
         why = f"without {loss.host}, not all of its VMs find a host with enough room"
     if found.more_with_a_spare is None:
@@ -203,6 +206,6 @@ def _vms(count: int) -> str:
 
 def after_loss(found: Filled) -> str:
     """Return the share that VMs take of the scarcest resource after the worst loss of a host."""
-    if found.loss.resource == QUORUM:
-        return "no quorum"
+    if found.loss.resource in OUTAGES:
+        return OUTAGES[found.loss.resource]
     return format_filling(found.loss.share) if found.survives else "too full"

@@ -135,10 +135,12 @@ class Losses:
 
     def _without_management(self, vms: Sequence[VmSpec], down: Collection[str]) -> dict[str, str]:
         """Return ``vms`` with the reason if all VMs of the VRM are ``down``."""
-        own = [vm for vm in self._datacenter.manager.vms if vm in self._launch.row_of]
-        if not own or any(vm not in down for vm in own):
+        named = self._datacenter.manager.vms
+        own = [vm for vm in named if vm in self._launch.row_of]
+        if not named or any(vm not in down for vm in own):
             return {}
-        text = f"management is down without {' and '.join(own)}; add a VM elsewhere to vrm.vms"
+        without = " and ".join(own or named)
+        text = f"management is down without {without}; add a VM elsewhere to vrm.vms"
         return {vm.name: text for vm in vms}
 
     def _is_protected(self, vm: VmSpec) -> bool:

@@ -6,15 +6,15 @@ need. Few VMs are placed by a search of all possibilities.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
-from itertools import product
+from itertools import islice, product
 from math import comb
 from typing import NamedTuple
 
 import numpy as np
 
-from fusion.arrays import Floats, Ints, some
+from fusion.arrays import Bools, Floats, Ints, some
 from fusion.studies.capacity.bisection import first
 from fusion.studies.capacity.fit import can_search, fit, placed
 from fusion.studies.capacity.host_sets import HostSets
@@ -29,6 +29,9 @@ _SEARCHES = (True, 30), (False, 30), (True, 150), (False, 150)
 
 #: Steps of the search for places on all hosts but one.
 _STEPS_WITH_ONE_FREE = 300
+
+#: Places that are tried for units of which one must survive.
+_TRIED_APART = 6
 
 #: Combinations of hosts that are examined if several may fail at once.
 _MOST_LOSSES = 200
@@ -76,14 +79,18 @@ class FewestHosts:
 
         return self._fewest(HostSets(self._units, self._room), [holds], 0)
 
-    def tolerating(self, losses: int, voters: int = 0) -> Enough:
+    def tolerating(self, losses: int, voters: int = 0, apart: Sequence[int] = ()) -> Enough:
         """Return the fewest hosts that hold them also if any ``losses`` of them fail at once; ask
-        for those that are ``enough`` first. Their quorum needs so many ``voters``.
+        for those that are ``enough`` first. Their quorum needs so many ``voters``. One of the
+        units ``apart`` must survive these losses.
         """
         sets = HostSets(self._units, self._room, losses)
         paired = bool((self._units.pair != NOWHERE).any())
         least = self._least + losses if self._few and not paired else 0
-        return self._fewest(sets, self._ways(losses), max(least, voters))
+        ways = self._ways(losses, apart[: losses + 1])
+        if apart:
+            ways = [partial(self._parted, way, losses, apart) for way in ways]
+        return self._fewest(sets, ways, max(least, voters))
 
     def all_hold(self, losses: int = 0) -> bool:
         """Return whether all hosts together hold all units, also if any ``losses`` of them fail."""
@@ -121,13 +128,35 @@ class FewestHosts:
 
     # With hosts that may fail
 
-    def _ways(self, losses: int) -> Sequence[_Way]:
+    def _ways(self, losses: int, apart: Sequence[int] = ()) -> Sequence[_Way]:
         """Return ways to decide whether so many hosts of a set may fail, the quickest first."""
-        ways: list[_Way] = [partial(self._with_free_hosts, losses), partial(self._spread, losses)]
+        ways: list[_Way] = [
+            partial(self._with_free_hosts, losses, apart),
+            partial(self._spread, losses),
+        ]
         if self._few and losses == 1:
             ways += [self._search(even=even, steps=steps) for even, steps in _SEARCHES]
             ways.append(self._with_one_free)
         return ways
+
+    def _parted(self, way: _Way, losses: int, apart: Sequence[int], hosts: Ints) -> Ints | None:
+        """Return the hosts that ``way`` finds, or others if so many losses could take all units
+        ``apart`` from those.
+        """
+        found = way(hosts)
+        if found is None or len(set(found[list(apart)].tolist())) > losses:
+            return found
+        units, room, chosen = self._units.on(hosts), self._room[hosts], list(apart[: losses + 1])
+        allowed = units.at_launch.masks[units.mask_of[chosen]]
+        tried = _TRIED_APART if losses == 1 or comb(len(hosts), losses) <= _MOST_LOSSES else 0
+        for rows in islice(_distinct(allowed), tried):
+            first = np.full(len(units), NOWHERE)
+            first[chosen] = rows
+            fits = (units.held(first) <= room).all()
+            if fits and (found := surviving_places(units, room, first, losses)) is not None:
+                return found
+        self._certain = False
+        return None
 
     def _search(self, *, even: bool, steps: int) -> _Way:
         def holds(hosts: Ints) -> Ints | None:
@@ -139,17 +168,19 @@ class FewestHosts:
 
         return holds
 
-    def _with_free_hosts(self, losses: int, hosts: Ints) -> Ints | None:
+    def _with_free_hosts(self, losses: int, apart: Sequence[int], hosts: Ints) -> Ints | None:
         """Return hosts for all units that leave the largest hosts free, each of which could take
-        over all units of any other.
+        over all units of any other. The units ``apart`` get different hosts.
         """
         units, room = self._units.on(hosts), self._room[hosts]
         if some(units.shared) or len(hosts) <= losses:
             return None
         kept_free = (room * scales(room)).sum(axis=1).argsort(kind="stable")[-losses:]
-        in_use = room.copy()
+        first, in_use = units.at_launch, room.copy()
+        if apart:
+            first, in_use = first.kept_apart(apart), np.column_stack([room, np.ones(len(room))])
         in_use[kept_free] = 0.0
-        host = placed(units.at_launch, in_use, aligned=True).host
+        host = placed(first, in_use, aligned=True).host
         if host is None or (units.held(host) > room[kept_free].min(axis=0)).any():
             return None
         return host if units.masks[units.mask_of][:, kept_free].all() else None
@@ -173,3 +204,9 @@ class FewestHosts:
                 return None
         units, nowhere = self._units.on(hosts), np.full(len(self._units), NOWHERE)
         return surviving_places(units, self._room[hosts], nowhere, losses)
+
+
+def _distinct(allowed: Bools) -> Iterator[tuple[int, ...]]:
+    """Yield different hosts for N units, given those that each is ``allowed`` ``[N, H]``."""
+    first = [np.flatnonzero(each)[: len(allowed)].tolist() for each in allowed]
+    return (rows for rows in product(*first) if len(set(rows)) == len(rows))

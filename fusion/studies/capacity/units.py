@@ -6,6 +6,7 @@ rule that keeps VMs apart is one too, of which each host has 1.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 import numpy as np
@@ -53,6 +54,12 @@ class Units:
         return replace(
             self, needs=self.needs[places], mask_of=self.mask_of[places], pair=self.pair[places]
         )
+
+    def kept_apart(self, places: Sequence[int]) -> Units:
+        """Return the units with a further column, of which those at ``places`` need 1."""
+        column = np.isin(np.arange(len(self)), places)
+        needs = np.column_stack([self.needs, column])
+        return replace(self, needs=needs, shared=np.append(self.shared, False))
 
     def held(self, host: Ints) -> Floats:
         """Return what each host ``[H, Q]`` needs for its units, given the host ``[N]`` of each."""

@@ -22,6 +22,7 @@ from fusion.studies.capacity.survival import replaced, survives
 from fusion.studies.capacity.table import Vm, table
 from fusion.studies.capacity.units import NOWHERE
 from fusion.studies.filling import Filling, fatal_host
+from fusion.studies.management import MANAGEMENT, tolerated_losses
 from fusion.studies.more_vms import places_of
 from fusion.studies.relocation.places import find_places, further_hosts, too_large
 from fusion.studies.relocation.reasons import Reasons
@@ -39,7 +40,7 @@ _MOST_TOLERATED, _MOST_LOSSES = 4, 200
 
 class Arrival:
     """VMs of a cluster: those that are there by ``launch``, and others that arrive in the wave that
-    ``wave_of`` has by their names.
+    ``wave_of`` has by their names. HA needs one of the hosts ``managers``.
     """
 
     def __init__(
@@ -50,12 +51,14 @@ class Arrival:
         wave_of: Mapping[str, int],
         *,
         limits: HostLimits,
+        managers: frozenset[int] | None = None,
     ) -> None:
         hosts = launch.empty
         self.name, self._hosts = cluster.name, hosts
         self._known = table(vms, hosts, cluster, limits)
         self._whole = self._known if limits == NO_LIMITS else table(vms, hosts, cluster)
         self._cluster, self._on = cluster, hosts.state[self._known.rows] != OFF
+        self._managers = managers
         members = self._known.members
         self._wave: Ints = np.array(
             [max(wave_of.get(vm.request.vm, THERE) for vm in each.vms) for each in members],
@@ -115,13 +118,18 @@ class Arrival:
         fatal = None if may_fail else self._fatal(wave)
         members = [self._whole.members[unit] for unit in there.tolist()]
         loss, quorate = filling.after_loss(self.in_use, fatal), self._keeps_quorum(1)
+        if not quorate:
+            loss = replace(loss, resource=QUORUM)
+        elif not self._keeps_manager(1):
+            names = [self._hosts.names[row] for row in self._managers or ()]
+            loss = replace(loss, resource=MANAGEMENT, host=next(iter(names), loss.host))
         return Filled(
             cluster=self.name,
             vms=sum(len(each.vms) for each in members if not each.is_standby),
             cpu_load=filling.of_cluster(self.in_use, "processors").share,
             memory_load=filling.of_cluster(self.in_use, "memory").share,
-            loss=loss if quorate else replace(loss, resource=QUORUM),
-            survives=may_fail and quorate,
+            loss=loss,
+            survives=may_fail and quorate and self._keeps_manager(1),
         )
 
     def further_hosts(self, specs: Sequence[HostSpec], *, spare: bool) -> tuple[str, int | None]:
@@ -136,7 +144,7 @@ class Arrival:
         ]
         usual = rows[kinds.index(Counter(kinds).most_common(1)[0][0])]
         like = int(np.flatnonzero(self._known.rows == usual)[0])
-        if self._is_refused:
+        if self._is_refused or (spare and not self._keeps_manager(1)):
             return specs[usual].name, None
         voters = next(more for more in count() if not spare or self._keeps_quorum(1, more))
         if self._survives or (not spare and (self._too_large | (self._host != NOWHERE)).all()):
@@ -146,13 +154,14 @@ class Arrival:
 
     def tolerated_hosts(self) -> int:
         """Return how many hosts may fail at once, as far as that is quickly known."""
-        if not (self._survives and self._keeps_quorum(1)):
+        if not (self._survives and self._keeps_quorum(1) and self._keeps_manager(1)):
             return 0
         units, hosts = self._known.units, len(self._known.rows)
         left, number = self._known.room - units.held(self._host), 1
         while (
             number < min(_MOST_TOLERATED, hosts - 1)
             and self._keeps_quorum(number + 1)
+            and self._keeps_manager(number + 1)
             and comb(hosts, number + 1) <= _MOST_LOSSES
             and survives(units, self._host, left, number + 1)
         ):
@@ -170,6 +179,7 @@ class Arrival:
         left = self._known.room - units.held(self._host)
         return self._survives and all(
             self._keeps_quorum(int(self._on[lost].sum()))
+            and tolerated_losses(self._managers, self._known.rows[lost]) >= len(lost)
             and replaced(units, self._host, left, lost) is not None
             for lost in racks.values()
         )
@@ -179,6 +189,9 @@ class Arrival:
         return (
             self._cluster.quorum is None or spare_votes(self._cluster.quorum, hosts, on) >= losses
         )
+
+    def _keeps_manager(self, losses: int) -> bool:
+        return tolerated_losses(self._managers, self._known.rows) >= losses
 
     def _there(self, wave: int) -> Ints:
         return np.flatnonzero((self._wave <= wave) & (self._host != NOWHERE))

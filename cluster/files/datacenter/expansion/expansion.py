@@ -80,7 +80,7 @@ def expand(
         notes=notes_of(vms),
         standby_vrm=file.vrm.standby,
         platform=file.platform,
-        manager=spec.Manager(file.vrm.needed_for_ha, tuple(file.vrm.vms), file.vrm.takeover),
+        manager=manager_of(file),
         on_guest_fault=guest_fault_response(file),
     )
     if not file.guest_clusters:
@@ -128,6 +128,11 @@ def _services(file: schema.DatacenterFile, vms: Sequence[VmPlan]) -> tuple[Servi
 def notes_of(vms: Sequence[VmPlan]) -> tuple[str, ...]:
     """Return the corrections of traces, with the places of their groups."""
     return tuple(f"{plan.place}.workload: {note}" for plan in vms for note in plan.notes)
+
+
+def manager_of(file: schema.DatacenterFile) -> spec.Manager:
+    """Return the VRM as operators see it."""
+    return spec.Manager(file.vrm.needed_for_ha, tuple(file.vrm.vms), file.vrm.takeover)
 
 
 def cluster_of(cluster: schema.Cluster) -> spec.ClusterSpec:
