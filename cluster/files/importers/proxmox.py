@@ -85,7 +85,11 @@ def _resources(text: str, source: str) -> Sequence[Resource]:
     resources = (
         [each for each in found if isinstance(each, dict)] if isinstance(found, list) else []
     )
-    resources = [each for each in resources if isinstance(each.get("type"), str)]
+    resources = [
+        {**each, "type": _word(each, "type")}
+        for each in resources
+        if isinstance(each.get("type"), str)
+    ]
     if not any(each["type"] == "node" and each.get("node") for each in resources):
         raise InvalidInput(f"{source}: there is no node in it; write the file with: {COMMAND}")
     return _checked(resources, source)
@@ -115,7 +119,10 @@ def _is_number(value: object) -> bool:
 
 
 def _hosts(nodes: Sequence[Resource], cluster: Cluster, inventory: Inventory) -> list[Host]:
-    """Return the nodes. One that is down has no size there, and gets that of the largest."""
+    """Return the nodes. One that is down has no size there, and gets that of the largest.
+
+    One in another state than online, such as unknown, is off: its vote must not hide a weak quorum.
+    """
     largest = max(nodes, key=lambda node: (_number(node, "maxcpu"), _number(node, "maxmem")))
     if not (_number(largest, "maxcpu") and _number(largest, "maxmem")):
         raise InvalidInput(
@@ -124,7 +131,7 @@ def _hosts(nodes: Sequence[Resource], cluster: Cluster, inventory: Inventory) ->
     hosts = []
     for node in nodes:
         known = _number(node, "maxcpu") > 0 and _number(node, "maxmem") > 0
-        sized = node if known else largest
+        sized, status = node if known else largest, _word(node, "status")
         host = Host(
             name=cells.text(node.get("node")),
             cluster=cluster,
@@ -132,15 +139,15 @@ def _hosts(nodes: Sequence[Resource], cluster: Cluster, inventory: Inventory) ->
             cores=int(_number(sized, "maxcpu")),
             mhz=ASSUMED_MHZ,
             memory_bytes=int(_number(sized, "maxmem")),
-            start=_word(node, "status") != "offline",
+            start=status == "online" or (known and not status),
         )
         if known and "cpu" in node:
             host.stated.used_mhz = _number(node, "cpu") * host.cores * host.mhz
         if known and "mem" in node:
             host.stated.used_bytes = _number(node, "mem")
-        host.remarks += [] if host.start else ["offline in the export"]
+        host.remarks += ["offline in the export"] if status == "offline" else []
         host.remarks += [] if known else ["assumed size"]
-        if _word(node, "status") not in ("online", "offline"):
+        if status not in ("online", "offline"):
             inventory.assume_state(host, cells.text(node.get("status")))
         if (state := _word(node, "hastate")) not in ("", "online"):
             inventory.leave_out(host, f"hastate {state[:40]!r}")

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from cluster.files.importers.inventory import Cluster, Inventory
 from cluster.files.importers.rvtools.hosts import HostRow
 from cluster.files.importers.tables import cells
-from cluster.files.importers.tables.table import Row, Table
+from cluster.files.importers.tables.table import Row, Table, plain
 from fusion.errors import InvalidInput
 from fusion.units import format_count
 
@@ -74,4 +74,4 @@ def _apply(row: Row, cluster: Cluster, inventory: Inventory) -> None:
 def _automation(row: Row, switch: str, behaviour: str) -> str:
     if not row.yes(switch):
         return "off"
-    return "manual" if row.text(behaviour).casefold() in _MANUAL else "automatic"
+    return "manual" if plain(row.value(behaviour)) in _MANUAL else "automatic"

@@ -25,8 +25,12 @@ _DETAILS = ("datacenter", "cluster", "model", "server")
 TOTALS = ("total", "totals", "grand total", "sum", "summe", "gesamt", "average")
 
 #: States of hosts, which RVTools itself does not export.
-_ON = ("", "normal", "on", "poweredon", "connected", "green")
-_OFF = ("poweroff", "poweredoff", "off", "offline", "standby", "fault", "notresponding")
+_ON = ("", "normal", "on", "poweron", "poweredon", "online", "running", "up", "connected", "green")
+_OFF = (
+    *("poweroff", "poweredoff", "off", "offline", "down", "stopped", "shutdown"),
+    *("standby", "fault", "faulty", "notresponding", "disconnected", "isolated", "unknown"),
+    *("booting", "rebooting", "maintenance"),
+)
 
 #: EVC modes of AMD by the generations that they are named after.
 _AMD = {"zen": "naples", "zen2": "rome", "zen3": "milan", "zen4": "genoa", "zen5": "turin"}

@@ -89,7 +89,7 @@ def inventory_of(sheets: dict[str, Sheet], source: str) -> Inventory:
         read_networks(tables["vnetwork"], vms)
     datastores = Datastores(tables.get("vdatastore"), inventory)
     read_volumes(tables.get("vdisk"), datastores, vms, inventory)
-    read_rules(vms)
+    read_rules(vms, inventory)
     name_datacenter(inventory, tables["vhost"])
     return inventory
 

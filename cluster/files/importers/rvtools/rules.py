@@ -2,18 +2,19 @@
 
 from __future__ import annotations
 
-from cluster.files.importers.inventory import Rule
+from cluster.files.importers.inventory import Inventory, Rule
 from cluster.files.importers.rvtools.vms import VmRows
 
 
-def read_rules(vms: VmRows) -> None:
-    """Add the rules that keep VMs together or apart to their clusters."""
+def read_rules(vms: VmRows, inventory: Inventory) -> None:
+    """Add the rules that keep VMs together or apart to their clusters; name the others."""
     rules: dict[tuple[int, str], Rule] = {}
     for row, vm in vms:
         kinds = [part.strip().casefold() for part in row.text("rules").split(",")]
         names = [part.strip() for part in row.text("rule_names").split(",")]
-        if len(kinds) != len(names):
-            continue  # a comma in a name
+        if len(kinds) != len(names):  # a comma in a name
+            inventory.leave_out(vm, "cluster rules whose names and kinds do not match in number")
+            continue
         for kind, name in zip(kinds, names, strict=True):
             if name and "affinity" in kind:
                 together = "anti" not in kind
@@ -21,3 +22,7 @@ def read_rules(vms: VmRows) -> None:
                 rule.vms.append(vm)
                 if len(rule.vms) == 2:  # one VM alone is no rule
                     vm.cluster.rules.append(rule)
+            elif kind or name:
+                inventory.leave_out(
+                    vm, f"cluster rules of the kind {kind[:40]!r}, or without a name"
+                )

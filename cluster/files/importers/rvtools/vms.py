@@ -10,7 +10,7 @@ from cluster.files.importers.names import is_same_host, short
 from cluster.files.importers.rvtools.hosts import HostRow
 from cluster.files.importers.rvtools.links import Links
 from cluster.files.importers.tables import cells
-from cluster.files.importers.tables.table import Row, Table
+from cluster.files.importers.tables.table import Row, Table, plain
 from fusion.units import MIB
 
 #: Power states in several programs.
@@ -162,7 +162,8 @@ class _Locations:
 
 def _vm(row: Row, cluster: Cluster, host: Host | None, mhz: int, inventory: Inventory) -> Vm:
     power = _power(row)
-    orphaned = row.text("connection").casefold() == "orphaned"  # its host no longer has it
+    connection = plain(row.value("connection"))
+    orphaned = connection == "orphaned"  # its host no longer has it
     vm = Vm(
         name=row.text("vm"),
         cluster=cluster,
@@ -177,8 +178,10 @@ def _vm(row: Row, cluster: Cluster, host: Host | None, mhz: int, inventory: Inve
         identity=row.text("id"),
         guest_name=row.text("guest_name"),
     )
-    if orphaned or power not in (*_ON, *_OFF):
-        inventory.assume_state(vm, row.text("connection" if orphaned else "power"))
+    if power not in (*_ON, *_OFF) and not orphaned:
+        inventory.assume_state(vm, row.text("power"))
+    elif orphaned or (vm.start and connection not in ("", "connected")):
+        inventory.assume_state(vm, row.text("connection"))
     return vm
 
 
@@ -186,7 +189,7 @@ def _power(row: Row) -> str:
     """Return the power state of a VM. Text that is none is a mistake."""
     if "power" not in row.table.columns:
         return "on"
-    power = row.text("power").casefold().replace(" ", "")
+    power = plain(row.value("power"))
     if power not in (*_ON, *_OFF, *_RESTING):
         row.report("power", row.value("power"), "a power state such as poweredOn")
     return power

@@ -88,6 +88,25 @@ def test_other_settings_are_named(tmp_path, cluster, vm, words):
     assert words in imported(vsphere_export(tmp_path, [vm, {}], cluster))[1]
 
 
+@pytest.mark.parametrize(
+    ("vm", "start", "words"),
+    [
+        ({"Powerstate": "Powered_On "}, True, ""),
+        ({"Connection state": "inaccessible"}, True, "'inaccessible' counts as running"),
+        ({"Connection state": "Orphaned "}, False, "'Orphaned' counts as stopped"),
+        (
+            {"Cluster rule(s)": "Anti Affinity", "Cluster rule name(s)": '"a,b"'},
+            True,
+            "cluster rules",
+        ),
+        ({"Cluster rule(s)": "VM/Host", "Cluster rule name(s)": "a"}, True, "kind 'vm/host'"),
+    ],
+)
+def test_odd_states_and_rules_of_vms_are_read_or_named(tmp_path, vm, start, words):
+    found, said = imported(vsphere_export(tmp_path, [vm], {}))
+    assert (found.vms[0].start, words in said) == (start, True)
+
+
 def test_reservations_are_kept_while_they_fit_when_raised(tmp_path):
     rows = [{"VM": f"vm{k}", "Reservation": 1024 * k} for k in (1, 2, 3)]
     memory = sheet([*rows, {"VM": "vm4", "Memory Reservation Locked To Max": True}])
@@ -100,12 +119,12 @@ def test_reservations_are_kept_while_they_fit_when_raised(tmp_path):
 @pytest.mark.parametrize("autonomy", [False, True])
 def test_fusioncompute_has_states_of_hosts_and_host_autonomy(tmp_path, autonomy):
     size = {"Cluster": "c", "CPU Cores": 8, "Memory Total (MB)": 65536}
-    states = enumerate(("Normal", "poweroff", "odd"), start=1)
+    states = enumerate(("Normal", "poweroff", "odd", "Unknown "), start=1)
     hosts = sheet([{"Host Name": f"h{k}", "Status": state, **size} for k, state in states])
     cluster = {"Ha Res Setting - Is Ha Host Autonomy": autonomy}
     found, said = imported(vsphere_export(tmp_path, [{}], cluster, vHost=hosts))
     assert (found.platform, found.manager.needed_for_ha) == ("fusioncompute", not autonomy)
-    assert [host.start for host in found.hosts] == [True, False, True]
+    assert [host.start for host in found.hosts] == [True, False, True, False]
     assert "'odd' counts as running" in said
 
 
@@ -139,6 +158,14 @@ def test_the_quorum_needs_a_majority_online(tmp_path, on, off, quorum, warned):
     assert imported(source, "none")[0].platform == "none"
     for platform in PLATFORMS:
         load(str(tmp_path / "estate.yaml"), replaced={"platform": platform})
+
+
+@pytest.mark.parametrize(("state", "votes"), [(" Online", True), ("unknown", False), ("?", False)])
+def test_only_a_node_that_is_online_votes(tmp_path, state, votes):
+    source = proxmox_export(tmp_path, [{"type": "QEMU "}], ["online", "online", state])
+    found, said = imported(source)
+    assert (found.hosts[2].start, repr(state) not in said, len(found.vms)) == (votes, votes, 1)
+    assert any(warnings(import_export(source).inventory)) != votes
 
 
 @pytest.mark.parametrize(
