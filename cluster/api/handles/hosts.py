@@ -195,7 +195,8 @@ class Host(HostFields, Handle):
         """Power it off. With running VMs, it needs one of the three switches.
 
         ``migrate`` moves them first, and ``shut_down`` stops them. ``force`` cuts the power at
-        once, and protected VMs are restarted on other hosts.
+        once, and protected VMs are restarted on other hosts. A ``RuntimeWarning`` tells that its
+        cluster has no quorum without it, or no vote to spare.
         """
         return self._off(wait, migrate=migrate, shut_down=shut_down, force=force)
 
@@ -211,7 +212,11 @@ class Host(HostFields, Handle):
         return self._off(wait, migrate=migrate, shut_down=shut_down, force=force, reboot=True)
 
     def _off(self, wait: bool, **how: bool) -> Task:
-        return submitted(self._driver, lambda it: operations.power_off(it, self._key, **how), wait)
+        warning = self._driver.read(partial(operations.explain_votes, host=self._name))
+        task = submitted(self._driver, lambda it: operations.power_off(it, self._key, **how), wait)
+        if warning:
+            warnings.warn(warning, RuntimeWarning, stacklevel=3)
+        return task
 
     def crash(self) -> None:
         """Cut its power without notifying the VRM. It stays off until it is powered on."""
@@ -235,7 +240,12 @@ class Host(HostFields, Handle):
 
     def remove(self, *, wait: bool = True) -> Task:
         """Power it off, and take it out of the datacenter. It has to be in maintenance, or dead."""
-        return submitted(self._driver, lambda it: operations.remove(it, self._key), wait)
+        explain = partial(operations.explain_votes, host=self._name, removed=True)
+        warning = self._driver.read(explain)
+        task = submitted(self._driver, lambda it: operations.remove(it, self._key), wait)
+        if warning:
+            warnings.warn(warning, RuntimeWarning, stacklevel=2)
+        return task
 
 
 class Hosts(Collection[Host]):

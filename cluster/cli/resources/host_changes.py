@@ -7,9 +7,10 @@ from typing import Annotated
 
 import typer
 
+from cluster.api.connection import Connection
 from cluster.api.operations import hosts as operations
 from cluster.api.operations.faults import explain_escape
-from cluster.api.operations.tasks import ENDED, task_status
+from cluster.api.operations.tasks import ENDED, Order, task_status
 from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, submission
 from cluster.cli.terminal.submission import SubmissionOutcome, SubmitOptions, submits_tasks
@@ -103,7 +104,21 @@ def remove(names: Names, options: SubmitOptions) -> None:
 
     Example: fusion host remove cna-09
     """
-    submission.submit("host", names, operations.remove, partial(_describe, "removed"), options)
+    order = warning_of_votes(operations.remove, removed=True)
+    submission.submit("host", names, order, partial(_describe, "removed"), options)
+
+
+def warning_of_votes(order: Order, *, removed: bool = False) -> Order:
+    """Return ``order``, with a warning if the quorum needs the host that it takes away."""
+
+    async def send(connection: Connection, host: str) -> vrm_pb2.Task:
+        warning = await operations.explain_votes(connection, host, removed=removed)
+        task = await order(connection, host)
+        if warning:
+            output.warning(warning)
+        return task
+
+    return send
 
 
 async def _describe(done: str, _: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:

@@ -199,7 +199,10 @@ hosts.add_typer(maintenance, name="maintenance")
 
 def _power_off(names: list[str], options: SubmitOptions, *, reboot: bool, **vms: bool) -> None:
     operations.vms_of_host(**vms)  # a contradiction is one mistake, and not one for each host
-    _submit(names, lambda it, host: operations.power_off(it, host, reboot=reboot, **vms), options)
+    order = host_changes.warning_of_votes(
+        lambda it, host: operations.power_off(it, host, reboot=reboot, **vms)
+    )
+    _submit(names, order, options)
 
 
 def _submit(names: list[str], order: Order, options: SubmitOptions) -> None:

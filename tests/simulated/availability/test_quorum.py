@@ -254,3 +254,21 @@ def test_a_reset_is_reported_once_across_restarts_of_the_vrm():
             dc.fault("vrm_crash", duration="65s")
             dc.run("75s")
         assert len(dc.events.matching("host.watchdog-reset")) == 1
+
+
+def test_switching_hosts_off_warns_of_the_last_votes():
+    with simulate("proxmox", 5) as dc:
+        dc.hosts["h5"].off(migrate=True, wait=False)  # no warning, which would be an error
+        with pytest.warns(RuntimeWarning, match="3 of 5 votes, and loses its quorum with any one"):
+            dc.hosts["h4"].off(force=True)
+        with pytest.warns(RuntimeWarning, match="without h3, .* 2 of 5 votes, and so no quorum"):
+            dc.hosts["h3"].reboot(force=True, wait=False)
+
+
+def test_a_removal_warns_of_the_last_votes():
+    with simulate("proxmox", 4) as dc:
+        for name in ("h4", "h3"):
+            dc.hosts[name].enter_maintenance()
+        dc.hosts["h4"].remove()
+        with pytest.warns(RuntimeWarning, match="2 of 2 votes"):
+            dc.hosts["h3"].remove()
