@@ -12,7 +12,11 @@ from typing import Any
 
 from cluster.files.datacenter.checks import checks
 from cluster.files.datacenter.checks.fault_tolerance_checks import unprotected
-from cluster.files.datacenter.checks.platform_checks import fragile_quorums, paired_manager
+from cluster.files.datacenter.checks.platform_checks import (
+    fragile_quorums,
+    idle_delays,
+    paired_manager,
+)
 from cluster.files.datacenter.expansion.expansion import expand
 from cluster.files.datacenter.expansion.plan import (
     HostPlan,
@@ -21,7 +25,7 @@ from cluster.files.datacenter.expansion.plan import (
     host_plans,
     vm_plans,
 )
-from cluster.files.datacenter.expansion.platform_expansion import with_platform
+from cluster.files.datacenter.expansion.platform_expansion import with_platform, written_keys
 from cluster.files.datacenter.expansion.traces import TraceFinder
 from cluster.files.datacenter.reading import document
 from cluster.files.datacenter.reading.lines import WrittenFile
@@ -138,6 +142,8 @@ class CheckedFile:
     vms: Sequence[VmPlan]
     folder: Path
     written: WrittenFile
+    #: The file without the defaults of its platform.
+    own: DatacenterFile
 
     def expand(self) -> Datacenter:
         """Return the datacenter. Raises ``DatacenterFileError`` if its VMs leave too little room
@@ -156,8 +162,12 @@ class CheckedFile:
             found = programs(self.file.probes, self.vms, self.folder)
             found = replace(found, environment=tuple(self.file.client_environment.items()))
             datacenter = with_programs(datacenter, found)
-        notes = *datacenter.notes, *unprotected(datacenter), *fragile_quorums(datacenter)
-        return replace(datacenter, notes=(*notes, *paired_manager(datacenter)))
+        notes = *datacenter.notes, *unprotected(datacenter), *idle_delays(self.own)
+        return replace(
+            datacenter,
+            notes=(*notes, *fragile_quorums(datacenter), *paired_manager(datacenter)),
+            written_keys=written_keys(self.own, self.hosts, self.vms),
+        )
 
 
 def check_file(
@@ -181,7 +191,8 @@ def check_file(
     places = [place.absolute() for place in (folder, datasets, Path()) if place is not None]
     tree, found = document.parse(text, source)
     with written.adding_lines():
-        file = with_platform(_validate(tree, list(found), source, replaced or {}, inherited or {}))
+        own = _validate(tree, list(found), source, replaced or {}, inherited or {})
+        file = with_platform(own)
         if speed is not None:
             file = file.changed(speed=speed)
         mistakes = Mistakes()
@@ -196,7 +207,7 @@ def check_file(
             raise DatacenterFileError(mistakes.sentences)
     if folder is None and source != NO_FILE:
         folder = Path(str(resources.files("cluster.files.scenarios")))
-    return CheckedFile(file, hosts, vms, folder or Path(), written)
+    return CheckedFile(file, hosts, vms, folder or Path(), written, own)
 
 
 def _validate(

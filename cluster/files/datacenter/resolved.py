@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
+from fusion.availability.platforms import platform_named
 from fusion.availability.services.clients import with_service_clients
 from fusion.errors import InvalidInput
 from fusion.spec import Datacenter
@@ -33,12 +34,13 @@ def read_resolved(
 ) -> Datacenter:
     """Return the datacenter in ``text``, at ``speed`` if given.
 
-    Its other values are fixed, except that an experiment can do without clients other than those of
-    services. Raises ``DatacenterFileError``.
+    Its other values are fixed, except for its platform, and an experiment can do without clients
+    other than those of services. Raises ``DatacenterFileError``.
     """
     from cluster.files.datacenter_json import from_json  # few files need it, and it imports much
 
     changes = {key: value for key, value in replaced.items() if (key, value) != ("clients", [])}
+    platform = changes.pop("platform", None)
     if policy is not None:
         changes["policy"] = policy
     if changes:
@@ -52,6 +54,10 @@ def read_resolved(
     except (ValueError, InvalidInput) as error:
         raise DatacenterFileError([f"{source} is damaged: {error}"]) from None
     datacenter = datacenter.with_hosts(datacenter.hosts)  # older exports have a history of hosts
+    if platform is not None:
+        from cluster.files.datacenter.platform_change import on_platform
+
+        datacenter = on_platform(datacenter, platform_named(str(platform)))
     if "clients" in replaced:
         clients = with_service_clients((), datacenter.services, datacenter.vms)
         datacenter = replace(datacenter, clients=clients)

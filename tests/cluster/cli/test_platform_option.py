@@ -84,11 +84,15 @@ def test_an_experiment_leaves_a_running_datacenter_of_another_platform_alone():
     assert difference(experiment_file.load("try.yaml", platform="none"), running) == "platform"
 
 
-def test_unknown_platforms_and_states_of_datacenters_are_refused(capsys):
-    Path("state.yaml").write_text(resolved_text(load("lab.yaml")))
-    assert run(["sim", "state.yaml", "--platform", "none"]) == 2
+def test_unknown_platforms_are_refused(capsys):
     assert run(["sim", "lab.yaml", "--platform", "xen"]) == 2
     assert "'xen' is no platform" in " ".join(capsys.readouterr().err.split())
+
+
+def test_an_exported_state_takes_another_platform(capsys):
+    Path("state.json").write_text(resolved_text(load("lab.yaml")))
+    assert run(["sim", "state.json", "--for", "20s", "--platform", "none"]) == 0
+    assert "timers are the emulator's own" in " ".join(capsys.readouterr().out.split())
 
 
 def test_the_library_replaces_the_platform():

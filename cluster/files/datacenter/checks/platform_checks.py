@@ -14,6 +14,12 @@ from fusion.policy.availability.quorum import least_hosts
 from fusion.spec import Datacenter, Quorum
 from fusion.units import format_duration
 
+#: Keys with a delay, and the response of the cluster that each delays.
+_DELAYS = (
+    ("isolation_delay", "isolation_response", "stop"),
+    ("storage_fault_delay", "storage_fault", "restart"),
+)
+
 
 def check_quorums(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mistakes) -> None:
     """Add a mistake for each quorum that could not work."""
@@ -22,20 +28,48 @@ def check_quorums(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mis
         if cluster.quorum is None:
             continue
         quorum = Quorum(cluster.quorum.watchdog, cluster.quorum.arbiter)
-        if lease_s <= quorum.watchdog_s:
-            mistakes.add(
-                "storage.lease",
-                f"{format_duration(lease_s)} can end before the watchdog of cluster {cluster.name} "
-                f"has reset a host, which takes {format_duration(quorum.watchdog_s)}; "
-                "lease > quorum.watchdog must hold: write a longer lease, or a shorter watchdog",
-            )
         on = [it.group.start for it in hosts if it.cluster == cluster.name for _ in it.names]
-        if on and sum(on) < (least := least_hosts(quorum, len(on))):
-            mistakes.add(
-                f"clusters[{index}].quorum",
-                f"cluster {cluster.name} needs {least} of its {len(on)} hosts for a quorum, but "
-                f"launches with {sum(on)}; start more hosts, or write quorum: false",
+        if problem := short_lease(cluster.name, quorum, lease_s):
+            remedy = (
+                "lease > quorum.watchdog must hold: write a longer lease, or a shorter watchdog"
             )
+            mistakes.add("storage.lease", f"{problem}; {remedy}")
+        if problem := no_majority(cluster.name, quorum, on):
+            remedy = "start more hosts, or write quorum: false"
+            mistakes.add(f"clusters[{index}].quorum", f"{problem}; {remedy}")
+
+
+def short_lease(cluster: str, quorum: Quorum, lease_s: float) -> str:
+    """Return a clause if a lease can end before the watchdog has reset its host."""
+    if lease_s > quorum.watchdog_s:
+        return ""
+    return (
+        f"{format_duration(lease_s)} can end before the watchdog of cluster {cluster} has reset a "
+        f"host, which takes {format_duration(quorum.watchdog_s)}"
+    )
+
+
+def no_majority(cluster: str, quorum: Quorum, on: Sequence[bool]) -> str:
+    """Return a clause if too few hosts of a cluster are ``on`` at the launch."""
+    if not on or sum(on) >= (least := least_hosts(quorum, len(on))):
+        return ""
+    return (
+        f"cluster {cluster} needs {least} of its {len(on)} hosts for a quorum, but launches with "
+        f"{sum(on)}"
+    )
+
+
+def idle_delays(written: DatacenterFile) -> Iterator[str]:
+    """Yield a note for each delay that the file has without the response which it delays."""
+    for index, cluster in enumerate(written.clusters):
+        for key, response, wanted in _DELAYS:
+            if key not in cluster.given or getattr(cluster, key) is None:
+                continue
+            if getattr(cluster, response) != wanted:
+                yield (
+                    f"clusters[{index}].{key}: this has no effect without {response}: {wanted}; "
+                    "write that too, or leave it out"
+                )
 
 
 def fragile_quorums(datacenter: Datacenter) -> Iterator[str]:

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
+from cluster.files.datacenter.expansion.plan import HostPlan, VmPlan
 from cluster.files.datacenter.expansion.storage_expansion import (
     RENEWALS_PER_LEASE,
     lease_and_renewal_s,
@@ -28,6 +29,37 @@ def guest_fault_response(file: DatacenterFile) -> GuestFaultResponse:
     """Return the response for VMs that are created later, and name none."""
     default = _defaults(file).get("vms.on_guest_fault")
     return GuestFaultResponse(VmGroup.on_guest_fault if default is None else str(default.value))
+
+
+def written_keys(
+    file: DatacenterFile, hosts: Sequence[HostPlan], vms: Sequence[VmPlan]
+) -> tuple[str, ...]:
+    """Return the keys of ``file`` for which some platform has a default, with the names of their
+    clusters, hosts and VMs.
+    """
+    owners: dict[str, Sequence[tuple[Any, Sequence[str]]]] = {
+        "clusters": [(each, [each.name]) for each in file.clusters],
+        "hosts": [(group, plan.names) for group, plan in zip(file.hosts, hosts, strict=False)],
+        "vms": [(group, plan.names) for group, plan in zip(file.vms, vms, strict=False)],
+    }
+
+    def found(path: str) -> Iterator[str]:
+        section, _, key = path.partition(".")
+        if section not in owners and _is_written(file, path):
+            yield path
+        for entry, names in owners.get(section, ()):
+            if _is_written(entry, key):
+                yield from (f"{section}.{name}.{key}" for name in names)
+
+    paths = dict.fromkeys(path for each in PLATFORMS.values() for path in each.defaults)
+    return tuple(key for path in paths for key in found(path))
+
+
+def _is_written(entry: Any, path: str) -> bool:
+    key, _, below = path.partition(".")
+    if entry is None or key not in entry.given:
+        return False
+    return not below or _is_written(getattr(entry, key), below)
 
 
 def _defaults(file: DatacenterFile) -> Mapping[str, Default]:

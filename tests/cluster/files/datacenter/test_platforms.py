@@ -5,6 +5,7 @@ import json
 import pytest
 
 from cluster.files.datacenter.loader import NO_FILE, load
+from cluster.files.datacenter.resolved import resolved_text
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 from cluster.files.datacenter_json import from_json, to_json
 from cluster.rpc.clusters import cluster_from_message, cluster_to_message
@@ -83,8 +84,8 @@ def test_keys_that_cannot_work_are_refused(keys, mistake):
         (2, {"cluster": {"quorum": {"arbiter": True}}}, False),
         (3, {}, False),
         (3, {"off": 2}, True),
-        (5, {"cluster": {"power_management": {"least_hosts": 3}}}, True),
-        (5, {"cluster": {"power_management": {"least_hosts": 4}}}, False),
+        (5, {"cluster": {"power_management": {"least_hosts": 3}}}, False),
+        (1, {"off": 1, "cluster": {"quorum": {"arbiter": True}}}, True),
     ],
 )
 def test_a_quorum_that_ends_with_one_host_is_named(hosts, keys, warns):
@@ -105,3 +106,54 @@ def test_a_second_site_has_the_platform_unless_it_names_one(tmp_path, written, r
     (tmp_path / "second.yaml").write_text(json.dumps({"hosts": first["hosts"], **written}), "utf-8")
     site = load(str(tmp_path / "first.yaml"), replaced=replaced).second_site
     assert site.datacenter.platform == platform
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        {},
+        {"hosts": 2, "vrm": {"standby": True}, "heartbeat": {"interval": "10s"}},
+        {"host": {"boot": "2m"}, "vms": {"vm-1": {"on_guest_fault": "leave"}}},
+        {"storage": {"lease": "125s"}, "heartbeat": {"misses": 3}, "vrm": {"needed_for_ha": True}},
+        {"storage": {"renewal": "25s"}, "cluster": {"quorum": {"arbiter": True}}},
+        {"cluster": {"quorum": False, "memory_overcommit": False, "isolation_delay": None}},
+        {"cluster": {"memory_overcommit": True, "limits": {"memory": 50}, "restarts_per_host": 8}},
+        {"cluster": {"memory_overcommit": {"restart_ratio": 3}, "storage_fault_delay": "0s"}},
+    ],
+)
+def test_an_export_changes_its_platform_like_its_file(tmp_path, keys):
+    files = {platform: loaded(platform, **keys) for platform in ("none", *PLATFORMS)}
+    for exported in files.values():
+        (export := tmp_path / "now.json").write_text(resolved_text(exported))
+        for platform, expected in files.items():
+            assert load(str(export), replaced={"platform": platform}) == expected
+
+
+@pytest.mark.parametrize(
+    ("keys", "words"),
+    [({"off": 3}, "launches with 3"), ({"storage": {"lease": "60s"}}, "watchdog")],
+)
+def test_an_export_gets_no_quorum_that_could_not_work(tmp_path, keys, words):
+    (export := tmp_path / "now.json").write_text(resolved_text(loaded("none", **keys)))
+    with pytest.raises(DatacenterFileError, match=words):
+        load(str(export), replaced={"platform": "proxmox"})
+
+
+@pytest.mark.parametrize(
+    ("cluster", "named"),
+    [
+        ({}, []),
+        ({"isolation_delay": "5s", "storage_fault": "restart"}, ["isolation_delay"]),
+        ({"storage_fault_delay": "5s", "isolation_response": "stop"}, ["storage_fault_delay"]),
+        ({"isolation_delay": "5s", "isolation_response": "stop"}, []),
+        ({"storage_fault_delay": "5s", "storage_fault": "restart"}, []),
+    ],
+)
+def test_a_written_delay_without_its_response_is_named(cluster, named):
+    notes = loaded("vsphere", cluster=cluster).notes
+    assert [note.partition(":")[0] for note in notes] == [f"clusters[0].{key}" for key in named]
+
+
+def test_onboot_is_autostart():
+    with pytest.raises(DatacenterFileError, match="did you mean autostart"):
+        loaded("proxmox", vms={"vm-1": {"onboot": True}})

@@ -1,0 +1,172 @@
+"""Change of the platform of a datacenter in resolved form, as if its file had named another.
+
+A value stays if the file had its key, or if the former platform would not have supplied it: an
+operator may have changed it since. All others become the defaults of the new platform.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping
+from dataclasses import replace
+from typing import Any
+
+from cluster.files.datacenter.checks.platform_checks import (
+    fragile_quorums,
+    no_majority,
+    paired_manager,
+    short_lease,
+)
+from cluster.files.datacenter.expansion.expansion import cluster_of
+from cluster.files.datacenter.expansion.platform_expansion import (
+    guest_fault_response,
+    with_platform,
+)
+from cluster.files.datacenter.expansion.storage_expansion import lease_and_renewal_s
+from cluster.files.datacenter.schema.mistakes import DatacenterFileError
+from cluster.files.datacenter.schema.schema import DatacenterFile
+from fusion.spec import ClusterSpec, Datacenter, HostSpec, PlannedVm
+
+#: Values by the paths of their keys, in the form of a file.
+_Keys = Mapping[str, Any]
+
+_OVERCOMMIT = "clusters.memory_overcommit"
+_RESTART_RATIO = f"{_OVERCOMMIT}.restart_ratio"
+
+#: Fields of a cluster that depend on the platform.
+_OF_CLUSTER = (
+    *("restarts_per_host", "isolation_delay_s", "storage_fault_delay_s", "unprotected_vms"),
+    *("quorum", "memory_overcommit", "memory_ratio", "restart_ratio"),
+)
+
+
+def on_platform(site: Datacenter, platform: str) -> Datacenter:
+    """Return ``site`` and its second site on ``platform``. Raises ``DatacenterFileError``."""
+    if (second := site.second_site) is not None:
+        second = replace(second, datacenter=on_platform(second.datacenter, platform))
+    written = frozenset(site.written_keys)
+    own = _own_keys(site, _site_keys(site), written)
+    old, new = _file(site, site.platform, own), _file(site, platform, own)
+    clusters = {each.name: _cluster(site, each, platform, written) for each in site.clusters}
+
+    def host(spec: HostSpec) -> HostSpec:
+        cluster = clusters[spec.cluster]
+        stays = f"hosts.{spec.name}.boot" in written or spec.boot_s != old.hosts[0].boot
+        usable = spec.memory_ratio / _ratio(cluster)  # by the limits of the cluster
+        return replace(
+            spec,
+            boot_s=spec.boot_s if stays else new.hosts[0].boot,
+            restart_ratio=cluster.restart_ratio * usable,
+        )
+
+    def vm(planned: PlannedVm) -> PlannedVm:
+        spec = planned.spec
+        if f"vms.{spec.name}.on_guest_fault" in written or spec.on_guest_fault != usual:
+            return planned
+        return replace(planned, spec=replace(spec, on_guest_fault=response))
+
+    usual, response = guest_fault_response(old), guest_fault_response(new)
+    lease_s, renewal_s = lease_and_renewal_s(new)
+    changed = replace(
+        site.with_hosts(map(host, site.hosts)),
+        platform=platform,
+        clusters=tuple(clusters.values()),
+        vms=tuple(map(vm, site.vms)),
+        heartbeat_misses=new.heartbeat.misses,
+        lease_s=lease_s,
+        renewal_s=renewal_s,
+        manager=replace(site.manager, needed_for_ha=new.vrm.needed_for_ha),
+        on_guest_fault=response,
+        second_site=second,
+    )
+    if mistakes := list(_mistakes(changed)):
+        raise DatacenterFileError(mistakes)
+    outdated = (*paired_manager(site), *(f"cluster {name} has " for name in clusters))
+    notes = (note for note in site.notes if not note.startswith(outdated))
+    return replace(changed, notes=(*notes, *fragile_quorums(changed), *paired_manager(changed)))
+
+
+def _cluster(
+    site: Datacenter, cluster: ClusterSpec, platform: str, written: Collection[str]
+) -> ClusterSpec:
+    keys = _cluster_keys(cluster)
+    named = {key for key in keys if key.replace(".", f".{cluster.name}.", 1) in written}
+    found = cluster_of(_file(site, platform, _own_keys(site, keys, named)).clusters[0])
+    return replace(cluster, **{name: getattr(found, name) for name in _OF_CLUSTER})
+
+
+def _own_keys(site: Datacenter, keys: _Keys, written: Collection[str]) -> _Keys:
+    """Return those of ``keys`` that are ``written``, or that the platform of ``site`` does not
+    explain. One key can change the defaults of later ones.
+    """
+    own = {key: value for key, value in keys.items() if key in written}
+    for key, value in keys.items():
+        file = _file(site, site.platform, own)
+        if key not in own and _file_keys(file)[key] != value:
+            own[key] = value
+    return own
+
+
+def _site_keys(site: Datacenter) -> _Keys:
+    return {
+        "heartbeat.misses": site.heartbeat_misses,
+        "storage.lease": site.lease_s,
+        "storage.renewal": site.renewal_s,
+        "vrm.needed_for_ha": site.manager.needed_for_ha,
+    }
+
+
+def _cluster_keys(cluster: ClusterSpec) -> _Keys:
+    quorum, overcommits = cluster.quorum, cluster.memory_overcommit or cluster.restart_ratio > 0
+    return {
+        "clusters.restarts_per_host": cluster.restarts_per_host,
+        "clusters.isolation_delay": cluster.isolation_delay_s,
+        "clusters.storage_fault_delay": cluster.storage_fault_delay_s,
+        "clusters.unprotected_vms": cluster.unprotected_vms.value,
+        "clusters.quorum": quorum is not None
+        and {"watchdog": quorum.watchdog_s, "arbiter": quorum.arbiter},
+        _OVERCOMMIT: overcommits and {"ratio": _ratio(cluster)},
+        _RESTART_RATIO: cluster.restart_ratio or _ratio(cluster),
+    }
+
+
+def _file_keys(file: DatacenterFile) -> _Keys:
+    lease_s, renewal_s = lease_and_renewal_s(file)
+    return {
+        "heartbeat.misses": file.heartbeat.misses,
+        "storage.lease": lease_s,
+        "storage.renewal": renewal_s,
+        "vrm.needed_for_ha": file.vrm.needed_for_ha,
+        **_cluster_keys(cluster_of(file.clusters[0])),
+    }
+
+
+def _file(site: Datacenter, platform: str, keys: _Keys) -> DatacenterFile:
+    """Return a file of one host that has ``keys``, with the defaults of ``platform``."""
+    tree: dict[str, Any] = {
+        "heartbeat": {"interval": site.heartbeat_interval_s},
+        "clusters": {"name": "default"},
+    }
+    for path in sorted(keys):
+        *above, key = path.split(".")
+        entry = tree
+        for step in above:
+            entry = entry.setdefault(step, {})
+        entry[key] = dict(keys[path]) if isinstance(keys[path], dict) else keys[path]
+    hosts = [{"name": "host", "cores": 8, "memory": "64GiB"}]
+    tree |= {"datacenter": site.name, "platform": platform, "hosts": hosts}
+    return with_platform(DatacenterFile.read(tree | {"clusters": [tree["clusters"]]}))
+
+
+def _ratio(cluster: ClusterSpec) -> float:
+    return cluster.memory_ratio if cluster.memory_overcommit else 1.0
+
+
+def _mistakes(site: Datacenter) -> Iterator[str]:
+    for cluster in site.clusters:
+        if cluster.quorum is None:
+            continue
+        on = [host.start for host in site.hosts if host.cluster == cluster.name]
+        if problem := short_lease(cluster.name, cluster.quorum, site.lease_s):
+            yield f"platform: with {site.platform}, a storage.lease of {problem}"
+        if problem := no_majority(cluster.name, cluster.quorum, on):
+            yield f"platform: with {site.platform}, {problem}; export it with more hosts on"
