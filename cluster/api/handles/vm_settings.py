@@ -44,6 +44,8 @@ class ConfigurableVm(VmHandle):
         pin_cpus: Numbers | None = None,
         virtual_nodes: int | str | None = None,
         on_guest_fault: GuestFaultResponse | str | None = None,
+        ha: bool | None = None,
+        autostart: bool | None = None,
         disk: str | None = None,
         disk_device: DiskDevice | str | None = None,
         guest: GuestSystem | str | None = None,
@@ -61,7 +63,8 @@ class ConfigurableVm(VmHandle):
         ``"none"`` takes away a limit, a disk load, automatic scaling, an idle time or times such as
         ``"mon-fri 7:30"``. ``"auto"`` leaves ``numa``, ``pin_cpus`` and ``virtual_nodes`` to its
         host. ``memory_reservation`` may be a share such as ``"100%"``. ``idle_load`` is in per
-        cent. ``disk`` and ``disk_device`` change only while it is stopped.
+        cent. ``disk`` and ``disk_device`` change only while it is stopped. A VM without ``ha``
+        starts again with its own host if it has ``autostart``.
         """
         change = vm_change(
             vcpus=vcpus,
@@ -75,6 +78,8 @@ class ConfigurableVm(VmHandle):
             pin_cpus=pin_cpus,
             virtual_nodes=virtual_nodes,
             on_guest_fault=on_guest_fault,
+            ha=ha,
+            autostart=autostart,
             disk=disk,
             disk_device=disk_device,
             guest=guest,

@@ -150,6 +150,8 @@ class VmOptions(TypedDict, total=False):
     pin_cpus: Numbers | None
     virtual_nodes: int | str | None
     on_guest_fault: GuestFaultResponse | str | None
+    ha: bool | None
+    autostart: bool | None
     disk: str | None
     disk_device: DiskDevice | str | None
     guest: GuestSystem | str | None
@@ -205,6 +207,8 @@ class Vms(Collection[Vm]):
         pin_cpus: Numbers | None = None,
         virtual_nodes: int | str | None = None,
         on_guest_fault: GuestFaultResponse | str | None = None,
+        ha: bool | None = None,
+        autostart: bool | None = None,
         disk: str | None = None,
         disk_device: DiskDevice | str | None = None,
         guest: GuestSystem | str | None = None,
@@ -234,6 +238,8 @@ class Vms(Collection[Vm]):
             pin_cpus=pin_cpus,
             virtual_nodes=virtual_nodes,
             on_guest_fault=on_guest_fault,
+            ha=ha,
+            autostart=autostart,
             disk=disk,
             disk_device=disk_device,
             guest=guest,

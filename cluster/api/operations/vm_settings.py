@@ -70,6 +70,8 @@ def new_vm(
     cpus: str | None = None,
     virtual_nodes: int | str | None = None,
     on_guest_fault: str | None = None,
+    ha: bool | None = None,
+    autostart: bool | None = None,
     disk: str | None = None,
     guest: str | None = None,
     auto_scale: tuple[int, int] | str | None = None,
@@ -105,6 +107,7 @@ def new_vm(
         auto_scale=None if auto_scale is None else _scale_bounds(auto_scale),
     )
     message = deepcopy(vm_to_message(spec))
+    _set_restarts(message, ha, autostart)
     if on_guest_fault is not None:  # otherwise the VRM sets that of its platform
         message.on_guest_fault = GUEST_FAULT_RESPONSES[_response(on_guest_fault)]
         message.on_guest_fault_given = True
@@ -133,6 +136,8 @@ def vm_change(
     cpu_reservation: Frequency | None = None,
     cpu_scheduling: str | None = None,
     on_guest_fault: str | None = None,
+    ha: bool | None = None,
+    autostart: bool | None = None,
     hibernate_at: Iterable[str] | None = None,
     wake_at: Iterable[str] | None = None,
     idle: Duration | None = None,
@@ -154,6 +159,7 @@ def vm_change(
     if on_guest_fault is not None:
         spec.on_guest_fault = GUEST_FAULT_RESPONSES[_response(on_guest_fault)]
         fields.append("on_guest_fault")
+    fields += _set_restarts(spec, ha, autostart)
     fields += set_plan(
         spec.hibernation,
         at=hibernate_at,
@@ -246,6 +252,16 @@ def _set_cpu(
         wanted = values.word(SchedulingClass, scheduling, "--cpu-scheduling")
         cpu.realtime = wanted is SchedulingClass.REALTIME
         fields.append("cpu.realtime")
+    return fields
+
+
+def _set_restarts(spec: common.VmSpec, ha: bool | None, autostart: bool | None) -> list[str]:
+    """Set what the options change, and return its fields."""
+    fields = []
+    for name, value in (("ha", ha), ("autostart", autostart)):
+        if value is not None:
+            setattr(spec, name, values.switch(value, f"--{name}"))
+            fields.append(name)
     return fields
 
 

@@ -44,6 +44,17 @@ OnGuestFault = Annotated[
     GuestFaultResponse | None,
     typer.Option(help="Action of the host when the guest hangs or crashes (VM monitoring)."),
 ]
+Ha = Annotated[
+    bool | None,
+    typer.Option("--ha/--no-ha", help="Restart it elsewhere if its host fails; new VMs have HA."),
+]
+Autostart = Annotated[
+    bool | None,
+    typer.Option(
+        "--autostart/--no-autostart",
+        help="Without HA, start it again when its own host has rebooted (onboot).",
+    ),
+]
 
 Disk = Annotated[
     str | None,

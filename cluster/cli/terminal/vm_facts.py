@@ -68,6 +68,7 @@ def vm_facts(vm: vrm.Vm) -> dict[str, str]:
         ),
         **({"NUMA": numa_text(numa_from_message(spec.numa))} if spec.HasField("numa") else {}),
         "Guest": _guest(vm),
+        "HA, autostart": ", ".join("on" if each else "off" for each in (spec.ha, spec.autostart)),
         "CPU shares": str(cpu.shares),
         "CPU limit": format_mhz(cpu.limit_mhz) if cpu.limit_mhz else "none",
         "CPU reservation": format_mhz(cpu.reservation_mhz) if cpu.reservation_mhz else "none",

@@ -82,3 +82,19 @@ def test_a_forecast_names_the_vms_of_a_host_that_returns_within_the_lease():
         found = dc.forecast("host_crash", "h1", duration="10s").vms
         effects = {it.vm: (it.restarts_on, it.why_down) for it in found}
         assert effects == {"vm-1": ("h1", None), "plain": (None, "nothing starts it again")}
+
+
+def test_operators_set_autostart():
+    with simulate("proxmox", host={"boot": "10s"}) as dc:
+        new = dc.vms.create("new", ha=False, autostart=True, start=True)
+        old, plain = dc.vms["vm-1"], dc.vms["vm-2"]
+        old.set(ha=False, autostart=True)
+        plain.set(ha=False)
+        assert [(vm.ha, vm.autostart) for vm in (new, plain)] == [(False, True), (False, False)]
+        for host in dc.hosts:
+            host.crash()
+        dc.run("5s")
+        for host in dc.hosts:
+            host.on(wait=False)
+        dc.run("4m")
+        assert [vm.state for vm in (new, old, plain)] == ["running", "running", "stopped"]
