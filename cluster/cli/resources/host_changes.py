@@ -88,7 +88,7 @@ def add(
         boot=boot,
     )
 
-    async def warn_and_add(client: RemoteConnection, name: str) -> vrm_pb2.Task:
+    async def warn_and_add(client: Connection, name: str) -> vrm_pb2.Task:
         warning = await explain_escape(client, name)
         task = await order(client, name)
         if warning:
