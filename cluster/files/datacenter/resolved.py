@@ -16,6 +16,9 @@ from fusion.spec import Datacenter
 #: Beginning of these files, by which they are told from those that people write.
 _BEGINNING = '{"resolved":'
 
+#: Changes that experiments need.
+_ALLOWED = (("clients", []), ("hosts_per_actor", 1))
+
 
 def resolved_text(datacenter: Datacenter) -> str:
     """Return ``datacenter`` as a file that ``load`` reads."""
@@ -34,12 +37,12 @@ def read_resolved(
 ) -> Datacenter:
     """Return the datacenter in ``text``, at ``speed`` if given.
 
-    Its other values are fixed, except for its platform, and an experiment can do without clients
-    other than those of services. Raises ``DatacenterFileError``.
+    Its other values are fixed, except for its platform. An experiment can do without clients other
+    than those of services, and give each host a process. Raises ``DatacenterFileError``.
     """
     from cluster.files.datacenter_json import from_json  # few files need it, and it imports much
 
-    changes = {key: value for key, value in replaced.items() if (key, value) != ("clients", [])}
+    changes = {key: value for key, value in replaced.items() if (key, value) not in _ALLOWED}
     platform = changes.pop("platform", None)
     if policy is not None:
         changes["policy"] = policy
@@ -58,6 +61,8 @@ def read_resolved(
         from cluster.files.datacenter.platform_change import on_platform
 
         datacenter = on_platform(datacenter, platform_named(str(platform)))
+    if "hosts_per_actor" in replaced:
+        datacenter = replace(datacenter, hosts_per_actor=1)
     if "clients" in replaced:
         clients = with_service_clients((), datacenter.services, datacenter.vms)
         datacenter = replace(datacenter, clients=clients)
