@@ -124,11 +124,12 @@ class Losses:
         hosts that their watchdogs reset.
         """
         why, names, row_of = dict[str, str](), self._launch.hosts.names, self._launch.row_of
-        for cluster in without_quorum(self._datacenter, {names[row] for row in lost}):
+        missing = {names[row] for row in lost}
+        for cluster in without_quorum(self._datacenter, missing):
             vms = [vm for vm in self._running if vm.cluster == cluster]
             reset = {row_of[vm.name] for vm in vms if self._is_protected(vm)}.difference(lost)
             resets = ", and the watchdog resets its hosts with HA VMs" if reset else ""
-            advice = more_votes(self._datacenter, cluster)
+            advice = more_votes(self._datacenter, cluster, missing)
             text, down = f"cluster {cluster} loses its quorum{resets}; {advice}", reset.union(lost)
             why |= {vm.name: text for vm in vms if row_of[vm.name] in down}
         return why

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
 import grpc
 
@@ -13,13 +13,16 @@ from cluster.roles.faults.inventory import Inventory
 from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.v1 import balancing_pb2, balancing_pb2_grpc, network_pb2, network_pb2_grpc
 from cluster.rpc.v1 import vrm_pb2 as pb
+from cluster.rpc.v1.common_pb2 import HOST_STATE_BOOTING
 from cluster.rpc.v1.datastores_pb2 import ArrayLayout, ListLayoutsQuery
 from cluster.rpc.v1.datastores_pb2_grpc import DatastoresStub
 from cluster.rpc.v1.guest_clusters_pb2 import ListGuestClustersRequest
 from cluster.rpc.v1.guest_clusters_pb2_grpc import GuestClustersStub
+from cluster.rpc.v1.power_pb2 import PowerListRequest, WatchdogLog
+from cluster.rpc.v1.power_pb2_grpc import WatchdogsStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
-from cluster.runtime.network import Network
-from cluster.runtime.parties import VRM
+from cluster.runtime.network import Network, Plane
+from cluster.runtime.parties import BMC, VRM
 from fusion.availability.guest_clusters.roles import Role
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
@@ -42,6 +45,9 @@ class Reading:
     ports: Sequence[network_pb2.PortStatus] = ()
     layouts: Sequence[ArrayLayout] = ()
     active: Sequence[str] = ()  # members of guest clusters
+    watchdogs: WatchdogLog = field(default_factory=WatchdogLog)
+    #: Instants at which the VRM switched on the hosts that it still waits for.
+    switched_on_s: Mapping[str, float] = field(default_factory=dict)
 
 
 async def checked_fault(connection: Connection, wanted: Fault) -> Fault:
@@ -66,15 +72,22 @@ async def read(network: Network, *, switched: bool) -> Reading:
             _active(channel),
         )
         failovers = [each for each in lost.failovers if each.outcome == UNDER_WAY]
+        found = Reading(
+            status,
+            list(ruled.rules),
+            failovers,
+            layouts=layouts,
+            active=active,
+            watchdogs=await _watchdogs(network, status),
+            switched_on_s=await _switched_on_s(vrm, status),
+        )
         if not switched:
-            return Reading(status, list(ruled.rules), failovers, layouts=layouts, active=active)
+            return found
         config, ports = await asyncio.gather(
             switch.GetNetwork(network_pb2.GetNetworkRequest(), timeout=ANSWER_S),
             switch.ListPorts(network_pb2.ListPortsRequest(), timeout=ANSWER_S),
         )
-        return Reading(
-            status, list(ruled.rules), failovers, config, list(ports.ports), layouts, active
-        )
+        return replace(found, network=config, ports=list(ports.ports))
     except grpc.aio.AioRpcError as failure:
         if failure.code() in NO_ANSWER:
             raise FusionError(
@@ -82,6 +95,24 @@ async def read(network: Network, *, switched: bool) -> Reading:
                 "'fusion status' works"
             ) from None
         raise error_of(failure) from None
+
+
+async def _watchdogs(network: Network, status: pb.Status) -> WatchdogLog:
+    """Return the record of power control: the VRM takes a host without the quorum for dead."""
+    if not any(cluster.HasField("quorum") for cluster in status.clusters):
+        return WatchdogLog()
+    stub = WatchdogsStub(network.channel(BMC, Plane.BMC))
+    log: WatchdogLog = await stub.ReadWatchdogs(PowerListRequest(), timeout=ANSWER_S)
+    return log
+
+
+async def _switched_on_s(vrm: VrmStub, status: pb.Status) -> Mapping[str, float]:
+    if not any(host.state == HOST_STATE_BOOTING for host in status.hosts):
+        return {}
+    tasks = (await vrm.ListTasks(pb.ListTasksQuery(), timeout=ANSWER_S)).tasks
+    return {
+        it.entity: it.started_s for it in tasks if it.kind == "host.power-on" and it.ended_s < 0
+    }
 
 
 async def _layouts(channel: grpc.aio.Channel) -> Sequence[ArrayLayout]:

@@ -101,12 +101,14 @@ def export(
     from cluster.files.datacenter.resolved import resolved_text
     from cluster.tools.fault_forecast.launchable import launchable
     from cluster.tools.fault_forecast.running import read_running
+    from cluster.tools.fault_forecast.survey_start import check_quorum
 
     if json and str(file) == STANDARD_OUTPUT:
         raise InvalidInput("--json: the file goes to standard output; name a file, or omit --json")
     run = find_living(datacenter)
     with whole_file(file, force=force) as stream:
         now = asyncio.run(read_running(run))
+        check_quorum(now, "exported")
         found, moved = launchable(now.settled)
         stream.write(resolved_text(found).encode())
     notes = [*now.left_out, *moved]

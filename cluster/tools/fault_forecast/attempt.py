@@ -17,11 +17,12 @@ from cluster.tools.fault_forecast.effects import (
 )
 from cluster.tools.fault_forecast.instants import FaultInstants
 from cluster.tools.fault_forecast.present import ActiveFault
-from cluster.tools.fault_forecast.restart_time import delay_s, restart_time_s
+from cluster.tools.fault_forecast.restart_time import delay_s, restart_time_s, return_s
 from fusion.chaos.experiment.evidence import Measurement
 from fusion.chaos.experiment.recovery import all_answered
 from fusion.chaos.experiment.service_outages import SERVICE_GAUGE
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
+from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
 from fusion.policy.availability.failover_times import autostart_s
@@ -103,24 +104,27 @@ class Attempt:
         between_s = max(datacenter.renewal_s, datacenter.heartbeat_interval_s)
         together = [fault, *(each.fault for each in faults)]
         restarts_s = restart_time_s(datacenter, together)
-        waits_s = max((min(each.age_s, restarts_s) for each in faults), default=0.0)
-        boots_s = {host.name: host.boot_s for host in datacenter.hosts}
-        returns_s = max(boots_s.get(target, 0.0) for target in fault.targets)
-        began_s = LEAD_S + phase * between_s + waits_s
+        ages_s = [min(each.age_s, restarts_s - min(each.left_s, 0.0)) for each in faults]
+        booting = [host for each in faults if each.left_s < 0 for host in each.fault.targets]
+        booting += fault.targets if fault.kind is FaultKind.REBOOT else ()
+        if boots_s := return_s(datacenter, booting):  # these hosts return without any healing
+            restarts_s += boots_s + autostart_s(datacenter)
+        returns_s = return_s(datacenter, fault.targets)
+        began_s = LEAD_S + phase * between_s + max(ages_s, default=0.0)
         course = FaultInstants.of(began_s, fault.lasts_s, restarts_s, returns_s)
         planned = [
             _planned(
                 f"earlier-{number}",
                 each.fault,
-                course.began_s - min(each.age_s, restarts_s),
+                course.began_s - age_s,
                 min(course.began_s + each.left_s, course.end_s),
             )
-            for number, each in enumerate(faults, 1)
+            for number, (each, age_s) in enumerate(zip(faults, ages_s, strict=True), 1)
         ]
         planned.append(_planned(NAME, fault, course.began_s, course.healed_s))
         experiment = Experiment(NAME, "", datacenter.name, course.end_s, tuple(planned))
         calm_s = datacenter.lease_s + datacenter.renewal_s
-        calm_s += delay_s(datacenter, together) + autostart_s(datacenter)
+        calm_s += delay_s(datacenter, together) + boots_s + autostart_s(datacenter)
         calm_s += course.healed_s + returns_s if fault.lasts_s else course.began_s
         restarting_s = 0.0
 
@@ -144,7 +148,7 @@ class Attempt:
             tuple(vm_effects(run, datacenter, course)),
             tuple(service_effects(run, course)),
             "" if struck.observed else f"the fault has no effect now: {struck.unseen}",
-            causes=tuple(causes_of(run, datacenter, fault)),
+            causes=tuple(causes_of(run, datacenter, fault, course)),
         )
 
 

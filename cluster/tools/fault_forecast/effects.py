@@ -7,11 +7,13 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
 from cluster.tools.fault_forecast.instants import FaultInstants
+from cluster.tools.fault_forecast.present import SILENT
 from fusion.availability.services.outages import Outage
 from fusion.chaos.experiment.evidence import HEALTHY_STATES, ObservedFailover, Run
 from fusion.chaos.experiment.quorum_losses import QuorumLosses
 from fusion.chaos.faults.reach import reach
 from fusion.chaos.faults.schedule import Fault
+from fusion.hosts.states import HostState
 from fusion.policy.availability.lost_votes import more_votes, without_quorum
 from fusion.spec import Datacenter, UnprotectedVms
 
@@ -56,6 +58,9 @@ _NOT_RESTARTED = re.compile(
 #: Time before a fault from which on a silence is not its effect: requests may be under way.
 NOTICED_S = 1.0
 
+#: States of hosts whose votes the others lack.
+_VOTELESS = (*SILENT, HostState.BOOTING)
+
 #: Reasons why a VM is down that nothing restarts, by its state.
 _REASONS = {
     "paused": "it cannot use its volumes",
@@ -78,7 +83,12 @@ def vm_effects(run: Run, datacenter: Datacenter, course: FaultInstants) -> Itera
     voteless = _without_quorum(
         datacenter, quorum, _down_at(run, min(course.healed_s, run.looks[-1].at_s))
     )
-    before |= _down_at(run, course.began_s).keys()
+    first = _down_at(run, course.began_s)
+    # Only the VRM lacks the VMs of a host that is isolated, as one without the quorum is.
+    cut_off = (vm for vm in datacenter.vms if first.get(vm.initial_host) == HostState.ISOLATED)
+    before |= first.keys() - {
+        it.spec.name for it in cut_off if first.get(it.spec.name) == "unknown"
+    }
     # A host that returns before it is found dead ends its VMs without a failover.
     halted = {found["vm"] for each in run.events if (found := _HALTED.match(each.message))}
     down |= {vm: it for vm, it in _down_at(run, run.looks[-1].at_s).items() if vm in halted}
@@ -107,12 +117,16 @@ def vm_effects(run: Run, datacenter: Datacenter, course: FaultInstants) -> Itera
         yield VmEffect(vm, host, silent_s=lost_s, why=why, already=already)
 
 
-def causes_of(run: Run, datacenter: Datacenter, fault: Fault) -> Iterator[str]:
+def causes_of(
+    run: Run, datacenter: Datacenter, fault: Fault, course: FaultInstants
+) -> Iterator[str]:
     """Yield sentences on lost quorums, on resets, and on management that is down."""
-    quorum = QuorumLosses.of(run.events, float("inf"))
-    if text := str(quorum):
-        lacking = without_quorum(datacenter, reach(fault, datacenter, ()).hosts)
-        yield "; ".join((text, *(more_votes(datacenter, each) for each in lacking)))
+    since = [each for each in run.events if each.at_s >= course.began_s]
+    if text := str(QuorumLosses.of(since, float("inf"))):
+        missing = {name for name, it in _down_at(run, course.began_s).items() if it in _VOTELESS}
+        hosts = (replace(it, start=it.start and it.name not in missing) for it in datacenter.hosts)
+        now, lost = replace(datacenter, hosts=tuple(hosts)), reach(fault, datacenter, ()).hosts
+        yield "; ".join((text, *(more_votes(now, it, lost) for it in without_quorum(now, lost))))
     yield from [each.message for each in run.events if each.kind == "vrm.management-down"][:1]
 
 

@@ -61,13 +61,14 @@ def forecast(now: Present, fault: Fault) -> Forecast:
         raise FusionError(f"the present state cannot be simulated: {failure}")
     times_s = [each.restarted_s for each in tries]
     beside = (usual.problem,) if usual.problem else ()
+    lacking = (f"cluster {name} has no quorum already" for name in now.without_quorum)
     return Forecast(
         fault,
         usual.vms,
         usual.services,
         spread_s=(max(times_s) - min(times_s)) / 2,
         notes=(*now.left_out, *notes, *beside),
-        causes=usual.causes,
+        causes=(*lacking, *usual.causes),
         timers=timers_of(datacenter),
     )
 

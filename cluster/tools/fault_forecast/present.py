@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, replace
@@ -21,6 +22,7 @@ from fusion.base.names import format_names
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.schedule import Fault
 from fusion.hosts.states import HostState
+from fusion.policy.availability.quorum import least_hosts
 from fusion.policy.rules import matches
 from fusion.spec import (
     ArraySpec,
@@ -47,13 +49,22 @@ RESTING = (
 #: Age of closed ports in a simulation, enough for clients to notice them.
 CLOSED_S = 5.0
 
+#: Time after its boot within which a host has registered.
+REGISTERED_S = 5.0
+
+#: Least time that a booting host is taken to have been off, and to be on.
+_MOMENT_S = 0.1
+
 #: Limit of the parties that a sentence names.
 NAMED = 5
 
 
 @dataclass(frozen=True, slots=True)
 class ActiveFault:
-    """A fault that lasts. It began ``age_s`` ago, and ends in ``left_s``."""
+    """A fault that still has an effect. It began ``age_s`` ago, and ends in ``left_s``.
+
+    That time is negative for the crash of a host that is booting again.
+    """
 
     fault: Fault
     age_s: float
@@ -66,28 +77,41 @@ class Present:
 
     In ``settled``, failed hosts are off, and all restarts have ended. In ``before``, the ``faults``
     that still have an effect are about to begin: a simulation repeats them. ``left_out`` has a
-    sentence on everything else that differs.
+    sentence on everything else that differs. The clusters ``without_quorum`` have hosts that are
+    on, but too few.
     """
 
     settled: Datacenter
     before: Datacenter
     faults: tuple[ActiveFault, ...] = ()
     left_out: tuple[str, ...] = ()
+    without_quorum: tuple[str, ...] = ()
 
 
 def present(running: PresentDatacenter, reading: Reading, active: Sequence[ActiveFault]) -> Present:
     """Return the present state of ``running``, in which the ``active`` faults last."""
     now_s, status = reading.status.now_s, reading.status
     silent = {host.spec.name for host in status.hosts if _is_silent(host)}
-    lost = {each.vm_name: each.from_host for each in reading.failovers if each.from_host in silent}
-    host_of = {vm.spec.name: lost.get(vm.spec.name) or vm.host for vm in status.vms}
+    active = [_after_resets(each, reading) for each in active]
     stopped = {host for each in active if stops_hosts(each.fault) for host in each.fault.targets}
-    down = silent | stopped
+    booting = {host: on_s for host, on_s in _booting(running, reading) if host not in stopped}
+    down = silent | stopped | booting.keys()
+    lost = {it.vm_name: it.from_host for it in reading.failovers if it.from_host in down}
+    host_of = {vm.spec.name: lost.get(vm.spec.name) or vm.host for vm in status.vms}
     dying = down & set(host_of.values())
-    faults = [each for each in (_still_acting(each, dying) for each in active) if each]
+    # A cluster cannot be launched without its quorum, so it loses all missing votes anew.
+    lacking = _hosts_without_quorum(running, down)
+    outvoted = lacking & {each.host for each in reading.watchdogs.without_quorum} - stopped
+    replayed = dying | booting.keys() | down & lacking
+    faults = [each for each in (_still_acting(each, replayed) for each in active) if each]
     struck = {target for each in faults for target in each.fault.targets}
-    deaths = [_death(host, reading) for host in status.hosts if host.spec.name in dying - struck]
-    faults += deaths
+    unexplained = replayed - struck - outvoted - booting.keys()
+    deaths = {it.spec.name: _death(it, reading) for it in status.hosts if it.spec.name in replayed}
+    faults += [death for host, death in deaths.items() if host in unexplained]
+    faults += [
+        ActiveFault(deaths[host].fault, max(deaths[host].age_s, on_s + _MOMENT_S), -on_s)
+        for host, on_s in booting.items()
+    ]
     if closed := tuple(dict.fromkeys(each.vm for each in reading.ports if each.port.down)):
         faults.append(ActiveFault(Fault(FaultKind.CLOSED_PORT, 0.0, 0.0, closed), CLOSED_S))
     if hung := tuple(vm.spec.name for vm in status.vms if vm.guest_fault):
@@ -130,12 +154,55 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
         return with_own_volumes(with_active(found, reading.active))
 
     placed = [replace(vm, initial_host=host_of[vm.spec.name]) for vm in vms]
+    presumed = [_presumed(it) for host, it in deaths.items() if host in unexplained & dying]
+    failed = down - booting.keys()
+    short, alive = _hosts_without_quorum(running, failed), outvoted | lacking - failed
     return Present(
-        settled=datacenter(down, map(restarted, placed)),
-        before=datacenter(down - dying, placed),
+        settled=datacenter(failed, map(restarted, placed)),
+        before=datacenter(down - replayed, placed),
         faults=tuple(sorted(faults, key=lambda each: -each.age_s)),
-        left_out=(*map(_presumed, deaths), *_left_out(reading, faults, running)),
+        left_out=(*presumed, *_left_out(reading, faults, running, booting.keys())),
+        without_quorum=tuple(
+            dict.fromkeys(host.cluster for host in running.hosts if host.name in short & alive)
+        ),
     )
+
+
+def _after_resets(active: ActiveFault, reading: Reading) -> ActiveFault:
+    """Return a hang without the hosts whose watchdogs have ended it."""
+    if active.fault.kind is not FaultKind.HOST_HANG:
+        return active
+    reset = {each.host for each in reading.watchdogs.resets if each.ago_s < active.age_s}
+    targets = tuple(host for host in active.fault.targets if host not in reset)
+    return replace(active, fault=replace(active.fault, targets=targets))
+
+
+def _booting(running: Datacenter, reading: Reading) -> Iterator[tuple[str, float]]:
+    """Yield the hosts that take time to boot and do so now, with the time since they got power.
+
+    Where that time is unknown, the whole boot is still to come.
+    """
+    now_s, boots_s = reading.status.now_s, {host.name: host.boot_s for host in running.hosts}
+    resets_s = {each.host: each.ago_s for each in reading.watchdogs.resets}
+    counting = {each.host for each in reading.watchdogs.without_quorum}
+    for host in reading.status.hosts:
+        name, state = host.spec.name, HOST_STATE_OF[host.state]
+        if not boots_s.get(name) or name in counting or state is HostState.POWERED_OFF:
+            continue
+        if state is HostState.BOOTING:
+            yield name, max(now_s - reading.switched_on_s.get(name, now_s), _MOMENT_S)
+        elif _is_silent(host) and resets_s.get(name, math.inf) < boots_s[name] + REGISTERED_S:
+            yield name, max(resets_s[name], _MOMENT_S)
+
+
+def _hosts_without_quorum(running: Datacenter, down: AbstractSet[str]) -> set[str]:
+    """Return all hosts of the clusters that lack their quorum while some are ``down``."""
+    found = set[str]()
+    for cluster in running.clusters:
+        hosts = {host.name for host in running.hosts if host.cluster == cluster.name}
+        if cluster.quorum and len(hosts - down) < least_hosts(cluster.quorum, len(hosts)):
+            found |= hosts
+    return found
 
 
 def _array(launched: ArraySpec, reading: Reading) -> ArraySpec:
@@ -145,11 +212,11 @@ def _array(launched: ArraySpec, reading: Reading) -> ArraySpec:
     return replace(array, datastores=tuple(replace(e, expansions=()) for e in array.datastores))
 
 
-def _still_acting(active: ActiveFault, dying: AbstractSet[str]) -> ActiveFault | None:
-    """Return a fault without the hosts that it stopped, and whose VMs have been restarted since."""
+def _still_acting(active: ActiveFault, replayed: AbstractSet[str]) -> ActiveFault | None:
+    """Return a fault without the hosts that it stopped, and that can simply begin as off."""
     if not stops_hosts(active.fault):
         return active
-    targets = tuple(host for host in active.fault.targets if host in dying)
+    targets = tuple(host for host in active.fault.targets if host in replayed)
     return replace(active, fault=replace(active.fault, targets=targets)) if targets else None
 
 
@@ -186,7 +253,7 @@ def _hosts(
         yield replace(
             spec,
             start=spec.name not in off,
-            standby=spec.name in standby,
+            standby=spec.name in standby and spec.name in off,
             maintenance=state_of[spec.name] is HostState.MAINTENANCE,
         )
 
@@ -228,13 +295,17 @@ def _moved(vm: PlannedVm, now_s: float) -> PlannedVm:
 
 
 def _left_out(
-    reading: Reading, faults: Sequence[ActiveFault], running: PresentDatacenter
+    reading: Reading,
+    faults: Sequence[ActiveFault],
+    running: PresentDatacenter,
+    booting: AbstractSet[str],
 ) -> Iterator[str]:
     """Yield how the simulation differs from the present state."""
     vms, hosts = reading.status.vms, reading.status.hosts
     copied = tuple(pattern for group in running.site_groups for pattern in group.vms)
     here = {vm.spec.name for vm in vms if VM_STATE_OF[vm.state] is not VmState.STOPPED}
     absent = (vm.spec.name for vm in running.vms if vm.spec.name not in here)
+    coming = {host.spec.name for host in hosts if HOST_STATE_OF[host.state] is HostState.BOOTING}
     for names, state in (
         (
             [vm for vm in absent if matches(copied, vm)],
@@ -251,10 +322,8 @@ def _left_out(
             [vm.spec.name for vm in vms if vm.HasField("at_restart")],
             "to change at its next restart, which is not simulated",
         ),
-        (
-            [host.spec.name for host in hosts if HOST_STATE_OF[host.state] is HostState.BOOTING],
-            "booting, and treated as ready",
-        ),
+        (sorted(coming - booting), "booting, and treated as ready"),
+        (sorted(booting), "booting; only forecasts of faults wait for that"),
     ):
         if names:
             yield f"{format_names(names, NAMED)} {'is' if len(names) == 1 else 'are'} {state}"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from fusion.chaos.faults.kinds import FaultKind, FaultSort
 from fusion.chaos.faults.parameters import LinkFault
@@ -45,6 +45,11 @@ def restart_time_s(datacenter: Datacenter, faults: Sequence[Fault]) -> float:
     return (
         bound.total_s + (HANG_DETECTED_S if hangs else 0.0) + delay_s(datacenter, faults) + MARGIN_S
     )
+
+
+def return_s(datacenter: Datacenter, hosts: Collection[str]) -> float:
+    """Return the longest boot of ``hosts``."""
+    return max((host.boot_s for host in datacenter.hosts if host.name in hosts), default=0.0)
 
 
 def delay_s(datacenter: Datacenter, faults: Sequence[Fault]) -> float:

@@ -9,6 +9,7 @@ from cluster.tools.fault_forecast.members import with_members
 from cluster.tools.fault_forecast.present import NAMED, Present, stops_hosts
 from fusion.availability.services.spec import ServiceSpec
 from fusion.base.names import format_names
+from fusion.errors import Refused
 from fusion.spec import Datacenter
 
 
@@ -16,8 +17,10 @@ def survey_start(now: Present) -> tuple[Datacenter, tuple[str, ...]]:
     """Return the datacenter that a survey launches, and sentences on how it differs from the
     present state.
 
-    Failed hosts stay off, and restarts have ended. Services have the VMs that run.
+    Failed hosts stay off, and restarts have ended. Services have the VMs that run. Raises
+    ``Refused`` if a cluster has no quorum.
     """
+    check_quorum(now, "surveyed")
     datacenter, notes = launchable(now.settled)
     resting = [vm.spec.name for vm in datacenter.vms if not vm.lasting]
     members = {vm for service in datacenter.services for vm in service.vms}
@@ -38,6 +41,15 @@ def survey_start(now: Present) -> tuple[Datacenter, tuple[str, ...]]:
     clients = tuple(client for client in datacenter.clients if set(client.vms) & set(running))
     start = replace(datacenter, services=services, clients=clients)
     return start, (*now.left_out, *notes)
+
+
+def check_quorum(now: Present, verb: str) -> None:
+    """Raise ``Refused`` if the settled state could not be launched for lack of votes."""
+    if now.without_quorum:
+        raise Refused(
+            f"cluster {now.without_quorum[0]} has no quorum, so its state cannot be {verb}; bring "
+            "back the hosts that 'fusion host list' shows as missing"
+        )
 
 
 def _lacks_members(service: ServiceSpec, services: tuple[ServiceSpec, ...]) -> bool:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from cluster.tools.survey.harm import OPERATOR_S
 from cluster.tools.survey.rates import THE_FILE
 from cluster.tools.survey.services import Basis
 from cluster.tools.survey.sources import FailureRate
@@ -12,21 +13,25 @@ from fusion.availability.timers import timers_of
 from fusion.base.names import format_names
 from fusion.chaos.experiment.formatting import format_count
 from fusion.spec import Datacenter
+from fusion.units import format_duration
 
 #: Number of rates that a sentence names.
 _NAMED = 4
 
 
 def assumptions_of(
-    datacenter: Datacenter, basis: Basis, rates: Sequence[FailureRate]
+    datacenter: Datacenter, basis: Basis, rates: Sequence[FailureRate], *, operator: bool = False
 ) -> tuple[str, ...]:
-    """Return the period of the forecast, and what it takes for granted."""
+    """Return the period of the forecast, and what it takes for granted, also of an ``operator``
+    if some service can depend on one.
+    """
     return (
         "Downtime is for an average year, starting from the initial placement of the VMs. Its "
         "range is a 90 % confidence interval, which reflects the uncertainty of the failure rates.",
         f"The {timers_of(datacenter)}.",
         *_services(datacenter, basis),
         *_rates(rates),
+        *([_operator(rates)] if operator else []),
         *_single_parts(datacenter),
         "Not counted: three failures at once, planned work, defects in the software of services, "
         "and the loss of a site.",
@@ -44,6 +49,19 @@ def _services(datacenter: Datacenter, basis: Basis) -> Iterator[str]:
     served = set(vms_of(datacenter.services))
     if others := sum(vm.lasting and vm.spec.name not in served for vm in datacenter.vms):
         yield f"Not judged: {format_count(others, 'running VM')} outside any service."
+
+
+def _operator(rates: Sequence[FailureRate]) -> str:
+    guests = (
+        f", and typically {format_duration(float(round(rate.repair_s)))} to reboot a faulty guest"
+        for rate in rates
+        if rate.failure == "VM hangs" and rate.source
+    )
+    return (
+        f"An operator is assumed to need {format_duration(OPERATOR_S)} after a repair to start the "
+        f"VMs that stay off{next(guests, '')}. That counts as downtime; since nothing ensures "
+        "it, no objective that depends on it counts as met."
+    )
 
 
 def _rates(rates: Sequence[FailureRate]) -> Iterator[str]:

@@ -99,9 +99,9 @@ def costs_of(
             boots_s = np.full(REPAIRS, _boot_s(datacenter, failure.part.name))
             found[service] = _costs(harm, boots_s, math.inf, shift)
         elif failure.kind is FaultKind.GUEST_HANG:
-            # No trial repairs it, so its time after the repair is only the length of the run.
+            # Its repair is the arrival of the operator, for which no trial waits.
             after_s = min(harm.after_s, _REBOOT_S + _boot_s(datacenter, failure.part.name))
-            helped = replace(harm, after_s=after_s)
+            helped = replace(harm, after_s=after_s, stay_down=False)
             found[service] = _costs(helped, np.full(REPAIRS, repair_s), heals_within_s, shift)
         elif harm.resets:
             found[service] = _with_resets(
@@ -146,7 +146,9 @@ def _costs(harm: Harm, repair_s: Floats, heals_within_s: float, shift: Shift) ->
     lost_s = np.maximum(harm.lost_s + shift.lost_s[which], 0.0)
     lost_s *= np.where(repair_s < heals_within_s, _shares(harm, repair_s), 1.0)
     until_s = np.maximum(lost_s + stuck * (repair_s - harm.lasted_s), 0.0)
-    return np.asarray(until_s + harm.after_s * ((stuck > 0.0) & (until_s > 0.0)))
+    # VMs that have not lost their host need no operator.
+    is_spared = harm.stay_down & (repair_s < heals_within_s) & math.isfinite(heals_within_s)
+    return np.asarray(until_s + harm.after_s * ((stuck > 0.0) & (until_s > 0.0) & ~is_spared))
 
 
 def _shares(harm: Harm, repair_s: Floats) -> Floats:

@@ -11,6 +11,7 @@ from cluster.rpc.v1 import vrm_pb2
 from cluster.simulated.runs.changes import AddedFault, Change, SentRequest, in_order
 from cluster.tools.survey.causes import mean_repair_s
 from cluster.tools.survey.failures import Failure, failures_of
+from cluster.tools.survey.harm import OPERATOR_S
 from cluster.tools.survey.outlook import Outlook
 from cluster.tools.survey.rates import YEAR_S, Rate, rates_of
 from fusion.availability.services.spec import vms_of
@@ -83,9 +84,8 @@ def changes_of(
 ) -> tuple[Change, ...]:
     """Return the faults of a year that begins at ``from_s``, and the orders of its operator.
 
-    The forecast counts the time until a repair, so an operator helps VMs that nothing else would
-    start: a faulty guest at its repair, and those without high availability ``restart_s`` later,
-    when their host is up.
+    As the forecast assumes, an operator helps VMs that nothing else would start: a faulty guest at
+    its repair, and those without high availability ``OPERATOR_S`` after all others have restarted.
     """
     parties, specs = Parties.of(datacenter), {vm.spec.name: vm.spec for vm in datacenter.vms}
     with_ha = {cluster.name for cluster in datacenter.clusters if cluster.ha}
@@ -106,7 +106,7 @@ def changes_of(
                 order(fault.at_s + max(each.repair_s, restart_s), method, vm)
         else:
             for vm in unprotected:
-                order(fault.ends_s + restart_s, "StartVm", vm)
+                order(fault.ends_s + restart_s + OPERATOR_S, "StartVm", vm)
     return in_order(changes)
 
 

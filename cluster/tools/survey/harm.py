@@ -20,6 +20,9 @@ _WAITS = re.compile(r"VM (?P<vm>\S+) \(.*?\) waits for a host: (?P<why>.*)")
 #: Beginning of the first failure.
 FIRST_S = 2.0
 
+#: Assumed time after a repair until an operator starts the VMs that nothing else starts.
+OPERATOR_S = 1_800.0
+
 
 class Method(IntEnum):
     """Way in which a case is tried; each takes the shortcuts of the one before it, too."""
@@ -82,7 +85,8 @@ class Harm:
     ``lost_s`` is lost until a repair ``lasted_s`` after the last failure, and ``after_s`` after it.
     ``stuck`` is the share of users without an answer just before the repair: these wait for it,
     however long it takes, because of the group ``waits_for``. If some ``stay_down``, the repair
-    does not help them. ``resets``: a watchdog has reset a host.
+    does not help them, and ``after_s`` includes their wait for an operator. ``resets``: a watchdog
+    has reset a host.
     """
 
     lost_s: float
@@ -99,7 +103,8 @@ class Harm:
     def of(outage: Outage, case: Case, *, resets: bool = False) -> Harm:
         repair_s = case.repair_s
         stuck = outage.within(repair_s - 2.0, repair_s - 1.0)
-        after_s = outage.within(repair_s, case.end_s) if stuck else 0.0
+        left = outage.within(case.end_s - 2.0, case.end_s - 1.0) if stuck else 0.0
+        after_s = outage.within(repair_s, case.end_s) + left * OPERATOR_S if stuck else 0.0
         # As if the failures had lasted for the whole time, so that harms can be compared.
         lost_s = outage.within(0.0, repair_s) + stuck * (case.restart_s - case.lasts_s)
         last = (each.reason for each in outage.steps if each.from_s <= repair_s - 1.5 < each.to_s)
@@ -118,7 +123,7 @@ class Harm:
             steps,
             case.restart_s,
             waits_for,
-            stay_down=bool(stuck and outage.within(case.end_s - 2.0, case.end_s - 1.0)),
+            stay_down=bool(left),
             resets=resets,
         )
 

@@ -59,11 +59,18 @@ class Sort(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Reason:
-    """Reason why a service is down. Reasons of one ``sort`` ``about`` the same have one remedy."""
+    """Reason why a service is down. Reasons of one ``sort`` ``about`` the same have one remedy.
+
+    A lost quorum lacks the votes of the hosts ``lost``. With ``autostart``, that key would bring
+    back a VM that stays off. If it ``needs_ha``, the usual remedy helps only together with that.
+    """
 
     sort: Sort
     about: str
     text: str
+    lost: frozenset[str] = frozenset()
+    autostart: bool = False
+    needs_ha: bool = False
 
 
 class Reasons:
@@ -91,9 +98,10 @@ class Reasons:
             return Reason(Sort.OTHER, service, "acknowledged data is missing afterwards")
         if group.service:
             needed = self.of(result, group.service)
-            return Reason(needed.sort, needed.about, f"needs {group.service}: {needed.text}")
+            return replace(needed, text=f"needs {group.service}: {needed.text}")
         if harm.stuck:
-            return self._stuck(result, group)
+            reason = self._stuck(result, group)
+            return self._left_off(result, group, reason) if harm.stay_down else reason
         return self._slow(result, group)
 
     # Services that wait for the repair
@@ -120,7 +128,17 @@ class Reasons:
         text = f"{gathered}; {reason.text}"
         if reason.sort in (Sort.NO_ROOM, Sort.PRIORITY):
             return Reason(Sort.TOGETHER, str(group), text)
-        return Reason(reason.sort, reason.about, text)
+        return replace(reason, text=text)
+
+    def _left_off(self, result: Result, group: ServiceGroup, reason: Reason) -> Reason:
+        """Return ``reason`` with that for which VMs stay off although their hosts boot."""
+        booted = self._dead(result) | result.quorum.reset
+        specs = [self._specs[vm] for vm in group.vms if self._placement.get(vm) in booted]
+        specs = [each for each in specs if not self._has_ha(each.name)]
+        if specs and all(each.autostart for each in specs):
+            names = format_names([each.name for each in specs], _NAMED)
+            return replace(reason, text=f"{reason.text}; autostart then finds no room for {names}")
+        return replace(reason, autostart=bool(specs))
 
     def _why_silent(self, result: Result, vm: str) -> Reason:
         """Return why ``vm`` does not answer before the repair."""
@@ -135,7 +153,7 @@ class Reasons:
             return Reason(Sort.UNREACHABLE, vm, text)
         if racks := [each.part for each in failures if self._stops_cluster(each, cluster.name)]:
             text = f"all hosts of cluster {cluster.name} are in {racks[0]}"
-            return Reason(Sort.ONE_RACK, racks[0].name, text)
+            return Reason(Sort.ONE_RACK, racks[0].name, text, needs_ha=not self._has_ha(vm))
         if reason := self._side_effect(result, vm, recovery.to_host if recovery and ran else host):
             return reason
         if vm in result.waits:
@@ -174,19 +192,28 @@ class Reasons:
         lost = lost_voters(self._datacenter, (each for _, each in result.case.failures))
         return list(without_quorum(self._datacenter, lost))
 
+    def _has_ha(self, vm: str) -> bool:
+        return self._specs[vm].ha and self._clusters[self._specs[vm].cluster].ha
+
+    def _no_quorum(self, result: Result, cluster: str) -> Reason:
+        lost = lost_voters(self._datacenter, (each for _, each in result.case.failures))
+        text = str(result.quorum) or f"cluster {cluster} loses its quorum"
+        return Reason(Sort.NO_QUORUM, cluster, text, frozenset(lost))
+
     def _side_effect(self, result: Result, vm: str, host: str) -> Reason | None:
         """Return the reason if ``vm`` on ``host`` is down for lack of votes or of management."""
         spec, failures = self._specs[vm], [failure for _, failure in result.case.failures]
-        is_protected, is_reset = (
-            spec.ha and self._clusters[spec.cluster].ha,
-            host in result.quorum.reset,
-        )
+        is_protected, is_reset = self._has_ha(vm), host in result.quorum.reset
         if failures[0].part.role == NETWORK:
             text = str(result.quorum) or "all hosts are isolated, and stop their VMs"
             return Reason(Sort.NETWORK, "", text)
         has_failed = host in lost_voters(self._datacenter, failures)
         if spec.cluster in self.without_quorum(result) and (has_failed or is_reset):
-            return _no_quorum(result, spec.cluster)
+            reason = self._no_quorum(result, spec.cluster)
+            if has_failed and not is_protected:  # votes alone would not bring it back
+                text = f"{reason.text}; besides, high availability is off for {vm}"
+                return replace(reason, text=text, needs_ha=True)
+            return reason
         if is_reset and failures[0].part.role in ("uplink", "switch"):
             sort = Sort.UPLINK if failures[0].part.role == "uplink" else Sort.SWITCH
             return Reason(sort, failures[0].part.name * (sort is Sort.SWITCH), str(result.quorum))
@@ -221,6 +248,7 @@ class Reasons:
         """Return the reason if ``failure`` silences ``vm`` where it is."""
         part, spec, cluster = failure.part, self._specs[vm], self._clusters[self._specs[vm].cluster]
         hit = self._outlook.carries(failure, vm, self._placement)
+        also = "" if self._has_ha(vm) else ", and high availability is off"
         match failure.kind:
             case FaultKind.ARRAY_CRASH if hit:
                 return Reason(
@@ -239,14 +267,14 @@ class Reasons:
                 return Reason(
                     Sort.NO_HOST, vm, f"no other host may run {vm}: it is pinned to {host}"
                 )
-            case FaultKind.PARTITION if part.name == host and not (cluster.ha and spec.ha):
-                return None  # no response of the cluster would restart it
             case FaultKind.PARTITION if part.name == host and failure.cuts_storage:
                 if cluster.storage_fault is StorageFault.WAIT:
-                    text = f"{vm} is not restarted elsewhere: storage_fault is wait"
-                    return Reason(Sort.STORAGE_FAULT, cluster.name, text)
+                    text = f"{vm} is not restarted elsewhere: storage_fault is wait{also}"
+                    return Reason(Sort.STORAGE_FAULT, cluster.name, text, needs_ha=bool(also))
             case FaultKind.PARTITION if part.name == host:
                 stops = cluster.isolation_response is IsolationResponse.STOP
+                if also and (stops or cluster.quorum):
+                    return None  # with HA, it would restart
                 how = (
                     "stopped, and not restarted elsewhere"
                     if stops
@@ -255,7 +283,7 @@ class Reasons:
                 text = (
                     f"{vm} {'is ' * stops}{how}: isolation_response is {cluster.isolation_response}"
                 )
-                return Reason(Sort.ISOLATION, cluster.name, text)
+                return Reason(Sort.ISOLATION, cluster.name, text + also, needs_ha=bool(also))
             case FaultKind.UPLINK_DOWN if part.name.rpartition(".")[0] == host:
                 text = f"{host}, which runs {vm}, has no other uplink"
                 return Reason(Sort.UPLINK, "", text)
@@ -353,7 +381,7 @@ class Reasons:
         # The outage ends with this one; those that return later cost nothing.
         awaited = sorted(restarted.values(), key=ended_s)[:missing][-1]
         if (cluster := self._specs[awaited.vm].cluster) in self.without_quorum(result):
-            return _no_quorum(result, cluster)
+            return self._no_quorum(result, cluster)
         phases = dict(awaited.phases)
         queued_s = phases.get("queue", 0.0) + phases.get("place", 0.0)
         managing = any(each.vm in self._manager.vms[:1] for each in result.recoveries)
@@ -414,11 +442,6 @@ class Reasons:
 
 def _group(service: ServiceSpec, text: str) -> ServiceGroup | None:
     return next((group for group in service.groups if str(group) == text), None)
-
-
-def _no_quorum(result: Result, cluster: str) -> Reason:
-    text = str(result.quorum) or f"cluster {cluster} loses its quorum"
-    return Reason(Sort.NO_QUORUM, cluster, text)
 
 
 def _no_second(vm: str) -> str:

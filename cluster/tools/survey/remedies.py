@@ -44,6 +44,9 @@ REMEDIES: Mapping[Sort, str] = {
     Sort.NO_VRM: "shorten the repair of the VRM, or add a VM on another host",
 }
 
+#: It prevents the failure, so it also helps VMs that nothing would restart.
+_SECOND_PATH = "give each host a second path"
+
 #: Remedies in place of settings that a platform lacks, or has under another name.
 _OF_PLATFORMS: Mapping[str, Mapping[Sort, str]] = {
     "proxmox": {
@@ -51,8 +54,8 @@ _OF_PLATFORMS: Mapping[str, Mapping[Sort, str]] = {
         Sort.NO_ROOM: "add memory or a host",
         Sort.PRIORITY: "add memory or a host",
         Sort.QUEUE: "spread the VMs over more hosts",
-        Sort.STORAGE_FAULT: "give each host a second path to its storage",
-        Sort.ISOLATION: "give each host a second path to its networks",
+        Sort.STORAGE_FAULT: f"{_SECOND_PATH} to its storage",
+        Sort.ISOLATION: f"{_SECOND_PATH} to its networks",
         Sort.GUEST: "give the VM a watchdog device (on_guest_fault: restart)",
     },
     "vsphere": {
@@ -62,14 +65,16 @@ _OF_PLATFORMS: Mapping[str, Mapping[Sort, str]] = {
 }
 
 
-def remedy_for(reason: Reason, datacenter: Datacenter, *, stays_down: bool) -> str:
-    """Return what helps against ``reason``. If a service ``stays_down``, the repair does not."""
-    sort, voting = reason.sort, {each.name for each in datacenter.clusters if each.quorum}
-    if sort is Sort.NO_QUORUM:
-        return more_votes(datacenter, reason.about)
+def remedy_for(reason: Reason, datacenter: Datacenter) -> str:
+    """Return what helps against ``reason``."""
+    sort = reason.sort
     if sort is Sort.NO_VRM and reason.about == "VRM" and datacenter.platform == "fusioncompute":
         return "switch host autonomy on (vrm: {needed_for_ha: false})"
     remedy = _OF_PLATFORMS.get(datacenter.platform, {}).get(sort) or REMEDIES.get(sort, "")
-    if sort in (Sort.HA, Sort.WATCHDOG) and voting and stays_down:
+    if sort is Sort.NO_QUORUM:
+        remedy = more_votes(datacenter, reason.about, reason.lost)
+    if reason.needs_ha and not remedy.startswith(_SECOND_PATH):
+        return f"{remedy}; VMs also need high availability (ha: true)"
+    if sort in (Sort.HA, Sort.WATCHDOG) and reason.autostart:
         return f"{remedy}; with autostart, a VM at least returns with its host"
     return remedy

@@ -17,6 +17,7 @@ from cluster.tools.survey.rates import YEAR_S
 from cluster.tools.survey.reasons import Reason, Reasons
 from cluster.tools.survey.remedies import remedy_for
 from cluster.tools.survey.services import Basis
+from cluster.tools.survey.side_effects import lost_voters
 from cluster.tools.survey.sources import FailureRate, sources_of
 from cluster.tools.survey.survey import Finding, Survey
 from cluster.tools.survey.verification import Verification
@@ -203,6 +204,7 @@ def _result(
     datacenter = survey.run.datacenter
     rates = tuple(sources_of(datacenter, survey.failures))
     methods = [each.method for each in survey.run.known.values()]
+    down = staying_down(survey)
     return SurveyResult(
         datacenter=datacenter.name,
         failures=len(survey.failures),
@@ -212,12 +214,12 @@ def _result(
         pairs_tried=survey.pairs_tried,
         complete=survey.complete,
         runs_with_lost_data=sum(each.lost_entries > 0 for each in survey.run.known.values()),
-        services=tuple(sorted(_years(survey, causes), key=_rank)),
+        services=tuple(sorted(_years(survey, causes, down), key=_rank)),
         weak_spots=tuple(_spot(survey, number, each) for number, each in enumerate(spots, 1)),
         singles=tuple(_singles(survey)),
         rates=rates,
         services_from=basis,
-        assumptions=assumptions_of(datacenter, basis, rates),
+        assumptions=assumptions_of(datacenter, basis, rates, operator=bool(down)),
         quick_runs=len(methods) - methods.count(Method.EXACT),
         packed_runs=methods.count(Method.PACKED),
         refuted_runs=len(survey.run.refuted),
@@ -262,12 +264,14 @@ def _rank(service: ServiceYear) -> tuple[int, float]:
     return list(Verdict).index(service.verdict), -service.expected_s / allowed_s
 
 
-def _years(survey: Survey, causes: Sequence[Cause]) -> Iterator[ServiceYear]:
-    """Yield the forecast of each service."""
+def _years(
+    survey: Survey, causes: Sequence[Cause], down: Mapping[str, str]
+) -> Iterator[ServiceYear]:
+    """Yield the forecast of each service; those that can stay ``down`` have the reason."""
     own: dict[str, list[Cause]] = {service.name: [] for service in survey.run.services}
     for cause in causes:
         own[cause.service].append(cause)
-    complete, down, untried_s = survey.complete, staying_down(survey), untried_pairs_s(survey)
+    complete, untried_s = survey.complete, untried_pairs_s(survey)
     for service in survey.run.services:
         year, at_least = year_of(service.name, own[service.name]), down.get(service.name, "")
         spare_s = (1.0 - service.objective) * YEAR_S - year.high_s
@@ -347,7 +351,8 @@ def _singles(survey: Survey) -> list[SingleFailure]:
                 Loss(each.name, each.lost_s, each.until_repair, each.after_repair)
                 for each in _effects(result.harms, {}, datacenter)
             )
-            votes = (more_votes(datacenter, each) for each in reasons.without_quorum(result))
+            lost = lost_voters(datacenter, group[:1])
+            votes = (more_votes(datacenter, each, lost) for each in reasons.without_quorum(result))
             cause, remedy = reasons.cause_of(result), next(votes, "")
             found.append(
                 SingleFailure(str(group[0]), len(group), effects, result.problem, cause, remedy)
@@ -376,7 +381,7 @@ def _effects(
                     why=reason.text,
                     sort=reason.sort,
                     about=reason.about,
-                    remedy=remedy_for(reason, datacenter, stays_down=harm.stay_down),
+                    remedy=remedy_for(reason, datacenter),
                 )
             found.append(effect)
     return tuple(sorted(found, key=lambda each: (-each.until_repair, -each.lost_s)))

@@ -16,6 +16,7 @@ from cluster.tools.survey.drawn_failures import (
     draw_failures,
     failures_a_year,
 )
+from cluster.tools.survey.harm import OPERATOR_S
 from cluster.tools.survey.rates import HOUR_S, MINUTE_S, YEAR_S
 from cluster.tools.survey.trials import watched
 from fusion.errors import Refused
@@ -121,7 +122,7 @@ def simulate_year(
     datacenter = replace(watched(datacenter), faults=None)
     request = RunRequest(
         datacenter,
-        START_S + lasts_s + 3 * restart_s,  # outages end after the last repair
+        START_S + lasts_s + 3 * restart_s + OPERATOR_S,  # outages end after the last repair
         changes=changes_of(datacenter, drawn, START_S, restart_s),
         is_cut_off=True,
         skips_quiet=True,

@@ -274,7 +274,8 @@ class Survey:
             packed = result.method is Method.PACKED
             if packed and harm.lost_s and not stuck and abs(more_s - MORE_S) < close_s:
                 self.close.append(Finding(result, service, pair.equal, more_s, self.tried))
-            if stuck or more_s > MORE_S or result.lost_entries or result.problem:
+            stays = harm.stay_down and not any(harms[service].stay_down for harms, _ in alone)
+            if stuck or stays or more_s > MORE_S or result.lost_entries or result.problem:
                 self.findings.append(Finding(result, service, pair.equal, more_s, self.tried))
                 base_s = max(more_s - stuck * harm.lasted_s, 0.0) + harm.after_s
                 more[service] = Harm(base_s, stuck, 0.0, harm.reason, stay_down=harm.stay_down)

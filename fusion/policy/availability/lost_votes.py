@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
+from dataclasses import replace
 
+from fusion.base.names import format_names
 from fusion.policy.availability.quorum import least_hosts
 from fusion.spec import ClusterSpec, Datacenter, Quorum
 
 #: Name of this limit beside those of resources.
 QUORUM = "quorum"
+
+#: Number of hosts that advice names.
+_NAMED = 5
 
 
 def fewest_voters(cluster: ClusterSpec, losses: int) -> int:
@@ -31,13 +36,6 @@ def without_quorum(datacenter: Datacenter, lost: Collection[str]) -> dict[str, l
     return found
 
 
-def more_votes(datacenter: Datacenter, name: str) -> str:
-    """Return advice on how a cluster keeps its quorum after the loss of one more host."""
-    on = [host.start for host in datacenter.hosts if host.cluster == name]
-    quorum = next(each.quorum for each in datacenter.clusters if each.name == name)
-    return _advice(quorum or Quorum(), len(on), sum(on))
-
-
 def quorum_warning(name: str, quorum: Quorum | None, hosts: int, on: int) -> str:
     """Return a warning if a cluster has no quorum with the hosts that are ``on``, or loses it with
     any one of them. It is empty otherwise, and if no other host could lose it.
@@ -55,16 +53,58 @@ def quorum_warning(name: str, quorum: Quorum | None, hosts: int, on: int) -> str
         if on > 1
         else "the arbiter: its host then resets if it has"
     )
-    advice = _advice(quorum, hosts, on)
+    advice = _advice(quorum.arbiter, hosts, on - 1, hosts - on)
     return f"{has}, and loses its quorum with {loss} VMs with HA, and nothing restarts; {advice}"
 
 
-def _advice(quorum: Quorum, hosts: int, on: int) -> str:
-    if on < hosts:
-        return "add a vote: power on the hosts that are off, since their votes are missing"
-    arbiter = quorum.arbiter
-    # A further vote raises the majority of an odd number.
-    if (hosts + arbiter) % 2:
-        how = "two more hosts" if arbiter else "a host and an arbiter (quorum: {arbiter: true})"
-        return f"add two votes: {how}"
-    return f"add a vote: another host{'' if arbiter else ', or quorum: {arbiter: true}'}"
+def missing_quorums(datacenter: Datacenter, off: Collection[str]) -> str:
+    """Return a message on the clusters that begin without a quorum since hosts are ``off``."""
+    hosts = tuple(replace(host, start=host.name not in off) for host in datacenter.hosts)
+    now = replace(datacenter, hosts=hosts)
+    return "; ".join(
+        f"cluster {name} has no quorum, so its VMs cannot start or stay up; "
+        f"{more_votes(now, name, ())}"
+        for name in without_quorum(now, ())
+    )
+
+
+def more_votes(datacenter: Datacenter, name: str, lost: Collection[str]) -> str:
+    """Return advice on how a cluster keeps its quorum without the hosts ``lost``.
+
+    A host that does not ``start`` may be off, or only cut off.
+    """
+    hosts = [host for host in datacenter.hosts if host.cluster == name]
+    arbiter = any(it.quorum.arbiter for it in datacenter.clusters if it.name == name and it.quorum)
+    others = [host for host in hosts if host.name not in lost]
+    absent = [host.name for host in others if not host.start]
+    racks = {host.rack for host in hosts if host.name in lost}
+    is_rack = len(racks) == 1 and len(hosts) - len(others) > 1
+    is_rack = is_rack and not any(host.rack in racks for host in others)
+    where = f" outside rack {min(racks)}" if is_rack else ""
+    return _advice(
+        arbiter, len(hosts), len(others) - len(absent), len(absent), names=absent, where=where
+    )
+
+
+def _advice(
+    arbiter: bool, hosts: int, left: int, absent: int, *, names: Sequence[str] = (), where: str = ""
+) -> str:
+    """Return how ``left`` of ``hosts`` get a majority, if ``absent`` ones can return."""
+    # A new vote also raises the total, so one that returns is worth two new ones.
+    new = max(hosts + arbiter - 2 * (left + arbiter) + 1, 1)
+    returning = min(absent, (new + 1) // 2)
+    new = max(new - 2 * returning, 0)
+    steps = []
+    if returning:
+        some = "a host that is off" if returning == 1 else f"{returning} hosts that are off"
+        steps.append(
+            f"bring {format_names(names[:returning], _NAMED) or some} back into the cluster"
+        )
+    if new:
+        how = ("another host" if new == 1 else f"{new} more hosts") + where
+        if not arbiter:
+            fewer = f"{new - 1} of them and " if new > 1 else ""
+            how += f", or {fewer}quorum: {{arbiter: true}}"
+        steps.append(f"add {how}" if returning else how)
+    count = returning + new
+    return f"add {'a vote' if count == 1 else f'{count} votes'}: {', and '.join(steps)}"

@@ -129,3 +129,69 @@ def test_a_forecast_follows_autostart(tmp_path: Path) -> None:
     with Datacenter.simulate(design(tmp_path, 3, QUORUM)) as dc:
         found = dc.forecast("host_hang", "h2")
     assert [(vm.restarts_on, vm.why_down) for vm in found.vms if vm.vm == "own"] == [("h2", None)]
+
+
+@pytest.mark.parametrize(("response", "verdict"), [("leave", "uncertain"), ("restart", "met")])
+def test_no_objective_is_met_that_needs_an_operator(
+    tmp_path: Path, response: str, verdict: str
+) -> None:
+    vms = [{"name": "vm", "vcpus": 1, "memory": "1GiB", "boot": "1s", "on_guest_fault": response}]
+    services = [{"name": "app", "needs": [{"all": "vm"}], "objective": "90%"}]
+    file = design(tmp_path, 1, {}, vms=vms, services=services)
+    result = result_alone(survey_one, file, "VM vm hangs")
+    assert result.services[0].verdict == verdict
+    assert any("An operator" in each for each in result.assumptions) == (response == "leave")
+
+
+@pytest.mark.parametrize("autostart", [False, True])
+def test_the_wait_for_an_operator_counts(tmp_path: Path, autostart: bool) -> None:
+    vms = [{"name": "vm", "vcpus": 1, "memory": "1GiB", "ha": False, "autostart": autostart}]
+    rates = {"host_crash": {"after": "365d", "lasts": "10m"}}
+    file = design(tmp_path, 1, {}, vms=vms, failure_rates=rates)
+    result = result_alone(survey_one, file, "host h1 dies")
+    [cause] = result.services[0].causes
+    assert cause.seconds / cause.a_year == pytest.approx(600 + 1800 * (not autostart), abs=60)
+    assert ("autostart" in result.weak_spots[0].services[0].remedy) == (not autostart)
+
+
+@pytest.mark.parametrize(("memory", "is_safe"), [("4GiB", True), ("8GiB", False)])
+def test_failovers_can_take_the_room_of_autostart(
+    tmp_path: Path, memory: str, is_safe: bool
+) -> None:
+    vms = [
+        {"name": "vm", "initial_host": "h1", "memory": memory, "vcpus": 1},
+        {"name": "own", "initial_host": "h2", "memory": "8GiB", "vcpus": 1},
+    ]
+    vms[1] |= {"ha": False, "autostart": True}
+    hosts = [{"name": "h{}", "count": 2, "cores": 8, "memory": "14GiB", "dom0": "none"}]
+    file = design(tmp_path, 2, {}, vms=vms)
+    file.write_text(yaml.safe_dump(yaml.safe_load(file.read_text()) | {"hosts": hosts}))
+    [own] = (
+        it for it in result_alone(survey_one, file, "host h2 dies").services if it.name == "own"
+    )
+    assert ("take the room" not in own.at_least) == is_safe
+    with Datacenter.simulate(file) as dc:
+        crash = dc.fault("host_crash", "h2")
+        dc.fault("host_crash", "h1")
+        dc.run(20)
+        crash.heal()
+        dc.run(30)
+        assert (dc.vms["own"].state == "running") == is_safe
+
+
+@pytest.mark.parametrize(
+    ("cluster", "failure", "sort", "needs_ha"),
+    [
+        ({}, "host h2 loses storage", "storage fault", True),
+        ({"storage_fault": "restart"}, "host h2 loses storage", "ha", False),
+        ({}, "host h2 is isolated", "isolation", True),
+        (QUORUM, "host h2 dies", "no quorum", True),
+        (QUORUM, "host h1 dies", "no quorum", False),
+    ],
+)
+def test_a_remedy_names_all_that_a_vm_without_ha_lacks(
+    tmp_path: Path, cluster: Any, failure: str, sort: str, needs_ha: bool
+) -> None:
+    result = result_alone(survey_one, design(tmp_path, 2, cluster), failure)
+    [own] = (it for spot in result.weak_spots for it in spot.services if it.name == "own")
+    assert (own.sort, "also need high availability" in own.remedy) == (sort, needs_ha)

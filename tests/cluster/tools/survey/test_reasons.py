@@ -163,15 +163,14 @@ def test_the_vm_whose_return_ends_the_outage_is_explained(
 
 
 @pytest.mark.parametrize("failure", ["host h1 is isolated", "host h1 loses storage"])
-@pytest.mark.parametrize(
-    ("change", "sort"), [({"pinned_to": "h1"}, Sort.NO_HOST), ({"ha": False}, Sort.HA)]
-)
-def test_no_response_of_the_cluster_is_blamed_for_a_vm_that_cannot_leave(
-    datacenter: Datacenter, failure: str, change: dict, sort: Sort
+@pytest.mark.parametrize("change", [{"pinned_to": "h1"}, {"ha": False}])
+def test_no_response_of_the_cluster_alone_is_blamed_for_a_vm_that_cannot_leave(
+    datacenter: Datacenter, failure: str, change: dict
 ) -> None:
     db, *others = datacenter.vms
     bound = replace(datacenter, vms=(replace(db, spec=replace(db.spec, **change)), *others))
-    assert reason(bound, "data", "all db", failure).sort is sort
+    found = reason(bound, "data", "all db", failure)
+    assert (found.sort is Sort.NO_HOST, found.needs_ha) == ("pinned_to" in change, "ha" in change)
 
 
 def test_each_known_sort_of_weakness_has_a_remedy() -> None:

@@ -19,6 +19,7 @@ from cluster.tools.survey import simulated_years
 from cluster.tools.survey.causes import Cause
 from cluster.tools.survey.drawn_failures import DrawnFailure, changes_of, draw_failures
 from cluster.tools.survey.failures import failures_of
+from cluster.tools.survey.harm import OPERATOR_S
 from cluster.tools.survey.rates import DEFAULTS, HOUR_S, YEAR_S, rates_of
 from cluster.tools.survey.simulated_years import SimulatedYear, Years, simulate_year
 from cluster.tools.survey.sources import name_of
@@ -116,7 +117,8 @@ def test_an_operator_helps_after_the_repair(tmp_path: Path, words: str, service:
     ]
     drawn = DrawnFailure(failure, rates_of(datacenter, failure)[0], HOUR_S, 2 * HOUR_S)
     year = simulate_year(datacenter, [drawn], YEAR_S, 60.0)
-    assert 2 * HOUR_S - 1.0 < year.lost_s[service] < 2 * HOUR_S + 90.0, year.problem
+    waits_s = 2 * HOUR_S + OPERATOR_S * words.startswith("host")
+    assert waits_s - 1.0 < year.lost_s[service] < waits_s + 90.0, year.problem
 
 
 @pytest.mark.parametrize(
