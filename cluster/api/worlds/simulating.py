@@ -20,6 +20,7 @@ from cluster.runtime.embedding import embedded
 from cluster.runtime.policies.loading import all_sources
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.hosts.states import HostState
+from fusion.policy.availability.lost_votes import missing_quorums
 from fusion.programs.published import Published
 from fusion.units import format_duration
 from fusion.vms.states import VmState
@@ -27,6 +28,8 @@ from fusion.vms.states import VmState
 _LOOK_S = 0.25
 #: Emulated time after which a step of a launch is given up.
 _DONE_WITHIN_S = 3600.0
+#: Time that the start of a VM may need beside its boot.
+_START_S = 30.0
 #: Kinds of the tasks that start the VMs of a file, and those of a saved state.
 _STARTING = ("vm.deploy", "datacenter.resume")
 #: States of hosts that have started. An exported state can have hosts in maintenance.
@@ -100,7 +103,10 @@ def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
     for site in world.sites:
         name = "" if site is world else site.datacenter.name
         for step, look in _LOOKS.items():
-            until_s = simulation.now() + _DONE_WITHIN_S
+            with simulation.turn():
+                no_quorum = _missing_quorums(site) if step is LaunchStep.VMS else ""
+            unfinished.append(no_quorum)
+            until_s = simulation.now() + (_start_s(site) if no_quorum else _DONE_WITHIN_S)
             while True:
                 with simulation.turn():
                     facts = site.vrm_facts
@@ -109,7 +115,7 @@ def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
                 if is_over:
                     break
                 if simulation.now() >= until_s:
-                    unfinished.append(_time_limit_text(site, step, done, of))
+                    unfinished.append("" if no_quorum else _time_limit_text(site, step, done, of))
                     break
                 simulation.run(_LOOK_S)
     silent = _wait_for_services(simulation) if world.datacenter.services else ""
@@ -118,6 +124,17 @@ def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
     yield LaunchProgress(
         LaunchStep.UP, 1, 1, "; ".join(filter(None, (*unfinished, *failures, silent)))
     )
+
+
+def _missing_quorums(site: SimulatedWorld) -> str:
+    hosts = site.vrm_facts.hosts() if site.vrm_facts is not None else ()
+    off = {host.name for host in hosts if host.state is HostState.POWERED_OFF}
+    return missing_quorums(site.datacenter, off)
+
+
+def _start_s(site: SimulatedWorld) -> float:
+    """Return the time for the VMs of other clusters, while those of one wait for its quorum."""
+    return max((vm.spec.boot_s for vm in site.datacenter.vms), default=0.0) + _START_S
 
 
 def _wait_for_services(simulation: Simulation) -> str:
