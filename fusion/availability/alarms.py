@@ -520,7 +520,7 @@ ALARMS.register("datacenter.resumed", WARNING, "the last writes before a resume 
 ALARMS.register(
     "vrm.management-down",
     ERROR,
-    "management is down: operators cannot change anything, and DRS and schedules rest",
+    "management is down: operators cannot change anything, and DRS and schedules stop",
     level=Level.CRITICAL,
     cleared_by=("vrm.management-down",),
 )

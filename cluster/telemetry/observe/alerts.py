@@ -162,7 +162,7 @@ def _of_the_vrm(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
             AlertSeverity.CRITICAL,
             f"fusion_vrm_management_down{{{of}}} == 1",
             "Management of {{ $labels.datacenter }} is down",
-            "VMs keep running, but changes are refused, and DRS and schedules rest. 'fusion alarm "
+            "VMs keep running, but changes are refused, and DRS and schedules stop. 'fusion alarm "
             "list' has the reason, and says whether HA waits.",
             times.settled,
         ),

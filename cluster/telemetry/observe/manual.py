@@ -95,7 +95,7 @@ SECTIONS = {
         VrmDown="The VRM does not respond to scrapes. VMs keep running, but none is placed, "
         "migrated or restarted until it is back. A standby that reaches the witness has a minute "
         "to take over before this alert fires, and a launch has five minutes to start the VRM.",
-        ManagementDown="The VRM refuses changes, and DRS and schedules rest. With "
+        ManagementDown="The VRM refuses changes, and DRS and schedules stop. With "
         "`vrm.needed_for_ha`, restarts wait too. `fusion status` has the reason. Heal the fault, "
         "wait for the takeover, or start the VRM's VM or its host.",
         VrmRestarted="The VRM has recently restarted, and resumes operations from its store. Its "

@@ -184,7 +184,7 @@ BUSY = {"vcpus": 4, "workload": {"kind": "constant", "percent": 100}, "initial_h
     ],
     ids=["drs", "power", "scaling", "hibernation"],
 )
-def test_automation_rests_and_continues_afterwards(event, cluster, vms):
+def test_automation_stops_and_continues_afterwards(event, cluster, vms):
     with simulate("vsphere", cluster=cluster, vms=vms) as dc:
         with dc.fault("vrm_crash"):
             dc.run("100s")

@@ -87,8 +87,7 @@ class ArrayPairWatch:
     def _has_risen(self, key: str, count: int) -> bool:
         """Raise the stored counter ``key`` to ``count``; return whether it was lower."""
         store = self._core.store
-        [(known,)] = store.read("SELECT ifnull(max(value), 0) FROM meta WHERE key = ?", (key,))
-        if count <= known:
+        if count <= store.counter(key):
             return False
-        store.raise_counter(key, count - known)
+        store.set_counter(key, count)
         return True

@@ -62,8 +62,7 @@ class HighAvailability:
             for vm in self.core.inventory.vms_on(host) if vms is None else vms:
                 if vm.being_fenced:
                     continue
-                moves = self.core.migrations.active(vm) is not None or image_task(vm) is not None
-                if moves or vm.pair is not None:
+                if self.may_have_moved(vm):
                     self.lost_in_migration(vm, cause, last_seen_s)
                 elif vm.awaits_resume:
                     continue  # the resume starts it, with high availability or without
@@ -73,6 +72,11 @@ class HighAvailability:
                     self._report_unfenceable(vm, host)
         for failover in taken:
             self.core.spawn(self._carry_out(failover, cause))
+
+    def may_have_moved(self, vm: Vm) -> bool:
+        """Return whether ``vm`` may be on a destination, in its image, or on its standby."""
+        moves = self.core.migrations.active(vm) is not None or image_task(vm) is not None
+        return moves or vm.pair is not None
 
     def restart_halted(self, host: Host, vm: Vm, last_seen_s: float) -> None:
         """Restart ``vm`` if it is to run: its copy on ``host`` ended without a request."""

@@ -10,7 +10,6 @@ from cluster.roles.vrm.availability.pending_losses import why_not_restarted
 from cluster.roles.vrm.availability.storage_heartbeats import last_seen_s
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Cause
-from cluster.roles.vrm.inventory.image_orders import image_task
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from fusion.arrays import places
 from fusion.hosts.states import HostState
@@ -70,5 +69,5 @@ class KeptVms:
         """Return whether its cluster keeps VMs, and no other procedure decides where ``vm`` is."""
         if self.core.inventory.cluster(vm.spec.cluster).unprotected_vms is not UnprotectedVms.KEEP:
             return False
-        moves = self.core.migrations.active(vm) or image_task(vm) or vm.pair is not None
+        moves = self.availability.may_have_moved(vm)
         return bool(vm.spec.volumes) and not (moves or vm.failing_over or vm.awaits_resume)

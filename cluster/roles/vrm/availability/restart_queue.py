@@ -217,7 +217,7 @@ class RestartQueue:
             )
         for host, group in starts.items():
             self.core.spawn(self._start_on(host, group))
-        if without_host and self.core.hooks.management_down():  # power management rests
+        if without_host and self.core.hooks.management_down():  # power management is suspended
             without_host = [*filter(self.core.hooks.runs_vrm, without_host)]
         if without_host:
             self.core.hooks.request_hosts(without_host)

@@ -73,7 +73,7 @@ class WatchdogEvents:
         is_over = host.incarnation > entry.incarnation and bool(host.address)
         severity = Severity.INFO if is_over or host.ended >= entry.incarnation else Severity.ERROR
         with store.transaction():
-            store.raise_counter(key, entry.incarnation - store.counter(key))
+            store.set_counter(key, entry.incarnation)
             self._core.events.emit_about(host, severity, "host.watchdog-reset", text)
 
 

@@ -28,8 +28,8 @@ class ManagerVms:
         started = (vm for vm in datacenter.vms if vm.start and vm.spec.name in self.names)
         self._groups = {vm.spec.name: vm.group for vm in started}
         first = min(map(self.names.index, self._groups), default=0)
-        stored = dict(core.store.read("SELECT key, value FROM meta"))
-        self._active = ActiveVm(stored.get(_PLACE, first), stored.get(_LOST_MS, 0) / 1e3 or None)
+        stored = core.store.counter
+        self._active = ActiveVm(stored(_PLACE, first), stored(_LOST_MS) / 1e3 or None)
         self.why_down = why_down(self._manager, self._active, ())
 
     def present(self) -> list[Vm]:
@@ -79,6 +79,6 @@ class ManagerVms:
     def _store(self, active: ActiveVm) -> None:
         store, lost_ms = self._core.store, math.ceil((active.lost_s or 0.0) * 1e3)
         with store.transaction():
-            for key, value in ((_PLACE, active.place), (_LOST_MS, lost_ms)):
-                store.raise_counter(key, by=value - store.counter(key))
+            store.set_counter(_PLACE, active.place)
+            store.set_counter(_LOST_MS, lost_ms)
         self._active = active

@@ -9,7 +9,6 @@ from dataclasses import KW_ONLY, dataclass, field
 from cluster.roles.vrm.availability.build import AvailabilityParts
 from cluster.roles.vrm.availability.host_power import RETURN_INTERVALS
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.image_orders import image_task
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task
@@ -151,7 +150,7 @@ class DatacenterResume:
     async def _return(self, entry: _Entry, task: Task) -> None:
         """Bar the old epochs of a VM, and start it on its host if that is in use."""
         vm = entry.vm
-        while self.core.migrations.active(vm) or image_task(vm) or vm.pair is not None:
+        while self.availability.failover.may_have_moved(vm):
             await self.core.clock.sleep(self.core.interval_s)
         host = vm.host
         if host is not None:

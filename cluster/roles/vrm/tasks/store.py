@@ -112,19 +112,23 @@ class VrmStore:
     def read(self, statement: str, values: Sequence[object] = ()) -> list[tuple[Any, ...]]:
         return self._connection.execute(statement, tuple(values)).fetchall()
 
-    def counter(self, key: str) -> int:
-        """Return the value of the durable counter ``key``, 0 at first."""
+    def counter(self, key: str, at_first: int = 0) -> int:
+        """Return the value of the durable counter ``key``; ``at_first`` until one is stored."""
         if self._counters is None:
             self._counters = dict(self.read("SELECT key, value FROM meta"))
-        return self._counters.get(key, 0)
+        return self._counters.get(key, at_first)
 
     def raise_counter(self, key: str, by: int = 1) -> int:
         """Raise the durable counter ``key``, and return its new value."""
         value = self.counter(key) + by
-        assert self._counters is not None
-        self._counters[key] = value
-        self.write("INSERT OR REPLACE INTO meta VALUES (?, ?)", (key, value))
+        self.set_counter(key, value)
         return value
+
+    def set_counter(self, key: str, value: int) -> None:
+        """Store ``value`` as the durable counter ``key``."""
+        if self._counters is not None:
+            self._counters[key] = value
+        self.write("INSERT OR REPLACE INTO meta VALUES (?, ?)", (key, value))
 
     def number_objects(self, count: int = 1, *, planned: bool = False) -> int:
         """Return the last of ``count`` new numbers for VMs and volumes.
@@ -154,10 +158,10 @@ class VrmStore:
         planned, snapshot = counters.get("vm", 0), counters.get("snapshot", 0)
         objects = last_object > max(planned, counters.get(_UNPLANNED, 0))
         if objects:  # one counter for all, since planned VMs may be among the forgotten ones
-            self.raise_counter("vm", by=last_object - planned)
+            self.set_counter("vm", last_object)
             self.write("DELETE FROM meta WHERE key = ?", (_UNPLANNED,))
         if last_snapshot > snapshot:
-            self.raise_counter("snapshot", by=last_snapshot - snapshot)
+            self.set_counter("snapshot", last_snapshot)
         return objects or last_snapshot > snapshot
 
     def close(self) -> None:

@@ -36,11 +36,11 @@ class Autostart:
             self._core.spawn(self._start_all(own, host, host.incarnation))
 
     async def _start_all(self, vms: list[Vm], host: Host, incarnation: int) -> None:
-        session, store = host.session, self._core.store
+        session = host.session
         await self._lifecycle.resync.wait()
         await asyncio.gather(*(self._start(vm, host, session) for vm in vms))
         if host.session == session:  # otherwise its next registration continues this
-            store.raise_counter(_key(host), incarnation - store.counter(_key(host)))
+            self._core.store.set_counter(_key(host), incarnation)
 
     async def _start(self, vm: Vm, host: Host, session: int) -> None:
         core, refusal = self._core, ""
