@@ -79,6 +79,11 @@ class BulkFigures:
             self._rates = division, BulkRates(self._traffic.now_s, vm, vnic, *figures)
         return self._rates[1]
 
+    def forget_ports(self, vm: int) -> None:
+        """Drop the totals of the ports of ``vm``, which are replaced; no rate has to change."""
+        if self._rates is not None and vm in self._rates[1].vm:
+            self._rates = None
+
     def uplink_loads(self) -> UplinkLoads:
         """Return the bulk traffic of the uplinks of powered hosts, in columns: host, network card,
         bits sent and received per second, and the present capacity.

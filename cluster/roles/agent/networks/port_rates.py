@@ -88,6 +88,7 @@ class PortRates(NetworkPart):
         self._published: Division | None = None  # whose offers the other processes have
         self._ready_s = -math.inf  # instant from which changes can be applied
         figures = BulkFigures(context.host_group, self._traffic, self._uplinks, self._advance)
+        self._figures = figures
         #: See ``BulkFigures``.
         self.bulk_bytes, self.bulk_rates = figures.bulk_bytes, figures.bulk_rates
         self.uplink_loads, self.dom0_loads = figures.uplink_loads, figures.dom0_loads
@@ -152,6 +153,7 @@ class PortRates(NetworkPart):
         self._hogs.set_rate(vm, 0.0)
         self._hogs.stop_at(vm)
         self._ports.connect(vm, states)
+        self._figures.forget_ports(vm)
         for state in states[:1]:
             self._transfers.restore(state)
         self._note_change()
