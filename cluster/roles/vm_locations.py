@@ -117,13 +117,13 @@ class VmLocations:
         """Note that a host has a VM now, under all names that are in use for it, and ``name``.
 
         An announcement that is older than the present location is ignored. One without ports
-        leaves them as they are.
+        leaves them as they are: dynamic ports are made after the assignment, and come later.
         """
         number = location.vm_number
         before = self._announced.get(number)
-        if not self.is_current(number, location.epoch) or (
-            before and location.epoch <= before.epoch
-        ):
+        if not self.is_current(number, location.epoch):
+            return
+        if before and location.epoch <= before.epoch and (before.ports or not location.ports):
             return
         self._announced[number] = location
         names = list(self._names.get(number, ()))

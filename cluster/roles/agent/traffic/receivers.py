@@ -131,7 +131,7 @@ class RequestReceivers:
             if copy is None:
                 continue
             sender = self._context.peers.find(request.sender)
-            if sender is None or sender.epoch < sender_epoch:
+            if sender is None or sender.epoch < sender_epoch or not sender.ports:
                 outcome[row] = SENDER_UNKNOWN
                 continue
             ends = self._ends(copy, sender.ports)
