@@ -17,6 +17,7 @@ from cluster.roles.vrm.sites.seats import SeatExchange
 from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.group_start import summary
+from cluster.rpc.errors import MANAGEMENT_DOWN
 from fusion.availability.sites import RecoveryKind
 from fusion.base.names import some_of
 from fusion.errors import Refused
@@ -264,6 +265,8 @@ class SiteFailovers:
             return f"{site} does not answer"
         if other is not None and not other.number:
             return f"{site} does not have group {group.name}"
+        if group.seat.role is SiteRole.ASKING and group.other_refused == group.seat.number:
+            return f"{site} cannot release group {group.name}: {MANAGEMENT_DOWN} there"
         releases = other is not None and other == (group.seat.number, SiteRole.RELEASING, True)
         if group.seat.role is SiteRole.ASKING and releases and group.other_problem:
             return f"{site} cannot release group {group.name}: {group.other_problem}"

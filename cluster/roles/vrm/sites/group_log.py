@@ -59,6 +59,9 @@ class SiteGroup:
     ``other`` is the seat of the other site as it stated that last, with its ``other_problem``.
     ``reason`` is why the last procedure here did not succeed. The next copy is ``urgent`` after a
     change of the settings. The last failover to this site was ``ordered_s``.
+
+    ``refused`` is the number of the last request for the group that came while management was down
+    here, and ``other_refused`` is the same of the other site.
     """
 
     name: str
@@ -76,6 +79,8 @@ class SiteGroup:
     other: GroupSeat | None = None
     other_problem: str = ""
     other_ended: bool = False
+    refused: int = 0
+    other_refused: int = 0
     reason: str = ""
     changed: Broadcast = field(default_factory=Broadcast)
 

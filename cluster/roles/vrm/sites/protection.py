@@ -15,6 +15,7 @@ from cluster.roles.vrm.sites.partner import Partner, SiteSilent
 from cluster.roles.vrm.sites.replication import Replication
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.vms.program_check import check_no_program
+from cluster.rpc.errors import MANAGEMENT_DOWN
 from cluster.rpc.v1 import sites_pb2 as pb
 from fusion.availability.sites import LineSpec
 from fusion.errors import InvalidInput, Refused
@@ -85,6 +86,11 @@ class GroupProtection:
         if self.log.other is None or self.log.other.name != site:
             raise Refused(f"{self.partner.here} is not paired with {site}")
 
+    def check_managed(self) -> None:
+        """Raise ``Refused`` for an order given at the other site while management is down here."""
+        if why := self.core.hooks.management_down():
+            raise Refused(f"at {self.partner.here}, {MANAGEMENT_DOWN}: {why}")
+
     # Groups
 
     async def protect(self, request: pb.ProtectGroupRequest) -> SiteGroup:
@@ -108,7 +114,7 @@ class GroupProtection:
         )
         seat = first_seat(first=True) if group is None else group.seat
         stored = pb.StoreGroupRequest(
-            site=self.partner.here, group=name, number=seat.number, settings=settings
+            site=self.partner.here, group=name, number=seat.number, settings=settings, ordered=True
         )
         self._protecting.add(name)
         try:

@@ -110,14 +110,24 @@ class SeatExchange:
     def _learn(self, group: SiteGroup, stated: pb.NamedSeat, *, answer: bool) -> None:
         before, other = group.seat, seat_of(stated.seat)
         seat = rules.learn(before, other, first=group.first)
+        if self._refuses(before, seat):
+            seat, group.refused = before, other.number
         if answer:
             seat = rules.confirm(seat, other)
         if other.number >= before.number or answer:
             is_new, group.other, group.other_problem = group.other != other, other, stated.problem
-            group.other_ended = stated.ended
+            group.other_ended, group.other_refused = stated.ended, stated.refused
             if is_new:
                 group.changed.notify()
         self.move(group, seat)
+
+    def _refuses(self, before: GroupSeat, seat: GroupSeat) -> bool:
+        """Return whether a planned failover would begin while management is down.
+
+        For the protocol, the request is then a lost message.
+        """
+        begins = before.role is SiteRole.SERVING and seat.role is SiteRole.RELEASING
+        return begins and bool(self.core.hooks.management_down())
 
     def move(self, group: SiteGroup, seat: GroupSeat, *, by_force: bool = False) -> None:
         """Store another seat of a group with all that follows from it, and state it at once."""
@@ -177,7 +187,11 @@ def seat_message(group: SiteGroup) -> pb.GroupSeat:
 
 def named_seat(group: SiteGroup) -> pb.NamedSeat:
     return pb.NamedSeat(
-        group=group.name, seat=seat_message(group), problem=group.reason, ended=group.ended
+        group=group.name,
+        seat=seat_message(group),
+        problem=group.reason,
+        ended=group.ended,
+        refused=group.refused,
     )
 
 

@@ -158,10 +158,13 @@ class SitePeerService(SitePeerServicer):
     @unary
     async def StoreGroup(self, request: pb.StoreGroupRequest) -> pb.StoreGroupReply:
         self.protection.check_sender(request.site)
+        if request.ordered:  # otherwise it belongs to a copy, and those go on
+            self.protection.check_managed()
         return pb.StoreGroupReply(seat=seat_message(self.protection.store(request)))
 
     @unary
     async def RemoveGroup(self, request: pb.RemoveGroupRequest) -> pb.RemoveGroupReply:
         self.protection.check_sender(request.site)
+        self.protection.check_managed()
         await self.ends.remove(request)
         return pb.RemoveGroupReply()
