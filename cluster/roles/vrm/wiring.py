@@ -68,7 +68,7 @@ class Wiring:
             restarted=self._handle_host_restart,
         )
         self.liveness = compute.liveness
-        management.build(core, datacenter, compute.resync, management_faults)
+        management.build(core, datacenter, compute.resync, compute.placer, management_faults)
         live = world != "simulated"
         follows_wall_clock = live and speed is None
         speed = speed or (lambda: datacenter.speed)

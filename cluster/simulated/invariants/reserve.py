@@ -7,6 +7,7 @@ from collections.abc import Collection
 from cluster.roles.vrm.api.inspection import InventorySnapshot, VrmInspection
 from cluster.roles.vrm.inventory.records import Desired
 from cluster.rpc.enumerations import VM_STATES
+from cluster.simulated.invariants.failover_room import restoring_vrm
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.arrays import places
 from fusion.hosts.states import HostState
@@ -22,7 +23,8 @@ class ReservedCapacity(Invariant):
     the capacity that the admission control of their cluster demands.
 
     VMs that wait for a restart need capacity, too. At other instants failures may have used the
-    reserve. Spare hosts get VMs only after failures.
+    reserve. Spare hosts get VMs only after failures. An outage of management is one for the VMs in
+    which the VRM runs.
     """
 
     name = "8 (reserve)"
@@ -50,7 +52,8 @@ class ReservedCapacity(Invariant):
         if not (arrived or asleep):
             return
         restarted = {each.vm.number for each in facts.failovers() if not each.ended}
-        arrived = [vm for vm in arrived if vm not in restarted]
+        exempt = restarted | restoring_vrm(scene, facts)
+        arrived = [vm for vm in arrived if vm not in exempt]
         for cluster in self._clusters:
             for vm in arrived:
                 host = scene.names[known.vm_host_row[vm]]

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from cluster import Datacenter, FusionError, Refused, Unreachable
+from cluster import Datacenter, FusionError, Refused, TaskFailed, Unreachable
 from cluster.roles.vrm.management.switch import KIND
 from tests.support.cli_output import run_command
 from tests.support.platform_estates import between, estate, running, simulate, starts
@@ -102,6 +102,103 @@ def test_an_operator_can_undo_what_took_management_down(away, back):
             dc.vms["vm-2"].stop()
         getattr(dc.vms["vm-1"], back)()
         dc.vms["vm-2"].stop()
+
+
+def full(platform, **cluster):
+    """Return three hosts, of which each has room for two of the VMs."""
+    vms = {f"vm-{n}": {"memory": "12GiB"} for n in range(1, 4)}
+    vms |= {f"app-{n}": {"memory": "12GiB", "initial_host": f"h{n}"} for n in range(1, 4)}
+    return simulate(platform, vms=vms, vrm=ONE, cluster=cluster)
+
+
+@pytest.mark.parametrize(("away", "back"), [("stop", "start"), ("hibernate", "wake")])
+def test_the_vm_of_the_manager_returns_to_an_overfull_host(away, back):
+    with full("vsphere") as dc:
+        dc.fault("host_crash", "h3")
+        dc.run("50s")
+        getattr(dc.vms["vm-1"], away)()
+        with pytest.raises(Unreachable):
+            dc.vms["app-1"].stop()
+        getattr(dc.vms["vm-1"], back)()
+        dc.vms["app-1"].pause()
+
+
+@pytest.mark.parametrize(
+    "admission",
+    [{"policy": "slots", "tolerated_hosts": 2}, {"policy": "spare-hosts", "hosts": ["h4"]}],
+)
+def test_admission_control_does_not_keep_the_vm_of_the_manager_off(admission):
+    vms = {f"vm-{n}": {"memory": "12GiB", "initial_host": "h1"} for n in (1, 2)}
+    file = estate("vsphere", 4, cluster={"admission": admission}, vms=vms, vrm=ONE)
+    del file["vms"][2:]
+    with Datacenter.simulate(file) as dc:
+        dc.vms["vm-1"].stop()
+        for host in ("h1", "h2", "h3"):
+            dc.fault("host_crash", host)
+        dc.run("50s")
+        dc.vms["vm-1"].start()
+        dc.vms["vm-2"].pause()
+
+
+def test_other_vms_can_be_stopped_while_that_of_the_manager_has_no_room():
+    with full("vsphere", memory_overcommit={"ratio": 1, "restart_ratio": 1}) as dc:
+        dc.vms["vm-1"].stop()
+        dc.fault("host_crash", "h3")
+        dc.run("50s")
+        with pytest.raises(TaskFailed, match="memory"):
+            dc.vms["vm-1"].start()
+        with pytest.raises(Unreachable, match="stop other VMs"):
+            dc.vms["app-1"].pause()
+        dc.vms["app-1"].stop()
+        with pytest.raises(Unreachable):
+            dc.vms["app-2"].stop()
+        dc.vms["vm-1"].start()
+        dc.vms["app-2"].stop()
+
+
+def with_a_group():
+    groups = [{"name": "one", "vms": ["vm-1"], "every": "30s"}]
+    dc = simulate("vsphere", second_site={"name": "far"}, site_groups=groups)
+    dc.run("20s")
+    return dc
+
+
+def test_a_planned_failover_needs_management_at_the_site_that_serves():
+    with with_a_group() as dc:
+        group = dc.sites.groups["one"]
+        with dc.fault("vrm_crash"):
+            with pytest.raises(TaskFailed, match="management is down there"):
+                group.fail_over()
+            dc.run("5s")
+            assert "vm-1" in running(dc)
+            assert not dc.events.matching("site.role")
+        group.fail_over()
+        assert "vm-1" not in running(dc)
+
+
+def test_a_failover_by_force_needs_no_management_at_the_site_that_serves():
+    with with_a_group() as dc, dc.fault("vrm_crash"):
+        dc.sites.groups["one"].fail_over(force=True)
+        dc.wait_until(lambda: "vm-1" not in running(dc), timeout="30s", every="1s")
+
+
+def test_groups_do_not_change_while_management_is_down_at_their_copies():
+    with with_a_group() as dc:
+        dc.sites.groups["one"].fail_over()
+        dc.run("20s")
+        with dc.fault("vrm_crash"):
+            with pytest.raises(Refused, match="management is down"):
+                dc.sites.protect("one", vms=["vm-1"], every="1m", at="far")
+            with pytest.raises(TaskFailed, match="management is down"):
+                dc.sites.groups["one"].unprotect()
+        dc.sites.groups["one"].unprotect()
+
+
+def test_an_export_of_a_vm_needs_management(tmp_path):
+    with simulate("vsphere") as dc:
+        dc.fault("vrm_crash")
+        with pytest.raises(Unreachable, match="management is down"):
+            dc.vms["vm-1"].export(tmp_path / "vm")
 
 
 def test_a_forecast_knows_the_active_vm_of_the_manager():

@@ -152,8 +152,8 @@ class Hibernation:
 
         Raises ``_NoRoom`` if none has room, and ``Refused`` if admission control needs the room.
         """
-        refused = self._admission.refuse([vm])
-        if refused:
+        restores_vrm = self.core.hooks.restores_vrm(vm)
+        if not restores_vrm and (refused := self._admission.refuse([vm])):
             lasting = self._admission.refuse([vm], with_standby=True)
             why = f"VM {vm.title} stays hibernated: {refused[vm.number]}"
             raise Refused(why) if lasting else _NoRoom(why)
@@ -161,6 +161,8 @@ class Hibernation:
         request = self.placer.request_of(vm.spec)
         cluster = self.core.inventory.cluster(vm.spec.cluster)
         (decision,) = place_all([request], hosts, self.placer.policy_of(cluster))
+        if decision.host is None and restores_vrm:
+            decision = self.placer.place_as_failover(vm, self._lacking(vm))
         if decision.host is None:
             raise _NoRoom(f"VM {vm.title} stays hibernated: {decision.why}")
         return self.core.inventory.host(decision.host)

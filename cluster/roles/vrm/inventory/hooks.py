@@ -137,6 +137,8 @@ class Hooks:
     )
     #: Whether a VM is one of those in which the VRM runs.
     runs_vrm: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
+    #: Whether it is one of them, and none works. It then starts in the room kept for failovers.
+    restores_vrm: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
     #: Whether management is down, and HA needs it to start a VM.
     awaits_management: Question[[Vm], bool] = field(default_factory=lambda: Question(_no))
     #: Whether a VM has to be prepared, at the epoch of its start and before its host gets it.

@@ -7,10 +7,13 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.management.manager_vms import ManagerVms
 from cluster.roles.vrm.management.refusals import Refusals
 from cluster.roles.vrm.management.switch import ManagementFaults, ManagementSwitch
+from cluster.roles.vrm.placement.placer import Placer
 from fusion.spec import Datacenter
 
 
-def build(core: Core, datacenter: Datacenter, resync: HostResync, faults: ManagementFaults) -> None:
+def build(
+    core: Core, datacenter: Datacenter, resync: HostResync, placer: Placer, faults: ManagementFaults
+) -> None:
     """Add the switch, unless management can only go down with the process of the VRM."""
     manager, hooks = datacenter.manager, core.hooks
     text = "1 while management is down although the process of the VRM runs"
@@ -21,7 +24,7 @@ def build(core: Core, datacenter: Datacenter, resync: HostResync, faults: Manage
         return
     vms = ManagerVms(core, datacenter, resync)
     switch = ManagementSwitch(core, vms, faults, needed_for_ha=manager.needed_for_ha)
-    core.published.guard = Refusals(core, switch).guard
+    core.published.guard = Refusals(core, switch, placer).guard
     hooks.serving.follow(lambda: core.spawn(switch.run()))
     hooks.check_deletable.follow(vms.check_deletable)
     hooks.judge_quiet.follow(vms.judge_quiet)
@@ -29,5 +32,6 @@ def build(core: Core, datacenter: Datacenter, resync: HostResync, faults: Manage
     hooks.vrm_vm.answer_with(vms.active_name)
     hooks.wait_for_management.answer_with(switch.wait_until_up)
     hooks.runs_vrm.answer_with(lambda vm: vm.name in manager.vms)
+    hooks.restores_vrm.answer_with(vms.restores_vrm)
     if manager.needed_for_ha:
         hooks.awaits_management.answer_with(lambda _: bool(switch.update()))

@@ -41,6 +41,10 @@ class ManagerVms:
     def any_works(self) -> bool:
         return any(map(self._works, self.names))
 
+    def restores_vrm(self, vm: Vm) -> bool:
+        """Return whether ``vm`` is one of them, and management cannot return until one works."""
+        return vm.name in self.names and bool(self.why_down) and not self.any_works()
+
     def update(self) -> None:
         """Notice the loss of the active VM, its return, and the end of a takeover."""
         if not self.names or not self._resync.over or self._is_starting():

@@ -8,11 +8,16 @@ from typing import Any
 import grpc
 
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.management.switch import ManagementSwitch
+from cluster.roles.vrm.placement.placer import Placer
 from cluster.roles.vrm.request_log.methods import ACCOUNTS, CHANGES
 from cluster.rpc.errors import MANAGEMENT_DOWN
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.wrapped_server import Behaviour
+
+#: An export leaves its VM as it is, but is a task that takes a snapshot.
+_REFUSED = CHANGES | ACCOUNTS | {"/fusion.v1.VmTransfers/ExportVm"}
 
 
 @dataclass(eq=False)
@@ -24,10 +29,11 @@ class Refusals:
 
     core: Core
     switch: ManagementSwitch
+    placer: Placer
 
     def guard(self, method: str, behaviour: Behaviour) -> Behaviour:
         """Return the function that answers ``method``."""
-        if method not in CHANGES and method not in ACCOUNTS:
+        if method not in _REFUSED:
             return behaviour
         name = method.rpartition("/")[2]
 
@@ -51,16 +57,32 @@ class Refusals:
             return False
         match method:
             case "StartVm" | "StopVm" | "RebootVm" | "ResumeVm" | "WakeVm":
-                return self.core.inventory.known_vm(request.vm) in vms.present()
+                vm = self.core.inventory.known_vm(request.vm)
+                return vm in vms.present() or (method == "StopVm" and self._is_in_the_way(vm))
             case "PowerHost":
                 return bool(request.action == vrm_pb2.POWER_ACTION_ON)
             case "LeaveMaintenance":
                 return not request.bring_back
         return False
 
+    def _is_in_the_way(self, vm: Vm | None) -> bool:
+        """Return whether ``vm`` holds room of a cluster in which no VM of the VRM finds any."""
+        if vm is None or vm.host is None or not vm.host.reachable:
+            return False
+        clusters = {each.spec.cluster for each in self.switch.vms.present()}
+        return vm.spec.cluster in clusters and self._lacks_room()
+
+    def _lacks_room(self) -> bool:
+        return all(
+            vm.host is None and self.placer.place_as_failover(vm).host is None
+            for vm in self.switch.vms.present()
+        )
+
     def _remedy(self) -> str:
         if self.switch.faults.reasons():
             return "try again when that fault has ended"
         if self.switch.vms.any_works():
             return "try again after the takeover"
+        if self._lacks_room():
+            return "no host has room for it: switch a host on or stop other VMs, then start it"
         return "wait for its return, or start it: see 'fusion docs management'"

@@ -17,7 +17,7 @@ from cluster.rpc.enumerations import HOST_STATES as STATE_NUMBERS
 from cluster.runtime.policies.interface import CustomPolicies
 from fusion.hosts.numa.room import placing_nodes
 from fusion.hosts.states import HostState
-from fusion.policy.availability.overfilling import restart_memory
+from fusion.policy.availability.overfilling import overfill, restart_memory
 from fusion.policy.bounds import Bounds, spares
 from fusion.policy.launch import confirmed, place_initially, why_not_on
 from fusion.policy.placement import (
@@ -138,6 +138,12 @@ class Placer:
         self.spent_s += self.core.clock.now() - began_s
         return [decisions[vm.number] for vm in vms]
 
+    def place_as_failover(self, vm: Vm, avoided: Collection[str] = ()) -> Decision:
+        """Return a decision for ``vm`` that may use spare hosts, and overfill a host."""
+        hosts = self.snapshot(self.kept_back(but_spares=True, avoided=avoided))
+        policy = self.policy_of(self.core.inventory.cluster(vm.spec.cluster))
+        return overfill(self.request_of(vm.spec), hosts, policy)
+
     def without_host(self, vms: Sequence[Vm]) -> dict[Vm, str]:
         """Return those of ``vms`` that no host in use would take now, each after the ones before
         it, with the reasons. Nothing is placed.
@@ -171,8 +177,8 @@ class Placer:
 
     def _hosts_for(self, vms: Sequence[Vm]) -> HostsSnapshot:
         hosts = self.snapshot(self.kept_back())
-        overfill = all(vm.name in self._overfilling and not vm.epoch for vm in vms)
-        return hosts.for_restarts() if overfill else hosts
+        is_launch = all(vm.name in self._overfilling and not vm.epoch for vm in vms)
+        return hosts.for_restarts() if is_launch else hosts
 
     def _requests_of(self, vms: Iterable[Vm]) -> list[PlacementRequest]:
         return [self.request_of(vm.spec) for vm in vms]

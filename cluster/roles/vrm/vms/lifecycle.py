@@ -157,7 +157,8 @@ class VmLifecycle:
         self.volumes.check_any(vm.spec)
         self.core.hooks.check_startable(vm)
         if self.resync.over:
-            self.admission.check(vm.spec)
+            if not self.core.hooks.restores_vrm(vm):
+                self.admission.check(vm.spec)
             why = self.starter.placer.why_not_on(vm, only_on) if only_on is not None else ""
             if why:
                 raise Refused(f"VM {vm.title} does not start: {why}")

@@ -123,7 +123,8 @@ class VmStarter:
         """Assign a host to each VM; return the operations by host, and the reasons for those that
         no host in use can take.
         """
-        refused = self.admission.refuse([operation.vm for operation in operations])
+        vms = [operation.vm for operation in operations]
+        refused = self.admission.refuse([vm for vm in vms if not self.core.hooks.restores_vrm(vm)])
         lacking = {
             operation: refused[operation.vm.number]
             for operation in operations
@@ -152,6 +153,10 @@ class VmStarter:
         with self.core.store.transaction():
             for operation in operations:
                 decision = self._decision_on(operation) or next(decisions)
+                # Alone, since the decisions for other VMs do not count with it.
+                is_alone = vms == [operation.vm]
+                if decision.host is None and is_alone and self.core.hooks.restores_vrm(vms[0]):
+                    decision = self.placer.place_as_failover(operation.vm)
                 if decision.host is None:
                     lacking[operation] = decision.why
                     continue
