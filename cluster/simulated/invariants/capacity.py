@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import numpy as np
 
-from cluster.roles.vrm.api.inspection import InventorySnapshot
+from cluster.roles.vrm.api.inspection import InventorySnapshot, VrmInspection
+from cluster.simulated.invariants.failover_room import restoring_vrm
 from cluster.simulated.invariants.granted import Frame, Frames, Granted, Published, granted
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import HostProcess
-from fusion.arrays import Bools, Floats, Ints, places, some
+from fusion.arrays import Bools, Floats, Ints, grown, places, some
 from fusion.hosts.compute.spec import BOTH_THREADS
 from fusion.spec import HostSpec
 from fusion.units import format_mhz, format_size
@@ -27,7 +28,8 @@ class Capacity(Invariant):
     Used memory is that of the host's VMs, so that used and free memory add up to the total. A VM is
     granted no more than the smaller of its limit and demand, and no less than its reservation (or
     demand, where that is less), unless the host reports a shortage of reservations. The VRM does
-    not commit more memory of a host than there is, or than its ``restart_ratio`` allows.
+    not commit more memory of a host than there is. Only failovers, the start of the VRM's own VM
+    during its outage, and the launch of an overfull state exceed that, up to ``restart_ratio``.
     """
 
     name = "3 (capacity)"
@@ -40,6 +42,7 @@ class Capacity(Invariant):
         self._threaded: Bools = np.empty(0, dtype=np.bool_)  # hosts with hyper-threads
         self._memory_bytes: Ints = np.empty(0, dtype=np.int64)
         self._most_bytes = self._memory_bytes  # after failovers
+        self._before: InventorySnapshot | None = None
         self._frames: dict[HostProcess, Frame] = {}
         self._group: Frames | None = None  # frames of the last group of views
         self._published = Published()
@@ -62,6 +65,8 @@ class Capacity(Invariant):
             self._check_published(scene, report)
         if scene.known is not None and scene.known_committed_changed:
             self._check_committed(scene, scene.known, report)
+            self._check_overfilled(scene, scene.known, report)
+        self._before = scene.known
 
     def finish(self, scene: Scene, report: Report) -> None:
         self._check_published(scene, report)
@@ -146,6 +151,40 @@ class Capacity(Invariant):
                 text=f"the VRM has committed {format_size(int(committed_bytes[row]))} of host "
                 f"{scene.names[row]}'s {format_size(int(self._most_bytes[row]))} of memory",
             )
+
+    def _check_overfilled(self, scene: Scene, known: InventorySnapshot, report: Report) -> None:
+        """Report overfull hosts that have gained more than the VMs which may overfill them."""
+        before, facts = self._before, scene.facts
+        if before is None or facts is None or before.generation != known.generation:
+            return
+        committed_bytes = known.host_memory_committed_bytes
+        before_bytes = grown(before.host_memory_committed_bytes, len(committed_bytes))
+        excess_bytes = committed_bytes - np.maximum(before_bytes, self._memory_bytes)
+        for row in _rows_where((excess_bytes > 0) & (committed_bytes <= self._most_bytes)):
+            if excess_bytes[row] > _overfilling_bytes(scene, facts, before, scene.names[row]):
+                report(
+                    scene.names[row],
+                    text=f"without a failover, the VRM has raised the memory committed on host "
+                    f"{scene.names[row]} to {format_size(int(committed_bytes[row]))} of "
+                    f"{format_size(int(self._memory_bytes[row]))}",
+                )
+
+
+def _overfilling_bytes(
+    scene: Scene, facts: VrmInspection, before: InventorySnapshot, host: str
+) -> int:
+    """Return the memory of the VMs that ``host`` got since ``before``, and that may overfill it."""
+    allowed = {each.vm.number for each in facts.failovers() if not each.ended}
+    allowed |= restoring_vrm(scene, facts)
+    is_launch = scene.datacenter.starts_overfull and facts.deploying
+    row, rows = scene.names.index(host), before.vm_host_row
+    return sum(
+        vm.spec.memory_bytes
+        for vm in facts.vms()
+        if vm.host == host
+        and (vm.number >= len(rows) or rows[vm.number] != row)
+        and (is_launch or vm.number in allowed)
+    )
 
 
 def _rows_where(holds: Bools) -> list[int]:

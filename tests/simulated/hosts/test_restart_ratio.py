@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections import Counter
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from cluster import Datacenter, Refused, SimulationFailed, TaskFailed
 from cluster.files.datacenter import load
+from cluster.roles.vrm.migration.planner import MigrationPlanner
+from cluster.roles.vrm.placement.placer import Placer
 from fusion.fleet.fleet import Fleet
 from fusion.fleet.frames import FleetFrames
 
@@ -112,3 +115,21 @@ def test_a_host_that_reclaims_nothing_is_found(
     monkeypatch.setattr(FleetFrames, "_follow_hosts", lambda *_: False)
     with pytest.raises(SimulationFailed, match="reclaims no memory"), tight(tmp_path) as dc:
         lose_a_host(dc)
+
+
+@pytest.mark.planted
+@pytest.mark.parametrize("order", ["start", "start after failovers", "migrate"])
+def test_an_ordinary_order_that_overfills_a_host_is_found(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, order: str
+) -> None:
+    snapshot, facts = Placer.snapshot, MigrationPlanner._host_facts
+    with pytest.raises(SimulationFailed, match="without a failover"), tight(tmp_path) as dc:
+        if order == "start after failovers":
+            lose_a_host(dc)
+        monkeypatch.setattr(Placer, "snapshot", lambda *given: snapshot(*given).for_restarts())
+        monkeypatch.setattr(
+            MigrationPlanner,
+            "_host_facts",
+            lambda *given, **named: replace(facts(*given, **named), memory_committed_bytes=0),
+        )
+        dc.vms["vm1"].migrate() if order == "migrate" else dc.vms["idle"].start()
