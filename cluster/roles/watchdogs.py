@@ -42,6 +42,7 @@ class _Watchdog:
 
     incarnation: int
     last: pb.FeedRequest
+    last_s: float = 0.0
     timer: Timer | None = None
     due_s: float = 0.0
     has_expired: bool = False
@@ -93,7 +94,7 @@ class Watchdogs(WatchdogsServicer):
                     voters.append(host)
             if dog.has_expired:
                 continue
-            dog.last = request
+            dog.last, dog.last_s = request, now_s
             if request.quorate and dog.timer is not None:
                 dog.timer.cancel()
                 dog.timer = None
@@ -125,6 +126,7 @@ class Watchdogs(WatchdogsServicer):
             votes=dog.last.votes,
             needed=majority(self._quorums[cluster], len(self._voters[cluster])),
             ago_s=ago_s,
+            counted_ago_s=self._clock.now() - dog.last_s,
         )
 
     def _arm(self, dog: _Watchdog, due_s: float) -> None:

@@ -17,10 +17,12 @@ FIRST_ANSWER_S = 10.0
 
 #: Alarms that repeat what the states of services say.
 _OF_SERVICES = ("service.down", "service.degraded")
+#: Alarms about the silence of a host, which the lack of a quorum explains.
+_OF_SILENCE = ("host.disconnected", "host.isolated", "host.dead")
 #: Alarms that have sentences of their own.
-_MANAGEMENT = "vrm.management-down"
+_MANAGEMENT, _NO_QUORUM = "vrm.management-down", "host.no-quorum"
 _OF_HOSTS = {
-    "host.no-quorum": ("has no quorum", "have no quorum"),
+    _NO_QUORUM: ("has no quorum", "have no quorum"),
     "host.watchdog-reset": ("was reset by its watchdog", "were reset by their watchdogs"),
 }
 #: A standby VRM starts when it takes over, and raises both alarms within this time.
@@ -81,6 +83,7 @@ class Observations:
     vms: VmCounts = VmCounts()
     programs: ProgramTroubles = ProgramTroubles()
     hosts_down: Sequence[str] = ()
+    hosts_without_quorum: Sequence[str] = ()  # they have power; their alarms count too
     hosts_without_storage: Sequence[str] = ()
     alarms: Sequence[ActiveAlarm] = ()
     vrm_answers: bool = True
@@ -109,7 +112,7 @@ class Health:
 def assess(seen: Observations) -> Health:
     """Return the health of a datacenter. It is ``OK`` only if nothing at all is wrong."""
     found = [*_of_users(seen), *_of_platform(seen), *_of_programs(seen.programs)]
-    found += _of_alarms(seen.alarms)
+    found += _of_alarms(seen.alarms, seen.hosts_without_quorum)
     starting = seen.vms.starting
     unknown = [name for name, state in seen.services.items() if state == "unknown"]
     if unknown and (seen.has_unmeasured or not starting):  # a service counts once it has answered
@@ -172,18 +175,23 @@ def _of_causes(seen: Observations) -> Iterator[Problem]:
     if seen.management_down or any(alarm.name == _MANAGEMENT for alarm in seen.alarms):
         yield Problem(Level.DEGRADED, "Management is down")
     for name, (one, several) in _OF_HOSTS.items():
-        if hosts := [alarm.about for alarm in seen.alarms if alarm.name == name]:
+        hosts = [alarm.about for alarm in seen.alarms if alarm.name == name]
+        if name == _NO_QUORUM:
+            hosts = [*dict.fromkeys((*hosts, *seen.hosts_without_quorum))]
+        if hosts:
             predicate = one if len(hosts) == 1 else several
             yield Problem(Level.DEGRADED, f"{_named(hosts, 'host')} {predicate}")
 
 
-def _of_alarms(alarms: Sequence[ActiveAlarm]) -> Iterator[Problem]:
+def _of_alarms(alarms: Sequence[ActiveAlarm], without_quorum: Sequence[str]) -> Iterator[Problem]:
     """Yield the most urgent alarm in its own words, so that new kinds need nothing here."""
     takeovers_s = [alarm.raised_s for alarm in alarms if alarm.name == "vrm.takeover"]
 
     def repeats_another(alarm: ActiveAlarm) -> bool:
         if alarm.name == "vrm.restarted":
             return any(abs(alarm.raised_s - at_s) <= _TAKEOVER_S for at_s in takeovers_s)
+        if alarm.name in _OF_SILENCE and alarm.about in without_quorum:
+            return True
         return alarm.name in (*_OF_SERVICES, *_OF_HOSTS, _MANAGEMENT)
 
     def rank(alarm: ActiveAlarm) -> tuple[bool, int, float]:

@@ -42,6 +42,8 @@ class HostFields(Fields):
     state: HostState
     #: Whether power management has switched it off.
     standby: bool
+    #: Whether it has power, and is silent because it has no quorum.
+    no_quorum: bool
     #: Process of its agent.
     pid: int | None
     address: str | None

@@ -60,7 +60,12 @@ async def read_health(
                 starting=states["starting"],
             ),
             programs=(programs or programs_or_unknown(connection)).troubles,
-            hosts_down=[each.spec.name for each in status.hosts if each.state in _HOSTS_DOWN],
+            hosts_down=[
+                each.spec.name
+                for each in status.hosts
+                if each.state in _HOSTS_DOWN and not each.no_quorum
+            ],
+            hosts_without_quorum=[each.spec.name for each in status.hosts if each.no_quorum],
             hosts_without_storage=[
                 each.spec.name
                 for each in status.hosts

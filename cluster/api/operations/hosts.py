@@ -30,6 +30,7 @@ def host_row(host: vrm.Host) -> Row:
         "name": host.spec.name,
         "state": host_state(host),
         "standby": host.standby,
+        "no_quorum": host.no_quorum,
         "pid": host.pid or None,
         "address": host.address or None,
         "metrics_url": host.metrics_url or None,

@@ -188,7 +188,7 @@ def _host_heading(name_width: int, column_width: int) -> str:
 
 def _host(host: vrm.Host, name_width: int, column_width: int, ascii_only: bool) -> Text:
     bar = _bar_width(name_width, column_width)
-    state = host_state(host)
+    state = "no quorum" if host.no_quorum else host_state(host)
     cpu = _load(host)
     memory = _share(host.memory_used_bytes, host.memory_bytes)
     line = Text.assemble(

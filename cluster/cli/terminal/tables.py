@@ -40,6 +40,7 @@ COLOURS = {
     "partly down": "bold red",
     "disconnected": "bold red",
     "isolated": "bold red",
+    "no quorum": "bold red",
     "faulty": "bold red",
     "failed": "bold red",
     "late": "bold red",
@@ -142,7 +143,9 @@ def host_columns(hosts: Iterable[vrm.Host], machines: dict[str, str] | None = No
 
 
 def host_phrase(row: Row) -> str:
-    """Return the state of a host; power management has switched off those on standby."""
+    """Return the state of a host, or its cause: power management, or the lack of a quorum."""
+    if row["no_quorum"]:
+        return "no quorum"
     return "standby" if row["standby"] else str(row["state"])
 
 

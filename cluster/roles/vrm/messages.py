@@ -58,6 +58,7 @@ def states_answer(
         last_report_s=hosts.last_report_s[rows].tolist(),
         standby_host=[row for row, host in enumerate(present) if host.standby],
         storage_less_host=[row for row, host in enumerate(present) if host.missed],
+        no_quorum_host=[row for row, host in enumerate(present) if host.lacks_quorum],
         # Few VMs have a pair or are stopped; a property of each takes longer than all the rest.
         protected_vm=[
             row for row, vm in enumerate(records) if vm.pair is not None and vm.protected
@@ -102,6 +103,7 @@ def host_answer(inventory: Inventory, host: Host) -> vrm_pb2.Host:
         last_report_s=figures.last_report_s[row],
         storage_less=bool(host.missed),
         standby=host.standby,
+        no_quorum=host.lacks_quorum,
         number=0 if inventory.datacenter.host_history is None else row + 1,
     )
 

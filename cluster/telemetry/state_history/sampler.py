@@ -86,6 +86,8 @@ class FrameSampler:
         share[unknown] = wanted[unknown] = 0.0
         vm_shown, vm_load = np.full(count, VmDisplayState.GONE, np.uint8), np.zeros(count, np.uint8)
         vm_shown[self._rows], vm_load[self._rows] = self._vms(states, shown)
+        # Only now, since the state of a host decides that of its VMs.
+        shown[np.array(states.no_quorum_host, np.int64)] = HostDisplayState.NO_QUORUM
         return Frame(
             states.now_s,
             self._by_row(shown, HostDisplayState.ABSENT),

@@ -41,13 +41,21 @@ class HostDisplayState(IntEnum):
     ISOLATED = 7  # it lives, and does not reach the VRM
     STORAGE_LESS = 8  # it does not reach an array that it should
     ABSENT = 9  # removed, or not added yet
+    NO_QUORUM = 10  # it has power, and is silent for lack of the quorum
 
 
 #: Display states of hosts whose reports arrive, so that their loads are known.
 REPORTING = (HostDisplayState.IN_USE, HostDisplayState.MAINTENANCE, HostDisplayState.STORAGE_LESS)
 
 #: Display states of hosts that a failure keeps from their work.
-DOWN = frozenset({HostDisplayState.SILENT, HostDisplayState.FAILED, HostDisplayState.ISOLATED})
+DOWN = frozenset(
+    {
+        HostDisplayState.SILENT,
+        HostDisplayState.FAILED,
+        HostDisplayState.ISOLATED,
+        HostDisplayState.NO_QUORUM,
+    }
+)
 
 #: Display states of VMs that lose nothing with a host.
 NOT_ON_HOST = (

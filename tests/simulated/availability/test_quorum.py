@@ -70,6 +70,34 @@ def test_the_outage_of_a_hung_host_begins_before_its_reset():
         assert dc.failovers[0].last_seen_s == pytest.approx(at_s, abs=1.5)
 
 
+@pytest.mark.parametrize(("hangs", "after_s"), [(False, 60), (True, 40)])
+def test_the_outage_of_a_host_without_quorum_begins_when_its_guests_stop(hangs, after_s):
+    with simulate("proxmox", 2) as dc:
+        at_s = dc.now
+        dc.fault("host_crash", "h1")
+        dc.run("40s")
+        if hangs:
+            dc.fault("host_hang", "h2")
+        dc.run("100s")
+        (failover,) = (it for it in dc.failovers if it.from_host == "h2")
+        assert after_s - 6 <= failover.last_seen_s - at_s <= after_s
+
+
+@pytest.mark.parametrize("end", ["quorum", "host_crash", "host_hang"])
+def test_a_rebooted_host_shows_that_it_only_lacks_the_quorum(end):
+    with simulate("proxmox", 2) as dc:
+        dc.fault("host_crash", "h1")
+        dc.run("150s")
+        assert not dc.hosts["h2"].no_quorum  # it boots
+        dc.run("50s")
+        assert [host.no_quorum for host in dc.hosts] == [False, True]
+        problems = [each.text for each in dc.status().health.problems]
+        assert {"h1 is down", "h2 has no quorum"} <= {*problems}
+        assert not [text for text in problems if "(h2)" in text]
+        dc.faults.heal() if end == "quorum" else dc.fault(end, "h2")
+        dc.wait_until(lambda: not dc.hosts["h2"].no_quorum, timeout="140s", every="5s")
+
+
 def test_all_hosts_reset_without_their_network_and_vms_return_after_the_boot():
     plain = {"ha": False, "initial_host": "h2"}
     with simulate("proxmox", vms={"auto": plain | {"autostart": True}, "plain": plain}) as dc:

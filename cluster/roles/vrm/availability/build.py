@@ -84,6 +84,7 @@ def build(
         copies=agents.copies,
         lost_in_migration=lost_in_migration,
         power_losses=LossInstants(core, power=power, limit_s=core.interval_s),
+        renewal_s=renewal_s,
     )
     # A host is found dead by the time that the last of its leases has ended.
     silence_s = lease_s - renewal_s

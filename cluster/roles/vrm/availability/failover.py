@@ -17,6 +17,8 @@ from cluster.roles.vrm.inventory.records import Desired, Host, Vm, name_of
 from cluster.roles.vrm.tasks.events import Severity, active_objects
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.runtime.hooks import Event
+from fusion.policy.availability.quorum import round_s
+from fusion.spec import ClusterSpec, IsolationResponse
 from fusion.vms.states import TRANSIENT, VmState
 
 
@@ -40,6 +42,7 @@ class HighAvailability:
     copies: StaleCopies
     lost_in_migration: Callable[[Vm, Cause, float], None]
     power_losses: LossInstants
+    renewal_s: float
 
     def __post_init__(self) -> None:
         self.core.kinds.register(KIND, self._resume)
@@ -198,10 +201,14 @@ class HighAvailability:
         lost_s = await self.power_losses.of(failover.from_host, failover.incarnation)
         if lost_s is None:
             return
-        # A watchdog cuts the power of a host that may have hung since its last heartbeat.
-        quorum = self.core.inventory.cluster(failover.vm.spec.cluster).quorum
+        cluster = self.core.inventory.cluster(failover.vm.spec.cluster)
+        quorum, (incarnation, counted_s) = cluster.quorum, failover.from_host.counted
         if quorum is None or not 0 <= failover.last_seen_s < lost_s - quorum.watchdog_s / 2:
             self.core.failovers.correct_last_seen(failover, lost_s)
+        # A host that was silent for long may have hung, unless it went on counting votes.
+        elif incarnation == failover.incarnation and not _halts_vms_itself(cluster):
+            is_last = lost_s - counted_s <= round_s(quorum, self.renewal_s)
+            self.core.failovers.correct_last_seen(failover, lost_s if is_last else counted_s)
 
     def _end_fencing(self, failover: Failover) -> None:
         """Count the VM as stopped: no old copy can act, and those that are left are stale."""
@@ -287,6 +294,12 @@ class HighAvailability:
 def _lost_incarnation(host: Host, cause: Cause) -> int:
     """Return the incarnation in which ``host`` had a VM that was lost just now."""
     return host.previous if cause is Cause.HALTED else host.incarnation
+
+
+def _halts_vms_itself(cluster: ClusterSpec) -> bool:
+    """Return whether a host of ``cluster`` that is alone ends its VMs before its watchdog does."""
+    stops = cluster.isolation_response is IsolationResponse.STOP
+    return stops and cluster.isolation_delay_s is None
 
 
 def _arrays(vm: Vm) -> str:

@@ -20,6 +20,9 @@ from cluster.runtime.parties import BMC
 from fusion.hosts.states import HostState
 from fusion.units import format_duration
 
+#: Age up to which a count shows that its host lives, in readings: three rounds or more.
+_FRESH_READINGS = 6
+
 
 class WatchdogEvents:
     """Reads the watchdogs of all hosts ``every_s``. It decides nothing."""
@@ -28,9 +31,14 @@ class WatchdogEvents:
         self._core = core
         self._stubs = Stubs(network, WatchdogsStub, Plane.BMC)
         self._every_s = every_s
-        self._reported: set[Host] = set()  # as having no quorum
-        core.hooks.host_ready.follow(self._reported.discard)
+        self._reported: dict[Host, int] = {}  # incarnations that have no quorum
+        self._without_quorum: list[Host] = []
+        core.hooks.host_ready.follow(self._note_ready)
         core.hooks.serving.follow(lambda: core.spawn(self._watch()))
+
+    def _note_ready(self, host: Host) -> None:
+        self._reported.pop(host, None)
+        host.without_quorum = False
 
     async def _watch(self) -> None:
         clock = self._core.clock
@@ -42,18 +50,28 @@ class WatchdogEvents:
             await clock.sleep(rest_of_interval_s(clock, began_s, self._every_s))
 
     def _apply(self, log: WatchdogLog) -> None:
+        while self._without_quorum:
+            self._without_quorum.pop().without_quorum = False
         for entries, report in (
             (log.without_quorum, self._report_loss),
             (log.resets, self._report_reset),
         ):
             for entry in entries:
                 if (host := self._core.inventory.known_host(entry.host)) is not None:
+                    if not entry.quorate and entry.armed:
+                        host.counted = max(host.counted, self._last_count(entry))
                     report(host, entry)
 
+    def _last_count(self, entry: WatchdogLog.Entry) -> tuple[int, float]:
+        return entry.incarnation, self._core.clock.now() - entry.counted_ago_s
+
     def _report_loss(self, host: Host, entry: WatchdogLog.Entry) -> None:
-        if host in self._reported or not _is_missed(host):
+        # A host that hangs, or has died with its process, counts no more.
+        host.without_quorum = entry.counted_ago_s <= _FRESH_READINGS * self._every_s
+        self._without_quorum.append(host)
+        if self._reported.get(host) == entry.incarnation or not _is_missed(host):
             return
-        self._reported.add(host)
+        self._reported[host] = entry.incarnation
         outcome = "it has no VMs with HA, so it stays on, but takes no VMs"
         if entry.armed:
             outcome = "it has VMs with HA, so its watchdog will reset it"

@@ -57,6 +57,8 @@ class Host:
     pid: int = 0
     missed: tuple[str, ...] = ()  # arrays that it does not reach; see ``StorageReach``
     without_storage: bool = False  # it reaches none
+    without_quorum: bool = False  # according to its watchdog; see ``lacks_quorum``
+    counted: tuple[int, float] = (0, 0.0)  # incarnation and instant of its last count without one
     switched_off: bool = False  # an operator or power management requested it to be off
     standby: bool = False  # power management has switched it off
     ended: int = 0
@@ -85,6 +87,12 @@ class Host:
     @property
     def reachable(self) -> bool:
         return self.session > 0 and self.state in REACHABLE
+
+    @property
+    def lacks_quorum(self) -> bool:
+        """Whether it has power, and is silent because it has no quorum."""
+        is_off = self.state is HostState.POWERED_OFF
+        return self.without_quorum and not (self.reachable or is_off)
 
     def has_lost(self, incarnation: int) -> bool:
         """Return whether all VMs that it had in this ``incarnation`` were found lost."""

@@ -41,8 +41,12 @@ def conditions_of(
     """Yield everything on which health depends, but for the numbers of VMs."""
     for loss in losses:
         yield loss.kind, loss.name, loss.from_s, loss.to_s
-    without_storage = frozenset({HostDisplayState.STORAGE_LESS})
-    for sort, states in (("host down", DOWN), ("without storage", without_storage)):
+    without_quorum = frozenset({HostDisplayState.NO_QUORUM})
+    for sort, states in (
+        ("host down", DOWN - without_quorum),
+        ("without quorum", without_quorum),
+        ("without storage", frozenset({HostDisplayState.STORAGE_LESS})),
+    ):
         for period in host_periods(source, states):
             yield sort, period.name, period.from_s, period.to_s
     for row in source.table("services").values():
@@ -140,6 +144,7 @@ def _observations(active: Sequence[Condition], counts: Counts) -> Observations:
             supervisor_answers=not values["supervisor away"],
         ),
         hosts_down=values["host down"],
+        hosts_without_quorum=values["without quorum"],
         hosts_without_storage=values["without storage"],
         alarms=values["alarm"],
         vrm_answers=not counts[-1],

@@ -21,15 +21,15 @@ export const STATES = ["runs", "silent", "waits", "boots", "moves", "off", "gone
   "stays off", "frozen", "at other site"];
 export const [RUNS, LOST, WAITS, BOOTS, MOVES, OFF, GONE, PAUSED, HIBERNATED, PROTECTED, ABANDONED, FROZEN, ELSEWHERE] = STATES.keys();
 export const HOST_STATES = ["in use", "silent", "failed", "boots", "off", "in maintenance", "on standby", "cut off",
-  "without storage", "absent"];
-export const [IN_USE, SILENT, FAILED, HOST_BOOTS, HOST_OFF, MAINTENANCE, STANDBY, ISOLATED, STORAGE_LESS, ABSENT] = HOST_STATES.keys();
+  "without storage", "absent", "no quorum"];
+export const [IN_USE, SILENT, FAILED, HOST_BOOTS, HOST_OFF, MAINTENANCE, STANDBY, ISOLATED, STORAGE_LESS, ABSENT, NO_QUORUM] = HOST_STATES.keys();
 
 /** VMs that work, also those that move or have a standby. @param {ArrayLike<number>} count */
 export const working = (count) => count[RUNS] + count[MOVES] + count[PROTECTED];
 /** VMs that should work and do not. Those that an operator stopped are none. @param {ArrayLike<number>} count */
 export const struck = (count) => count[LOST] + count[WAITS] + count[BOOTS] + count[ABANDONED] + count[FROZEN];
 /** Whether a failure keeps a host from its work. @param {number} look */
-export const isDown = (look) => look === SILENT || look === FAILED || look === ISOLATED;
+export const isDown = (look) => look === SILENT || look === FAILED || look === ISOLATED || look === NO_QUORUM;
 /** Whether a host says how much it has to do. @param {number} look */
 export const reports = (look) => look === IN_USE || look === MAINTENANCE || look === STORAGE_LESS;
 const HEAD = 16;

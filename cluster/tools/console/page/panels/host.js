@@ -4,7 +4,7 @@ import { clock, number, percent, plural, seconds } from "../format.js";
 import { HostActions } from "../host_actions.js";
 import { movesUntil, stateAt } from "../migrations.js";
 import { gapOf, takeovers } from "../outages.js";
-import { byHost, GONE, HOST_STATES, MOVES, PROTECTED, reports, RUNS, STATES } from "../run.js";
+import { byHost, GONE, HOST_STATES, MOVES, NO_QUORUM, PROTECTED, reports, RUNS, STATES } from "../run.js";
 import { h } from "../ui.js";
 import { VmActions } from "../vm_actions.js";
 import { HostDetails, reveal, VmDetails } from "./details.js";
@@ -24,7 +24,7 @@ export function Host(page) {
   const shown = state.vms === name ? vms : vms.slice(0, SHOWN);
   return h("section", { key: "host", paint: !state.vm && reveal(name) },
     h("h2", name, h("small", [...where, plural(vms.length, "VM"), look !== 0 && HOST_STATES[look],
-      alarmed(page.run, "host.no-quorum", page.time).includes(name) && "no quorum",
+      look !== NO_QUORUM && alarmed(page.run, "host.no-quorum", page.time).includes(name) && "no quorum",
       alarmed(page.run, "host.watchdog-reset", page.time).includes(name) && "reset by its watchdog", reports(look) && `CPU ${percent(frame.hostLoad[host] / 255)}`]
       .filter(Boolean).join(" · "))),
     HostActions(page, name),

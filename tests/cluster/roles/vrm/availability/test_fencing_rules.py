@@ -97,7 +97,7 @@ class Bench:
         core.inventory.disk_use.of = lambda _: SimpleNamespace(slowness=2.0)
         self.ha = HighAvailability(
             core, fencing=self, restarts=self, power_losses=self, copies=Mock(),
-            lost_in_migration=self._step("ask the array"),
+            lost_in_migration=self._step("ask the array"), renewal_s=2.0,
         )  # fmt: skip
 
     def _step(self, name: str) -> Callable[..., None]:
