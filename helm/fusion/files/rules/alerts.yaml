@@ -145,7 +145,7 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Management of {{ $labels.datacenter }} is down
-      description: VMs keep running, but changes are refused, and DRS and schedules rest. 'fusion alarm
+      description: VMs keep running, but changes are refused, and DRS and schedules stop. 'fusion alarm
         list' has the reason, and says whether HA waits.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=19'

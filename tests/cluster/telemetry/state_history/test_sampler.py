@@ -54,6 +54,11 @@ def test_hosts_that_somebody_took_out_of_use_have_looks_of_their_own() -> None:
     assert frame.host_load.tolist() == [128, 128, 0, 0, 0]  # only of those that report
 
 
+def test_a_host_that_lacks_the_quorum_shows_that_cause() -> None:
+    frame, _ = FrameSampler(HOSTS, interval_s=1.0).take(states(no_quorum_host=[3]))
+    assert frame.host_look[3] == HostDisplayState.NO_QUORUM
+
+
 def test_vms_that_somebody_stopped_are_no_failures() -> None:
     answer = states(
         (pb.VM_STATE_RUNNING, 0),
