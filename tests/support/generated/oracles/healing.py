@@ -50,11 +50,14 @@ def _is_left(vm: str, plan: Plan) -> bool:
 
 def _may_rest(vm: str, plan: Plan) -> bool:
     written = next((it for it in plan.file["vms"] if it["name"] == vm), None)
+    orders = [it.order for it in plan.script if vm in it.order]
     return (
         written is None  # a clone, which need not be started
         or not _STOPPING_KEYS.isdisjoint(written)
         or any(cluster.get("ha") is False for cluster in plan.file.get("clusters", ()))
-        or any(it.order.startswith(_STOPPING_ORDERS) and vm in it.order for it in plan.script)
+        or any(order.startswith(_STOPPING_ORDERS) for order in orders)
+        # It is stopped at its time, and deleted only once it has left its group.
+        or ("deleted_at" in written and any(order.startswith("site protect") for order in orders))
     )
 
 
