@@ -242,7 +242,7 @@ ALARMS.register(
     ERROR,
     "a host froze a VM whose lease ended, or whose swapped pages cannot be read back",
     source=AGENT,
-    cleared_by=("vm.resumed", "vm.start", "vm.stop", "vm.failover.running"),
+    cleared_by=("vm.resumed", "vm.start", "vm.stop", "vm.hibernate", "vm.failover.running"),
 )
 ALARMS.register(
     "vm.guest-fault",
