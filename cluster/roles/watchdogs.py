@@ -43,6 +43,7 @@ class _Watchdog:
     incarnation: int
     last: pb.FeedRequest
     last_s: float = 0.0
+    had_vms_s: float | None = None  # the last count without the quorum, and with HA VMs
     timer: Timer | None = None
     due_s: float = 0.0
     has_expired: bool = False
@@ -95,6 +96,8 @@ class Watchdogs(WatchdogsServicer):
             if dog.has_expired:
                 continue
             dog.last, dog.last_s = request, now_s
+            if host in request.with_ha_vms:
+                dog.had_vms_s = now_s
             if request.quorate and dog.timer is not None:
                 dog.timer.cancel()
                 dog.timer = None
@@ -127,6 +130,7 @@ class Watchdogs(WatchdogsServicer):
             needed=majority(self._quorums[cluster], len(self._voters[cluster])),
             ago_s=ago_s,
             counted_ago_s=self._clock.now() - dog.last_s,
+            had_vms_ago_s=None if dog.had_vms_s is None else self._clock.now() - dog.had_vms_s,
         )
 
     def _arm(self, dog: _Watchdog, due_s: float) -> None:

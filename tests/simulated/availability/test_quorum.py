@@ -83,6 +83,14 @@ def test_the_outage_of_a_host_without_quorum_begins_when_its_guests_stop(hangs, 
         assert after_s - 6 <= failover.last_seen_s - at_s <= after_s
 
 
+def test_the_outage_of_a_host_that_halts_its_vms_begins_before_its_reset():
+    with simulate("proxmox", cluster={"isolation_response": "stop"}) as dc:
+        at_s = dc.now
+        cut(dc, "h1")
+        dc.run("140s")
+        assert dc.failovers[0].last_seen_s - at_s < 10
+
+
 @pytest.mark.parametrize("end", ["quorum", "host_crash", "host_hang"])
 def test_a_rebooted_host_shows_that_it_only_lacks_the_quorum(end):
     with simulate("proxmox", 2) as dc:

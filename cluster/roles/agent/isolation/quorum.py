@@ -114,6 +114,7 @@ class QuorumWatch:
             hosts=hosts,
             incarnations=hosts.values(),
             armed=self._armed,
+            with_ha_vms=() if self._is_quorate else sorted(self._with_ha_vms()),
             quorate=self._is_quorate,
             votes=votes,
         )

@@ -18,7 +18,6 @@ from cluster.roles.vrm.tasks.events import Severity, active_objects
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.runtime.hooks import Event
 from fusion.policy.availability.quorum import round_s
-from fusion.spec import ClusterSpec, IsolationResponse
 from fusion.vms.states import TRANSIENT, VmState
 
 
@@ -205,8 +204,8 @@ class HighAvailability:
         quorum, (incarnation, counted_s) = cluster.quorum, failover.from_host.counted
         if quorum is None or not 0 <= failover.last_seen_s < lost_s - quorum.watchdog_s / 2:
             self.core.failovers.correct_last_seen(failover, lost_s)
-        # A host that was silent for long may have hung, unless it went on counting votes.
-        elif incarnation == failover.incarnation and not _halts_vms_itself(cluster):
+        # A host that was silent for long may have hung or halted its VMs; its counts show that.
+        elif incarnation == failover.incarnation:
             is_last = lost_s - counted_s <= round_s(quorum, self.renewal_s)
             self.core.failovers.correct_last_seen(failover, lost_s if is_last else counted_s)
 
@@ -294,12 +293,6 @@ class HighAvailability:
 def _lost_incarnation(host: Host, cause: Cause) -> int:
     """Return the incarnation in which ``host`` had a VM that was lost just now."""
     return host.previous if cause is Cause.HALTED else host.incarnation
-
-
-def _halts_vms_itself(cluster: ClusterSpec) -> bool:
-    """Return whether a host of ``cluster`` that is alone ends its VMs before its watchdog does."""
-    stops = cluster.isolation_response is IsolationResponse.STOP
-    return stops and cluster.isolation_delay_s is None
 
 
 def _arrays(vm: Vm) -> str:

@@ -58,12 +58,12 @@ class WatchdogEvents:
         ):
             for entry in entries:
                 if (host := self._core.inventory.known_host(entry.host)) is not None:
-                    if not entry.quorate and entry.armed:
+                    if entry.HasField("had_vms_ago_s"):
                         host.counted = max(host.counted, self._last_count(entry))
                     report(host, entry)
 
     def _last_count(self, entry: WatchdogLog.Entry) -> tuple[int, float]:
-        return entry.incarnation, self._core.clock.now() - entry.counted_ago_s
+        return entry.incarnation, self._core.clock.now() - entry.had_vms_ago_s
 
     def _report_loss(self, host: Host, entry: WatchdogLog.Entry) -> None:
         # A host that hangs, or has died with its process, counts no more.

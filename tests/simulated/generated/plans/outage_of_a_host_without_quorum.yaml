@@ -4,6 +4,7 @@ file:
   clusters:
   - name: main
     quorum: {watchdog: 9s}
+    isolation_response: stop
   hosts:
   - {name: h1, cores: 16, memory: 32GiB}
   - {name: h2, cores: 16, memory: 32GiB}
