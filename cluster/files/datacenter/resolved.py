@@ -17,7 +17,7 @@ from fusion.spec import Datacenter
 _BEGINNING = '{"resolved":'
 
 #: Changes that experiments need.
-_ALLOWED = (("clients", []), ("hosts_per_actor", 1))
+_ALLOWED: tuple[tuple[str, object], ...] = (("clients", []), ("hosts_per_actor", 1))
 
 
 def resolved_text(datacenter: Datacenter) -> str:
