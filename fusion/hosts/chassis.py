@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections import Counter
 from dataclasses import dataclass, replace
 
 from fusion.policy.availability.quorum import majority
@@ -11,6 +11,8 @@ from fusion.spec import Datacenter, HostSpec
 
 #: Names of the processes that a datacenter may have besides single hosts and arrays.
 RESERVED = re.compile(r"vrm|bmc|launcher|arbiter|gateway|chassis-[0-9]+", re.ASCII)
+
+_LOWERED = "hosts_per_process is lowered to"
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,24 +35,38 @@ def chassis_of(datacenter: Datacenter) -> list[Chassis]:
     return shared + [Chassis(host.name, (host,)) for host in hosts[len(packed) :]]
 
 
-def shares_votes(datacenter: Datacenter) -> bool:
-    """Return whether there is a quorum, and hosts of one process keep each other's votes."""
-    return datacenter.hosts_per_actor > 1 and any(it.quorum for it in datacenter.clusters)
+def without_shared_majority(datacenter: Datacenter) -> Datacenter:
+    """Return ``datacenter`` with so few hosts in a process that the others have the quorum.
+
+    Hosts of one process always reach each other. With a majority among them, a host that is cut
+    off would keep its quorum.
+    """
+    sizes = Counter(host.cluster for host in datacenter.hosts)
+    spare = (
+        max(sizes[cluster.name] - majority(cluster.quorum, sizes[cluster.name]), 1)
+        for cluster in datacenter.clusters
+        if cluster.quorum and sizes[cluster.name] > 1
+    )
+    return _with_at_most(datacenter, min(spare, default=datacenter.hosts_per_actor))
 
 
 def with_own_links(datacenter: Datacenter) -> Datacenter:
-    """Return ``datacenter`` with a process for each host, if its hosts would share votes."""
-    return replace(datacenter, hosts_per_actor=1) if shares_votes(datacenter) else datacenter
+    """Return ``datacenter`` with a process for each host if it has a quorum.
+
+    A fault of one host's links or a hang would otherwise take the votes of several.
+    """
+    has_quorum = any(cluster.quorum for cluster in datacenter.clusters)
+    return _with_at_most(datacenter, 1) if has_quorum else datacenter
 
 
-def deciding_groups(datacenter: Datacenter) -> Iterator[tuple[str, ...]]:
-    """Yield the hosts of each process without which the rest of their cluster has no quorum."""
-    for cluster in datacenter.clusters:
-        if cluster.quorum is None:
-            continue
-        voters = {host.name for host in datacenter.hosts if host.cluster == cluster.name}
-        needed = majority(cluster.quorum, len(voters))
-        for chassis in chassis_of(datacenter):
-            group = tuple(host.name for host in chassis.hosts if host.name in voters)
-            if len(group) > 1 and len(voters) - len(group) < needed:
-                yield group
+def _with_at_most(datacenter: Datacenter, hosts: int) -> Datacenter:
+    if datacenter.hosts_per_actor <= hosts:
+        return datacenter
+    notes = (note for note in datacenter.notes if not note.startswith(_LOWERED))
+    note = f"{_LOWERED} {hosts}, since hosts of one process keep each other's votes for the quorum"
+    return replace(datacenter, hosts_per_actor=hosts, notes=(*notes, note))
+
+
+def notes_on_processes(datacenter: Datacenter) -> list[str]:
+    """Return a note if fewer hosts share a process than its file asks for."""
+    return [note for note in datacenter.notes if note.startswith(_LOWERED)]

@@ -30,7 +30,7 @@ from cluster.tools.survey.weak_spots import weak_spots
 from cluster.tools.survey.words import span
 from fusion.base.shared_reasons import sentences
 from fusion.errors import InvalidInput, Refused
-from fusion.hosts.chassis import with_own_links
+from fusion.hosts.chassis import notes_on_processes, with_own_links
 from fusion.programs.notes import notes_on_models
 from fusion.spec import Datacenter
 
@@ -79,10 +79,10 @@ class Design:
     def of(source: str, datasets: Path | None, options: Options) -> Design:
         """Read ``source``. Raises ``InvalidInput``, and ``Refused`` if not all VMs can start."""
         replaced = {"platform": options.platform} if options.platform else {}
-        loaded = datacenter_file.load(source, datasets=datasets, replaced=replaced)
-        for note in notes_on_models(loaded):
+        loaded = with_own_links(datacenter_file.load(source, datasets=datasets, replaced=replaced))
+        for note in (*notes_on_models(loaded), *notes_on_processes(loaded)):
             output.note(f"{source}: {note}")
-        datacenter = with_own_links(services_of(loaded))
+        datacenter = services_of(loaded)
         if not datacenter.services:
             raise InvalidInput(f"{source}: no services and no running VMs; add VMs")
         if homeless := sentences(vms_without_room(datacenter), "will not start"):

@@ -41,6 +41,7 @@ from cluster.files.datacenter.schema.mistakes import (
 from cluster.files.datacenter.schema.readers import Unreadable
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from fusion.errors import InvalidInput
+from fusion.hosts.chassis import without_shared_majority
 from fusion.spec import Datacenter
 
 #: Enough for a hundred thousand hosts, each with an entry of its own. Larger files would take very
@@ -162,6 +163,7 @@ class CheckedFile:
             found = programs(self.file.probes, self.vms, self.folder)
             found = replace(found, environment=tuple(self.file.client_environment.items()))
             datacenter = with_programs(datacenter, found)
+        datacenter = without_shared_majority(datacenter)
         notes = *datacenter.notes, *unprotected(datacenter), *idle_delays(self.own)
         return replace(
             datacenter,
@@ -247,7 +249,9 @@ def _with_first_names(tree: dict[Any, Any]) -> dict[str, str]:
     """Give keys of the file their first names; return the later ones by these."""
     written = {}
     for later, first in LATER_NAMES.items():
-        if later in tree and first not in tree:
+        if later in tree and first in tree:
+            raise DatacenterFileError([f"{later}: {first} is the same key; write only one of them"])
+        if later in tree:
             tree[first] = tree.pop(later)
             written[first] = later
     return written

@@ -24,6 +24,7 @@ from cluster.files.datacenter.expansion.platform_expansion import (
 from cluster.files.datacenter.expansion.storage_expansion import lease_and_renewal_s
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 from cluster.files.datacenter.schema.schema import DatacenterFile
+from fusion.hosts.chassis import without_shared_majority
 from fusion.spec import ClusterSpec, Datacenter, HostSpec, PlannedVm
 
 #: Values by the paths of their keys, in the form of a file.
@@ -82,7 +83,8 @@ def on_platform(site: Datacenter, platform: str) -> Datacenter:
         raise DatacenterFileError(mistakes)
     outdated = (*paired_manager(site), *(f"cluster {name} has " for name in clusters))
     notes = (note for note in site.notes if not note.startswith(outdated))
-    return replace(changed, notes=(*notes, *fragile_quorums(changed), *paired_manager(changed)))
+    changed = replace(changed, notes=(*notes, *fragile_quorums(changed), *paired_manager(changed)))
+    return without_shared_majority(changed)
 
 
 def _cluster(

@@ -13,7 +13,6 @@ from cluster.runtime.injector import Health, Injector
 from cluster.tools.chaos.file.contradictions import excludes
 from fusion.base.seeds import generator
 from fusion.chaos.experiment.evidence import ObservedFault
-from fusion.chaos.experiment.links import check_votes
 from fusion.chaos.experiment.selection import Parties, candidates, select, size_of
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.drawing import draw
@@ -275,9 +274,9 @@ class RunFaults:
         targets = select(planned.targets, roles, parties, host_of, rng, barred=barred)
         parameters = planned.parameters
         if isinstance(parameters, LinkFault):
-            peers = self._peers(planned, targets, parties, host_of, rng)
-            check_votes(targets, peers, parameters.planes, parties)
-            parameters = replace(parameters, peers=peers)
+            parameters = replace(
+                parameters, peers=self._peers(planned, targets, parties, host_of, rng)
+            )
         return Fault(planned.kind, planned.at_s, planned.lasts_s, targets, parameters)
 
     def _peers(

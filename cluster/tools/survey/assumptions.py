@@ -86,5 +86,5 @@ def _single_parts(datacenter: Datacenter) -> Iterator[str]:
     if datacenter.hosts_per_actor > 1:
         yield (
             f"Up to {datacenter.hosts_per_actor} hosts share a process, so they hang and are "
-            "isolated together; hosts_per_process: 1 separates them."
+            "isolated together; lower hosts_per_process (or hosts_per_actor) to separate them."
         )

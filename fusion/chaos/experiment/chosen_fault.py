@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from fusion.chaos.experiment.links import check_links, check_votes
+from fusion.chaos.experiment.links import check_links
 from fusion.chaos.experiment.selection import Parties, candidates
 from fusion.chaos.experiment.spec import Selector
 from fusion.chaos.faults.kinds import ENDS, FaultKind
@@ -31,7 +31,6 @@ def chosen_fault(
         peers = _peers(parameters.peers, affected, parties)
         parameters = replace(parameters, peers=peers)
         check_links(affected, peers, parameters.planes, parties)
-        check_votes(affected, peers, parameters.planes, parties)
     return Fault(kind, 0.0, lasts_s if kind.spec.has_duration else 0.0, affected, parameters)
 
 

@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from itertools import product
 
-from fusion.base.names import some_of
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.faults.kinds import PartyRole
 from fusion.chaos.faults.parameters import PLANES
-from fusion.errors import NotFound, Refused
+from fusion.errors import NotFound
 
 _USED: dict[frozenset[PartyRole], tuple[str, ...]] = {
     frozenset({PartyRole.HOST}): ("management", "migration"),
@@ -39,19 +38,6 @@ def check_links(
             f"its targets and peers have no traffic on {', '.join(planes)}, only on "
             f"{', '.join(used)}"
         )
-
-
-def check_votes(
-    targets: Sequence[str], peers: Sequence[str], planes: Sequence[str], parties: Parties
-) -> None:
-    """Raise ``Refused`` if the quorum depends on hosts that the fault cannot separate."""
-    for group in parties.deciding_groups if "management" in planes else ():
-        ours, theirs = ({*group} & {*ends} for ends in (targets, peers))
-        if ours and theirs and len(ours | theirs) > 1:
-            raise Refused(
-                f"{some_of(group)} share a process and its links, so they would keep each "
-                "other's votes for the quorum; write hosts_per_process: 1 into the datacenter file"
-            )
 
 
 def planes_between(

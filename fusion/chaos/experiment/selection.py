@@ -16,7 +16,6 @@ from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.uplinks import physical_switches_of, uplinks_of
 from fusion.chaos.faults.vrm_links import VRM_NODES
 from fusion.errors import NotFound
-from fusion.hosts.chassis import deciding_groups
 from fusion.spec import Datacenter
 
 if TYPE_CHECKING:
@@ -44,7 +43,6 @@ class Parties:
     has_idle_gateway: bool = False  # an end of their links, without a process
     services: Sequence[ServiceSpec] = ()
     has_vm_traffic: bool = False  # between hosts, on the service plane
-    deciding_groups: tuple[tuple[str, ...], ...] = ()  # hosts of one process, which decide a quorum
 
     @staticmethod
     def of(datacenter: Datacenter) -> Parties:
@@ -82,7 +80,6 @@ class Parties:
             has_programs and not datacenter.clients,
             datacenter.services,
             has_programs or bool(datacenter.traffic),
-            tuple(deciding_groups(datacenter)),
         )
 
     @property

@@ -29,9 +29,9 @@ from cluster.tools.chaos.file.mistakes import EXAMPLES, ExperimentFileError
 from cluster.tools.chaos.file.schema import ExperimentFile
 from cluster.tools.chaos.file.stand_ins import with_stand_ins
 from fusion.chaos.experiment.spec import Experiment
-from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.kinds import FaultKind, FaultSort
 from fusion.errors import InvalidInput
-from fusion.hosts.chassis import shares_votes, with_own_links
+from fusion.hosts.chassis import with_own_links
 from fusion.programs.spec import CheckSpec
 from fusion.spec import Datacenter, PresentDatacenter
 
@@ -154,8 +154,9 @@ def _checked(
     if mistakes.sentences:
         raise ExperimentFileError(mistakes.sentences)
     replaced = file.replaced()
-    if not inside and _needs_own_links(experiment) and shares_votes(datacenter):
-        datacenter, replaced["hosts_per_actor"] = with_own_links(datacenter), 1
+    separate = with_own_links(datacenter)
+    if separate is not datacenter and not inside and _needs_own_links(experiment):
+        datacenter, replaced["hosts_per_actor"] = separate, 1
     return Loaded(
         source,
         experiment,
@@ -170,7 +171,8 @@ def _checked(
 def _needs_own_links(experiment: Experiment) -> bool:
     """Return whether faults strike whole processes, and none of them is meant to."""
     kinds = {fault.kind for fault in experiment.faults}
-    shared = any(it.spec.of_links or it is FaultKind.HOST_HANG for it in kinds)
+    of_links = any(kind.spec.sort in (FaultSort.LINK, FaultSort.UPLINK) for kind in kinds)
+    shared = of_links or FaultKind.HOST_HANG in kinds
     return (shared or experiment.random_faults) and FaultKind.NODE_LOSS not in kinds
 
 

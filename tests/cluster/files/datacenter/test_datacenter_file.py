@@ -386,7 +386,7 @@ def test_later_names_of_keys_mean_the_same(write: Write) -> None:
     assert write.load(f"hosts: [{HOST}]\nhosts_per_process: 3\n").hosts_per_actor == 3
     both = f"hosts: [{HOST}]\nhosts_per_process: 3\nhosts_per_actor: 3\n"
     assert write.mistakes(both) == (
-        "hosts_per_process: unknown key; did you mean hosts_per_actor?",
+        "hosts_per_process: hosts_per_actor is the same key; write only one of them",
     )
 
 
