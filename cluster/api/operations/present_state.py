@@ -19,7 +19,7 @@ from cluster.rpc.v1.datastores_pb2_grpc import DatastoresStub
 from cluster.rpc.v1.guest_clusters_pb2 import ListGuestClustersRequest
 from cluster.rpc.v1.guest_clusters_pb2_grpc import GuestClustersStub
 from cluster.rpc.v1.power_pb2 import PowerListRequest, WatchdogLog
-from cluster.rpc.v1.power_pb2_grpc import WatchdogsStub
+from cluster.rpc.v1.power_pb2_grpc import PowerLogStub, WatchdogsStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.network import Network, Plane
 from cluster.runtime.parties import BMC, VRM
@@ -46,6 +46,8 @@ class Reading:
     layouts: Sequence[ArrayLayout] = ()
     active: Sequence[str] = ()  # members of guest clusters
     watchdogs: WatchdogLog = field(default_factory=WatchdogLog)
+    #: Hosts without power, if any host may be booting.
+    unpowered: Sequence[str] = ()
     #: Instants at which the VRM switched on the hosts that it still waits for.
     switched_on_s: Mapping[str, float] = field(default_factory=dict)
 
@@ -72,14 +74,17 @@ async def read(network: Network, *, switched: bool) -> Reading:
             _active(channel),
         )
         failovers = [each for each in lost.failovers if each.outcome == UNDER_WAY]
+        watchdogs = await _watchdogs(network, status)
+        switched_on_s = await _switched_on_s(vrm, status)
         found = Reading(
             status,
             list(ruled.rules),
             failovers,
             layouts=layouts,
             active=active,
-            watchdogs=await _watchdogs(network, status),
-            switched_on_s=await _switched_on_s(vrm, status),
+            watchdogs=watchdogs,
+            unpowered=await _unpowered(network) if watchdogs.resets or switched_on_s else (),
+            switched_on_s=switched_on_s,
         )
         if not switched:
             return found
@@ -104,6 +109,11 @@ async def _watchdogs(network: Network, status: pb.Status) -> WatchdogLog:
     stub = WatchdogsStub(network.channel(BMC, Plane.BMC))
     log: WatchdogLog = await stub.ReadWatchdogs(PowerListRequest(), timeout=ANSWER_S)
     return log
+
+
+async def _unpowered(network: Network) -> Sequence[str]:
+    stub = PowerLogStub(network.channel(BMC, Plane.BMC))
+    return list((await stub.ListOff(PowerListRequest(), timeout=ANSWER_S)).hosts)
 
 
 async def _switched_on_s(vrm: VrmStub, status: pb.Status) -> Mapping[str, float]:

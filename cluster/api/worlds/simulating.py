@@ -107,13 +107,17 @@ def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
                 no_quorum = _missing_quorums(site) if step is LaunchStep.VMS else ""
             unfinished.append(no_quorum)
             until_s = simulation.now() + (_start_s(site) if no_quorum else _DONE_WITHIN_S)
+            done = 0
             while True:
+                before = done
                 with simulation.turn():
                     facts = site.vrm_facts
                     done, of, is_over = (0, 1, False) if facts is None else look(site, facts)
                 yield LaunchProgress(step, done, of, _TEXTS.get((step, is_over), ""), site=name)
                 if is_over:
                     break
+                if no_quorum and done > before:  # VMs of other clusters still come up
+                    until_s = simulation.now() + _start_s(site)
                 if simulation.now() >= until_s:
                     unfinished.append("" if no_quorum else _time_limit_text(site, step, done, of))
                     break

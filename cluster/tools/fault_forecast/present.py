@@ -95,6 +95,9 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
     active = [_after_resets(each, reading) for each in active]
     stopped = {host for each in active if stops_hosts(each.fault) for host in each.fault.targets}
     booting = {host: on_s for host, on_s in _booting(running, reading) if host not in stopped}
+    for host in booting.keys() & reading.unpowered:  # it has died meanwhile
+        del booting[host]
+        silent.add(host)
     down = silent | stopped | booting.keys()
     lost = {it.vm_name: it.from_host for it in reading.failovers if it.from_host in down}
     host_of = {vm.spec.name: lost.get(vm.spec.name) or vm.host for vm in status.vms}

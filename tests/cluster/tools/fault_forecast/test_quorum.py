@@ -29,6 +29,21 @@ def test_a_host_has_no_vote_until_it_has_booted(after_s: float, is_reset: bool) 
     assert all(vm.runs_after_s for vm in found.vms)
 
 
+@pytest.mark.parametrize("begins", ["reset", "power on"])
+def test_a_host_that_dies_while_it_boots_gives_no_vote(begins: str) -> None:
+    with simulate("none", 2, off=1, **QUORUM) as dc:
+        dc.hosts["h3"].on(wait=begins == "reset")
+        if begins == "reset":
+            dc.vms["vm-2"].migrate(to="h3")
+            dc.fault("host_hang", "h3")
+        dc.run(15)
+        dc.hosts["h3"].crash()
+        dc.run(5)
+        found = dc.forecast("host_crash", "h1")
+    assert found.vms
+    assert not any(vm.runs_after_s for vm in found.vms)
+
+
 def test_a_reboot_lasts_until_the_host_has_booted() -> None:
     with simulate("none", 2, vms=OWN, host={"boot": "90s"}) as dc:
         [own] = (vm for vm in dc.forecast("reboot", "h2").vms if vm.vm == "own")
@@ -68,7 +83,8 @@ def test_a_cluster_without_a_quorum_has_forecasts_but_no_survey() -> None:
 
 def test_a_resume_without_a_quorum_ends_soon_and_names_it(tmp_path: Path) -> None:
     with simulate("none", 2, **QUORUM) as dc:
-        dc.hosts["h1"].off(force=True)
+        with pytest.warns(RuntimeWarning, match="no quorum"):
+            dc.hosts["h1"].off(force=True)
         state, saved_s = dc.save_state(tmp_path / "state"), dc.now
     with pytest.warns(RuntimeWarning, match="cluster lab has no quorum.* bring h1 back"):
         resumed = Datacenter.simulate(state)
