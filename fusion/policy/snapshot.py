@@ -242,6 +242,22 @@ class HostsSnapshot:
         most_bytes = self.restart_memory_bytes
         return self if most_bytes is None else replace(self, memory_bytes=most_bytes)
 
+    def emptied(self) -> HostsSnapshot:
+        """Return the hosts as if no VM used their resources."""
+        idle = np.zeros_like(self.cpu_mhz)
+        return replace(
+            self,
+            memory_committed_bytes=np.zeros_like(self.memory_bytes),
+            cpu_committed_mhz=idle,
+            cpu_reserved_mhz=idle,
+            cpu_demand_mhz=idle,
+            cpu_expected_mhz=idle,
+            functions_free=None,
+            memory_unreserved_bytes=None,
+            gpus_free=None,
+            vcpus_free=None,
+        )
+
     def with_as_many(self, request: PlacementRequest, count: int) -> HostsSnapshot:
         """Return the commitments ``[count, H]`` of hosts that were given 0, 1, … of ``request``."""
 

@@ -156,6 +156,15 @@ def test_other_vms_can_be_stopped_while_that_of_the_manager_has_no_room():
         dc.vms["app-2"].stop()
 
 
+def test_other_vms_cannot_be_stopped_where_that_of_the_manager_could_not_run():
+    vms = {"vm-2": {"pinned_to": "h2", "initial_host": "h2"}}
+    with simulate("vsphere", 2, vms=vms, vrm={"vms": ["vm-2"]}) as dc:
+        dc.fault("host_crash", "h2")
+        dc.run("50s")
+        with pytest.raises(Unreachable, match="wait for its return"):
+            dc.vms["vm-1"].stop()
+
+
 def with_a_group():
     groups = [{"name": "one", "vms": ["vm-1"], "every": "30s"}]
     dc = simulate("vsphere", second_site={"name": "far"}, site_groups=groups)

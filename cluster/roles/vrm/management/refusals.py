@@ -66,23 +66,21 @@ class Refusals:
         return False
 
     def _is_in_the_way(self, vm: Vm | None) -> bool:
-        """Return whether ``vm`` holds room of a cluster in which no VM of the VRM finds any."""
-        if vm is None or vm.host is None or not vm.host.reachable:
-            return False
-        clusters = {each.spec.cluster for each in self.switch.vms.present()}
-        return vm.spec.cluster in clusters and self._lacks_room()
+        """Return whether ``vm`` holds room that a VM of the VRM needs."""
+        return vm is not None and vm.host is not None and vm.host.name in self._full_hosts()
 
-    def _lacks_room(self) -> bool:
-        return all(
-            vm.host is None and self.placer.place_as_failover(vm).host is None
-            for vm in self.switch.vms.present()
-        )
+    def _full_hosts(self) -> list[str]:
+        """Return the hosts that only lack room for a VM of the VRM, if none of these finds any."""
+        vms = self.switch.vms.present()
+        if any(vm.host or self.placer.place_as_failover(vm).host for vm in vms):
+            return []
+        return [host for vm in vms for host in self.placer.possible_if_empty(vm)]
 
     def _remedy(self) -> str:
         if self.switch.faults.reasons():
             return "try again when that fault has ended"
         if self.switch.vms.any_works():
             return "try again after the takeover"
-        if self._lacks_room():
+        if self._full_hosts():
             return "no host has room for it: switch a host on or stop other VMs, then start it"
         return "wait for its return, or start it: see 'fusion docs management'"

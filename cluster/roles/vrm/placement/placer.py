@@ -30,6 +30,7 @@ from fusion.policy.placement import (
     PlacementRequest,
     place_all,
 )
+from fusion.policy.snapshot import possible
 from fusion.spec import ClusterSpec, VmSpec
 
 #: From a host state's number in the protocol to its code in a snapshot.
@@ -143,6 +144,12 @@ class Placer:
         hosts = self.snapshot(self.kept_back(but_spares=True, avoided=avoided))
         policy = self.policy_of(self.core.inventory.cluster(vm.spec.cluster))
         return overfill(self.request_of(vm.spec), hosts, policy)
+
+    def possible_if_empty(self, vm: Vm) -> list[str]:
+        """Return the hosts that would take ``vm`` in a failover if they had no other VMs."""
+        hosts = self.snapshot(self.kept_back(but_spares=True)).for_restarts().emptied()
+        fits = possible(self.request_of(vm.spec), hosts)
+        return [hosts.names[row] for row in np.flatnonzero(fits)]
 
     def without_host(self, vms: Sequence[Vm]) -> dict[Vm, str]:
         """Return those of ``vms`` that no host in use would take now, each after the ones before
