@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from cluster import Datacenter, Refused
+from cluster import Datacenter
 from cluster.files.datacenter.loader import load
 from cluster.tools.chaos import file as experiment_file
 from tests.support.cli_output import run_command
@@ -199,26 +199,42 @@ def test_of_packed_hosts_only_those_with_ha_vms_reset():
         assert ([*resets(dc)], [*starts(dc)], len(running(dc))) == (["h1"], ["vm-1"], 5)
 
 
-@pytest.mark.parametrize(("hosts", "packed"), [(3, 3), (3, 2), (4, 2)])
-def test_a_cut_is_refused_if_the_quorum_depends_on_the_other_hosts_of_its_process(hosts, packed):
-    with simulate("proxmox", hosts, hosts_per_actor=packed) as dc:
-        with pytest.raises(Refused, match="hosts_per_process: 1"):
-            cut(dc, "h1")
-        dc.fault("partition", "h1", planes="storage")
-        dc.fault("partition", "h1", peers="vrm")
-        dc.fault("partition", *(f"h{n + 1}" for n in range(packed)), planes="management")
+@pytest.mark.parametrize(
+    ("hosts", "written", "used"),
+    [(1, 4, 4), (3, 3, 1), (4, 2, 1), (5, 2, 2), (5, 3, 2), (20, 10, 9)],
+)
+def test_no_process_decides_the_quorum(tmp_path, hosts, written, used):
+    file = tmp_path / "lab.yaml"
+    file.write_text(json.dumps(estate("proxmox", hosts, hosts_per_process=written)))
+    found = load(str(file))
+    assert found.hosts_per_actor == used
+    assert any(f"is lowered to {used}," in note for note in found.notes) == (used < written)
+    assert load(str(file), replaced={"platform": "vsphere"}).hosts_per_actor == written
 
 
-@pytest.mark.parametrize("key", ["hosts_per_actor", "hosts_per_process"])
-def test_an_experiment_that_cuts_a_host_off_gives_it_links_of_its_own(tmp_path, key):
-    (tmp_path / "lab.yaml").write_text(json.dumps(estate("proxmox", **{key: 3})))
-    fault = {"kind": "partition", "at": "1s", "lasts": "140s", "targets": "h1"}
+def test_a_cut_host_loses_its_quorum_however_the_file_packs_hosts():
+    with simulate("proxmox", hosts_per_actor=3) as dc:
+        cut(dc, "h1")
+        dc.run("140s")
+        assert ([*resets(dc)], [*starts(dc)]) == (["h1"], ["vm-1"])
+
+
+@pytest.mark.parametrize(
+    ("key", "kind", "target"),
+    [("hosts_per_actor", "partition", "h1"), ("hosts_per_process", "uplink_down", "h1.eth0")],
+)
+def test_an_experiment_that_cuts_a_host_off_gives_it_links_of_its_own(tmp_path, key, kind, target):
+    card = {"name": "eth0", "planes": ["management"]}
+    lab = estate("proxmox", 5, host={"nics": [card, {"name": "eth1"}]}, networks={}, **{key: 2})
+    (tmp_path / "lab.yaml").write_text(json.dumps(lab))
+    fault = {"kind": kind, "at": "1s", "lasts": "140s", "targets": target}
     keys = {"question": "Do VMs move?", "datacenter": "lab.yaml", "settle": "1s", "duration": "3m"}
     file = tmp_path / "cut.yaml"
     file.write_text(json.dumps(keys | {"faults": [fault], "expectations": ["failovers == 1"]}))
     loaded = experiment_file.load(str(file))
     assert load(str(tmp_path / "lab.yaml"), replaced=loaded.replaced).hosts_per_actor == 1
-    assert run_command("chaos", "run", str(file)).code == 0
+    ran = run_command("chaos", "run", str(file))
+    assert (ran.code, "is lowered to 1" in ran.out + ran.err) == (0, True)
 
 
 @pytest.mark.parametrize(("ha", "reset", "at_s"), [(True, ["h1", "h2"], 60), (False, ["h1"], 95)])
@@ -230,6 +246,15 @@ def test_a_hung_process_is_killed_only_if_all_its_hosts_reset(ha, reset, at_s):
         assert between(at_s - 10, at_s + 10, resets(dc, began_s)) == reset
         assert len(running(dc)) == 5
         assert {host.state for host in dc.hosts} == {"normal"}
+
+
+def test_a_vm_that_loses_its_ha_while_it_waits_is_not_restarted():
+    with simulate("proxmox", 2) as dc:
+        with dc.fault("host_crash", "h1"):
+            dc.run("200s")
+            dc.vms["vm-1"].set(ha=False)
+        dc.run("200s")
+        assert running(dc) == ["vm-2"]
 
 
 def test_a_host_that_dies_after_it_lost_the_quorum_stays_off():

@@ -201,7 +201,7 @@ class HighAvailability:
         if lost_s is None:
             return
         cluster = self.core.inventory.cluster(failover.vm.spec.cluster)
-        quorum, (incarnation, counted_s) = cluster.quorum, failover.from_host.counted
+        quorum, (incarnation, counted_s) = cluster.quorum, failover.from_host.last_armed_count
         if quorum is None or not 0 <= failover.last_seen_s < lost_s - quorum.watchdog_s / 2:
             self.core.failovers.correct_last_seen(failover, lost_s)
         # A host that was silent for long may have hung or halted its VMs; its counts show that.

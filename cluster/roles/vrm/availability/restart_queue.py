@@ -10,10 +10,10 @@ import numpy as np
 
 from cluster.roles.vrm.agents.client import AgentClient, AgentUnavailable, Refusal
 from cluster.roles.vrm.availability.announcements import RestartAnnouncements
-from cluster.roles.vrm.availability.pending_losses import PendingLosses
+from cluster.roles.vrm.availability.pending_losses import PendingLosses, why_not_restarted
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Cause, Failover
-from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation
+from cluster.roles.vrm.inventory.records import Host, Vm, VmOperation
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
@@ -224,7 +224,7 @@ class RestartQueue:
 
     def _drop_unwanted(self) -> None:
         for entry in list(self._waiting.values()):
-            if entry.vm.desired is not Desired.RUNNING:
+            if why_not_restarted(self.core.inventory, entry.vm):
                 del self._waiting[entry.vm.number]
                 entry.outcome.set_result(VmState.STOPPED)
 

@@ -25,7 +25,10 @@ _FRESH_READINGS = 6
 
 
 class WatchdogEvents:
-    """Reads the watchdogs of all hosts ``every_s``. It decides nothing."""
+    """Reads the watchdogs of all hosts ``every_s``, and notes their counts of votes in each host.
+
+    The counts show why a host is silent, and when the outage of its VMs began.
+    """
 
     def __init__(self, core: Core, network: Network, every_s: float) -> None:
         self._core = core
@@ -59,7 +62,7 @@ class WatchdogEvents:
             for entry in entries:
                 if (host := self._core.inventory.known_host(entry.host)) is not None:
                     if entry.HasField("had_vms_ago_s"):
-                        host.counted = max(host.counted, self._last_count(entry))
+                        host.last_armed_count = max(host.last_armed_count, self._last_count(entry))
                     report(host, entry)
 
     def _last_count(self, entry: WatchdogLog.Entry) -> tuple[int, float]:
