@@ -15,6 +15,7 @@ from tests.support.spread import (
     FILE,
     PATIENCE_S,
     STORAGE,
+    column,
     done,
     host_on,
     launch,
@@ -26,6 +27,9 @@ from tests.support.spread import (
 pytestmark = [pytest.mark.live, pytest.mark.nightly, pytest.mark.timeout(600)]
 
 PAIRS = {"vrm": ("vrm-1", "vrm-2"), "san-1": ("san-1-a", "san-1-b")}
+
+#: Alarms that can outlast the recovery for some seconds.
+LATE = {"array.alone", "vrm.alone", "host.storage-less"}
 
 #: Kinds that depend on the instant: the renewals of a dead host may be missed before its
 #: heartbeats, and a returning host may find the fence before the end of its lease.
@@ -103,4 +107,6 @@ def test_a_fault_causes_the_events_of_the_simulation(cluster, text):
     finally:
         done(far, "chaos", "heal")
     wait_until_healthy(head)
+    # The end of an alarm is an event too, and must not count for the next fault.
+    becomes(lambda: LATE & {*column(head, "name", "alarm", "list")}, set(), PATIENCE_S)
     assert {each for each in seen() - at_most if each[0] not in BY_CHANCE} == set()
