@@ -13,6 +13,7 @@ from fusion.policy.availability.lost_votes import QUORUM
 from fusion.storage.datastores import DatastoreUse
 from fusion.studies.management import MANAGEMENT, ONE_HOST
 from fusion.studies.overview import ClusterOverview
+from fusion.studies.relocation.result import Filled
 from fusion.units import format_count
 
 #: Clusters or datastores that a sentence names.
@@ -41,7 +42,7 @@ def format_filling(share: float) -> str:
     return f"{100 * share:,.0f} %" if isfinite(share) else "-"
 
 
-def after_loss(found: ClusterOverview) -> str:
+def after_loss(found: ClusterOverview | Filled) -> str:
     """Return the share that VMs take of the scarcest resource after the worst loss of a host."""
     if found.loss.resource in OUTAGES:
         return OUTAGES[found.loss.resource]

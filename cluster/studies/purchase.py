@@ -117,7 +117,7 @@ def fewest_bought(
             answer = planner.fewest_hosts(name, losses)
             most = max(2 * vms[name] + 1, fewest_voters(cluster, losses))
             last = name in hopeless or tried[name] >= most
-            needed = answer.enough if answer.lacks_managers else answer.if_hosts_fail.hosts
+            needed = answer.enough if answer.lacks_vrm_vms else answer.if_hosts_fail.hosts
             if needed is not None or last:
                 later = planner.fewest_later(name, monthly, losses) if monthly else {}
                 found[name] = replace(answer, hosts=number[name], later=later)

@@ -8,7 +8,7 @@ from math import isfinite
 from typing import NamedTuple
 
 from cluster.studies.overview_phrases import format_filling
-from cluster.studies.resource_names import OUTAGES, limited_by, resource_name
+from cluster.studies.resource_names import limited_by, resource_name
 from fusion.base.names import format_names
 from fusion.policy.availability.lost_votes import QUORUM
 from fusion.studies.management import MANAGEMENT, ONE_HOST
@@ -202,10 +202,3 @@ def sentences(found: Relocation) -> Iterator[str]:
 
 def _vms(count: int) -> str:
     return format_count(count, "VM")
-
-
-def after_loss(found: Filled) -> str:
-    """Return the share that VMs take of the scarcest resource after the worst loss of a host."""
-    if found.loss.resource in OUTAGES:
-        return OUTAGES[found.loss.resource]
-    return format_filling(found.loss.share) if found.survives else "too full"

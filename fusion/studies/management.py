@@ -19,7 +19,7 @@ def needed_vms(manager: Manager) -> tuple[str, ...]:
     return manager.vms if manager.needed_for_ha else ()
 
 
-def manager_hosts(needed: Collection[str], *places: Mapping[str, int]) -> frozenset[int] | None:
+def vrm_hosts(needed: Collection[str], *places: Mapping[str, int]) -> frozenset[int] | None:
     """Return the rows of the hosts of which one must survive; None if HA needs none.
 
     ``places`` have the rows of the ``needed`` VMs, and those of their standbys.
@@ -29,5 +29,5 @@ def manager_hosts(needed: Collection[str], *places: Mapping[str, int]) -> frozen
 
 
 def tolerated_losses(hosts: frozenset[int] | None, among: Collection[int]) -> float:
-    """Return how many of the rows ``among`` may fail while one of ``manager_hosts`` is left."""
+    """Return how many of the rows ``among`` may fail while one of ``vrm_hosts`` is left."""
     return len(hosts) - 1 if hosts is not None and hosts.issubset(among) else math.inf

@@ -20,7 +20,7 @@ from fusion.studies.estate import NO_HOST, Estate
 from fusion.studies.filling import Filling, Share, fatal_host
 from fusion.studies.initial import InitialPlacement
 from fusion.studies.launched import launched
-from fusion.studies.management import MANAGEMENT, manager_hosts, tolerated_losses
+from fusion.studies.management import MANAGEMENT, tolerated_losses, vrm_hosts
 from fusion.studies.standbys import standby_places
 
 
@@ -90,7 +90,7 @@ class _Launch:
         rows = {name: row for row, name in enumerate(estate.vm_names if needed else ())}
         row_of = {vm: int(self.vm_host[rows[vm]]) for vm in needed if vm in rows}
         running = {vm: row for vm, row in row_of.items() if row != NO_HOST}
-        self.manager_hosts = manager_hosts(needed, running, self._standbys)
+        self.vrm_hosts = vrm_hosts(needed, running, self._standbys)
         present = np.flatnonzero((estate.vm_starts_s <= 0) & (estate.vm_ends_s > 0))
         demand_mhz = demand_of(estate, present, until_s)
         self._demand_mhz = dict(zip(present.tolist(), demand_mhz, strict=True))
@@ -138,11 +138,11 @@ def _overview(launch: _Launch, cluster: int) -> ClusterOverview:
     on = launch.empty.state[known.rows] != OFF
     spec = estate.clusters[cluster]
     lacks_votes = on.sum() > 1 and spare_votes(spec.quorum, len(on), int(on.sum())) < 1
-    lacks_manager = len(members) > 0 and tolerated_losses(launch.manager_hosts, known.rows) < 1
+    lacks_manager = len(members) > 0 and tolerated_losses(launch.vrm_hosts, known.rows) < 1
     if lacks_votes:
         loss = replace(loss, resource=QUORUM)
     elif lacks_manager:
-        names = [launch.empty.names[row] for row in launch.manager_hosts or ()]
+        names = [launch.empty.names[row] for row in launch.vrm_hosts or ()]
         loss = replace(loss, resource=MANAGEMENT, host=next(iter(names), loss.host))
     assumed = estate.vm_load_assumed
     return ClusterOverview(

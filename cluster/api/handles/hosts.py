@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import warnings
+from collections.abc import Iterator
+from contextlib import contextmanager
 from functools import partial
 from typing import Literal, overload
 
@@ -214,11 +216,11 @@ class Host(HostFields, Handle):
         return self._off(wait, migrate=migrate, shut_down=shut_down, force=force, reboot=True)
 
     def _off(self, wait: bool, **how: bool) -> Task:
-        warning = self._driver.read(partial(operations.explain_votes, host=self._name))
-        task = submitted(self._driver, lambda it: operations.power_off(it, self._key, **how), wait)
-        if warning:
-            warnings.warn(warning, RuntimeWarning, stacklevel=3)
-        return task
+        explain = partial(operations.explain_votes, host=self._name, reboot="reboot" in how)
+        with _warning(self._driver.read(explain), stacklevel=3):
+            return submitted(
+                self._driver, lambda it: operations.power_off(it, self._key, **how), wait
+            )
 
     def crash(self) -> None:
         """Cut its power without notifying the VRM. It stays off until it is powered on."""
@@ -243,11 +245,8 @@ class Host(HostFields, Handle):
     def remove(self, *, wait: bool = True) -> Task:
         """Power it off, and take it out of the datacenter. It has to be in maintenance, or dead."""
         explain = partial(operations.explain_votes, host=self._name, removed=True)
-        warning = self._driver.read(explain)
-        task = submitted(self._driver, lambda it: operations.remove(it, self._key), wait)
-        if warning:
-            warnings.warn(warning, RuntimeWarning, stacklevel=2)
-        return task
+        with _warning(self._driver.read(explain)):
+            return submitted(self._driver, lambda it: operations.remove(it, self._key), wait)
 
 
 class Hosts(Collection[Host]):
@@ -335,10 +334,8 @@ class Hosts(Collection[Host]):
             cpu_generation=cpu_generation,
             boot=boot,
         )
-        warning = self._driver.read(partial(explain_escape, host=name))
-        task = submitted(self._driver, order, wait)
-        if warning:
-            warnings.warn(warning, RuntimeWarning, stacklevel=2)
+        with _warning(self._driver.read(partial(explain_escape, host=name))):
+            task = submitted(self._driver, order, wait)
         return self[name] if wait else task
 
     def gpus(self) -> Records[HostGpus]:
@@ -371,3 +368,11 @@ COMMANDS: dict[str, str] = {
     "host maintenance enter": "Host.enter_maintenance",
     "host maintenance exit": "Host.exit_maintenance",
 }
+
+
+@contextmanager
+def _warning(text: str, stacklevel: int = 2) -> Iterator[None]:
+    """Issue ``text``, if there is any, once the order in the block has been accepted."""
+    yield
+    if text:
+        warnings.warn(text, RuntimeWarning, stacklevel=stacklevel + 2)

@@ -61,14 +61,15 @@ async def explain_escape(connection: Connection, host: str) -> str:
         hosts = (await connection.faults.offer()).names[PartyRole.HOST] if active else ()
     except FusionError:  # a connection by address has no faults
         return ""
-    # A fault without given peers has the VRM and the arbiter, but no host that was added since.
-    signs = ({*hosts}, {VRM, ARBITER})
-    names = ", ".join(
-        each.name
-        for each in active
-        if isinstance(links := each.fault.parameters, LinkFault)
-        and any(sign <= {*each.fault.targets, *links.peers} for sign in signs)
-    )
+
+    def is_of_all_hosts(fault: Fault) -> bool:
+        if not isinstance(fault.parameters, LinkFault):
+            return False
+        ends = {*fault.targets, *fault.parameters.peers}
+        # Default peers include the VRM and the arbiter, but no host that was added since.
+        return {*hosts} <= ends or {VRM, ARBITER} <= ends
+
+    names = ", ".join(each.name for each in active if is_of_all_hosts(each.fault))
     return names and f"the links of {host} are not affected by {names}, which began before it"
 
 

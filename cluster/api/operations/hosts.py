@@ -18,6 +18,7 @@ from fusion.hosts.compute.spec import MOST_CORES, MOST_SOCKETS
 from fusion.hosts.numa.rules import MOST_NODES
 from fusion.hosts.states import HostState
 from fusion.policy.availability.lost_votes import quorum_warning
+from fusion.policy.availability.quorum import least_hosts
 from fusion.spec import Quorum
 
 #: States in which a host is known to vote, and the kinds of tasks that take its vote away.
@@ -144,9 +145,13 @@ async def remove(connection: Connection, host: str) -> vrm.Task:
     return await connection.call(VrmStub(connection.channel).RemoveHost, order)
 
 
-async def explain_votes(connection: Connection, host: str, *, removed: bool = False) -> str:
+async def explain_votes(
+    connection: Connection, host: str, *, removed: bool = False, reboot: bool = False
+) -> str:
     """Return a warning if its cluster has no quorum, or no vote to spare, while ``host`` is off or
     after it is ``removed``. Hosts that are on their way out count as gone.
+
+    A ``reboot`` is routine, so only the loss of the quorum is worth a warning.
     """
     try:
         clusters = {
@@ -163,7 +168,10 @@ async def explain_votes(connection: Connection, host: str, *, removed: bool = Fa
     gone = {task.entity for task in tasks if task.kind == _REMOVE} | ({host} if removed else set())
     members = [each for each in hosts if each.spec.cluster == name and each.spec.name not in gone]
     on = sum(host_state(each) in _VOTING and each.spec.name not in off for each in members)
-    warning = quorum_warning(name, Quorum(arbiter=clusters[name].quorum.arbiter), len(members), on)
+    quorum = Quorum(arbiter=clusters[name].quorum.arbiter)
+    if reboot and on >= least_hosts(quorum, len(members)):
+        return ""
+    warning = quorum_warning(name, quorum, len(members), on)
     return warning and f"without {host}, {warning}"
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Annotated
 
@@ -87,15 +88,8 @@ def add(
         cpu_generation=cpu_generation,
         boot=boot,
     )
-
-    async def warn_and_add(client: Connection, name: str) -> vrm_pb2.Task:
-        warning = await explain_escape(client, name)
-        task = await order(client, name)
-        if warning:
-            output.warning(warning)
-        return task
-
-    submission.submit("host", names, warn_and_add, partial(_describe, "added"), options)
+    warned = with_warning(order, explain_escape)
+    submission.submit("host", names, warned, partial(_describe, "added"), options)
 
 
 @submits_tasks
@@ -104,15 +98,15 @@ def remove(names: Names, options: SubmitOptions) -> None:
 
     Example: fusion host remove cna-09
     """
-    order = warning_of_votes(operations.remove, removed=True)
+    order = with_warning(operations.remove, partial(operations.explain_votes, removed=True))
     submission.submit("host", names, order, partial(_describe, "removed"), options)
 
 
-def warning_of_votes(order: Order, *, removed: bool = False) -> Order:
-    """Return ``order``, with a warning if the quorum needs the host that it takes away."""
+def with_warning(order: Order, explain: Callable[[Connection, str], Awaitable[str]]) -> Order:
+    """Return ``order``, which prints the warning of ``explain`` once it is accepted."""
 
     async def send(connection: Connection, host: str) -> vrm_pb2.Task:
-        warning = await operations.explain_votes(connection, host, removed=removed)
+        warning = await explain(connection, host)
         task = await order(connection, host)
         if warning:
             output.warning(warning)

@@ -199,8 +199,9 @@ hosts.add_typer(maintenance, name="maintenance")
 
 def _power_off(names: list[str], options: SubmitOptions, *, reboot: bool, **vms: bool) -> None:
     operations.vms_of_host(**vms)  # a contradiction is one mistake, and not one for each host
-    order = host_changes.warning_of_votes(
-        lambda it, host: operations.power_off(it, host, reboot=reboot, **vms)
+    order = host_changes.with_warning(
+        lambda it, host: operations.power_off(it, host, reboot=reboot, **vms),
+        lambda it, host: operations.explain_votes(it, host, reboot=reboot),
     )
     _submit(names, order, options)
 

@@ -33,7 +33,7 @@ def fewest_text(found: FewestHosts, tolerated: int | None, *, new: bool = False)
         return
     if spare is not None:
         failing = f"{spare:,} to tolerate one host failure (N+1)"
-    elif found.voters or found.lacks_managers:
+    elif found.voters or found.lacks_vrm_vms:
         failing = "no host failure can be tolerated"
     elif found.at_least_with_a_spare > found.hosts:
         failing = "no host failure can be tolerated: the other hosts could not take the VMs"
@@ -52,7 +52,7 @@ def _reasoned(found: FewestHosts, tolerated: int, *, new: bool) -> Iterator[str]
     if tolerated:
         found = replace(found, limit=QUORUM) if found.voters else found
         needed, least = found.if_hosts_fail.hosts, found.if_hosts_fail.at_least
-    if tolerated and found.lacks_managers:
+    if tolerated and found.lacks_vrm_vms:
         yield (
             f"{found.cluster}: no number of hosts tolerates the failure of any {_number(tolerated)}"
         )
@@ -100,7 +100,7 @@ def _further(found: FewestHosts, tolerated: int) -> Iterator[str]:
         yield from paragraph(f"hosts needed with this growth: {', '.join(told)}{may_fail}", "  ")
     if found.voters and tolerated:
         yield f"  the quorum needs {found.voters:,} hosts if any {_number(tolerated)} may fail"
-    if found.lacks_managers and tolerated:
+    if found.lacks_vrm_vms and tolerated:
         yield from paragraph(
             f"HA restarts nothing without the VRM; vrm.vms needs {tolerated + 1} VMs on different "
             f"hosts if any {_number(tolerated)} may fail",

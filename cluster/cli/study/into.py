@@ -24,11 +24,10 @@ from cluster.cli.terminal.text import paragraph, table_width
 from cluster.files.output_files import write_text
 from cluster.studies.basis import basis_of
 from cluster.studies.estates import load_site
-from cluster.studies.overview_phrases import format_filling
+from cluster.studies.overview_phrases import after_loss, format_filling
 from cluster.studies.relocation import relocation_of
 from cluster.studies.relocation_phrases import (
     WaveRow,
-    after_loss,
     details,
     headline,
     sentences,

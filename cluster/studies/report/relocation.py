@@ -11,9 +11,8 @@ from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.page import document, provenance, section
 from cluster.files.reports.tables import Cells, grid
 from cluster.studies.basis import Basis
-from cluster.studies.overview_phrases import format_filling
+from cluster.studies.overview_phrases import after_loss, format_filling
 from cluster.studies.relocation_phrases import (
-    after_loss,
     details,
     headline,
     sentences,

@@ -16,7 +16,7 @@ from fusion.studies.capacity.bisection import last
 from fusion.studies.capacity.limits import Limits
 from fusion.studies.capacity.reserves import Reserves
 from fusion.studies.capacity.table import Vm
-from fusion.studies.management import manager_hosts, needed_vms
+from fusion.studies.management import needed_vms, vrm_hosts
 from fusion.studies.relocation.arrival import Arrival
 from fusion.studies.relocation.joined import Site
 
@@ -46,7 +46,7 @@ def arrive(
             vms[vm.cluster].append(Vm(requests[vm.name], site.demand_mhz[vm.name], protected))
     row_of, of_hosts, arrivals = dict(launch.row_of), limits.of(datacenter.hosts), []
     launch = replace(launch, hosts=hosts, empty=hosts)
-    managers = manager_hosts(needed_vms(datacenter.manager), launch.row_of, launch.standbys.row_of)
+    managers = vrm_hosts(needed_vms(datacenter.manager), launch.row_of, launch.standbys.row_of)
     for cluster in datacenter.clusters:
         if cluster.name in vms:
             arrival = Arrival(
