@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from cluster.runtime.policies import loading as policy
 from fusion.policy.launch import Launch, place_launch
-from fusion.spec import Datacenter
+from fusion.spec import AdmissionKind, Datacenter
 
 
 def launchable(datacenter: Datacenter) -> tuple[Datacenter, list[str]]:
@@ -15,6 +15,9 @@ def launchable(datacenter: Datacenter) -> tuple[Datacenter, list[str]]:
     that begin elsewhere than they are.
     """
     policies = policy.made(policy.sources(datacenter))
+    reserving = {it.name for it in datacenter.clusters if it.admission.kind != AdmissionKind.NONE}
+    if any(it.cluster in reserving and (it.maintenance or not it.start) for it in datacenter.hosts):
+        datacenter = replace(datacenter, starts_overfull=True)  # VMs may run in the reserve
     launch = place_launch(datacenter, policies)
     if any(host.restart_ratio for host in datacenter.hosts) and any(_notes(datacenter, launch)):
         datacenter = replace(datacenter, starts_overfull=True)

@@ -184,8 +184,11 @@ class Placer:
 
     def _hosts_for(self, vms: Sequence[Vm]) -> HostsSnapshot:
         hosts = self.snapshot(self.kept_back())
-        is_launch = all(vm.name in self._overfilling and not vm.epoch for vm in vms)
-        return hosts.for_restarts() if is_launch else hosts
+        return hosts.for_restarts() if all(map(self.has_run_before_launch, vms)) else hosts
+
+    def has_run_before_launch(self, vm: Vm) -> bool:
+        """Return whether this is the first start of a VM that ran in the state after failovers."""
+        return vm.name in self._overfilling and not vm.epoch
 
     def _requests_of(self, vms: Iterable[Vm]) -> list[PlacementRequest]:
         return [self.request_of(vm.spec) for vm in vms]

@@ -123,7 +123,7 @@ class VmStarter:
         """Assign a host to each VM; return the operations by host, and the reasons for those that
         no host in use can take.
         """
-        vms = [operation.vm for operation in operations]
+        vms = (it.vm for it in operations if not self.placer.has_run_before_launch(it.vm))
         refused = self.admission.refuse([vm for vm in vms if not self.core.hooks.restores_vrm(vm)])
         lacking = {
             operation: refused[operation.vm.number]
