@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import re
 from collections import Counter
+from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from fusion.policy.availability.quorum import majority
-from fusion.spec import Datacenter, HostSpec
+from fusion.spec import Datacenter, HostSpec, IsolationResponse
 
 #: Names of the processes that a datacenter may have besides single hosts and arrays.
 RESERVED = re.compile(r"vrm|bmc|launcher|arbiter|gateway|chassis-[0-9]+", re.ASCII)
@@ -35,35 +36,36 @@ def chassis_of(datacenter: Datacenter) -> list[Chassis]:
     return shared + [Chassis(host.name, (host,)) for host in hosts[len(packed) :]]
 
 
-def without_shared_majority(datacenter: Datacenter) -> Datacenter:
-    """Return ``datacenter`` with so few hosts in a process that the others have the quorum.
+def with_separable_hosts(datacenter: Datacenter) -> Datacenter:
+    """Return ``datacenter`` with so few hosts in a process that the others can act without it.
 
-    Hosts of one process always reach each other. With a majority among them, a host that is cut
-    off would keep its quorum.
+    Hosts of one process are cut off together. If they were a majority, they would keep the quorum,
+    and if they were a whole cluster, nobody would restart the VMs of isolated hosts.
     """
-    sizes = Counter(host.cluster for host in datacenter.hosts)
-    spare = (
-        max(sizes[cluster.name] - majority(cluster.quorum, sizes[cluster.name]), 1)
-        for cluster in datacenter.clusters
-        if cluster.quorum and sizes[cluster.name] > 1
-    )
-    return _with_at_most(datacenter, min(spare, default=datacenter.hosts_per_actor))
+    return _with_at_most(datacenter, min(_limits(datacenter), default=datacenter.hosts_per_actor))
 
 
 def with_own_links(datacenter: Datacenter) -> Datacenter:
-    """Return ``datacenter`` with a process for each host if it has a quorum.
+    """Return ``datacenter`` with a process for each host, if it matters which hosts are cut off."""
+    return _with_at_most(datacenter, 1) if any(_limits(datacenter)) else datacenter
 
-    A fault of one host's links or a hang would otherwise take the votes of several.
-    """
-    has_quorum = any(cluster.quorum for cluster in datacenter.clusters)
-    return _with_at_most(datacenter, 1) if has_quorum else datacenter
+
+def _limits(datacenter: Datacenter) -> Iterator[int]:
+    """Yield the most hosts of a process for each cluster whose HA depends on those that remain."""
+    sizes = Counter(host.cluster for host in datacenter.hosts)
+    for cluster in (each for each in datacenter.clusters if sizes[each.name] > 1):
+        hosts, stops = sizes[cluster.name], cluster.isolation_response is IsolationResponse.STOP
+        if cluster.quorum:
+            yield max(hosts - majority(cluster.quorum, hosts), 1)
+        elif stops and cluster.isolation_delay_s is not None:
+            yield hosts - 1
 
 
 def _with_at_most(datacenter: Datacenter, hosts: int) -> Datacenter:
     if datacenter.hosts_per_actor <= hosts:
         return datacenter
     notes = (note for note in datacenter.notes if not note.startswith(_LOWERED))
-    note = f"{_LOWERED} {hosts}, since hosts of one process keep each other's votes for the quorum"
+    note = f"{_LOWERED} {hosts}, since the quorum or the isolation response needs separate links"
     return replace(datacenter, hosts_per_actor=hosts, notes=(*notes, note))
 
 

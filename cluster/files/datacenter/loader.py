@@ -41,7 +41,7 @@ from cluster.files.datacenter.schema.mistakes import (
 from cluster.files.datacenter.schema.readers import Unreadable
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from fusion.errors import InvalidInput
-from fusion.hosts.chassis import without_shared_majority
+from fusion.hosts.chassis import with_separable_hosts
 from fusion.spec import Datacenter
 
 #: Enough for a hundred thousand hosts, each with an entry of its own. Larger files would take very
@@ -163,7 +163,7 @@ class CheckedFile:
             found = programs(self.file.probes, self.vms, self.folder)
             found = replace(found, environment=tuple(self.file.client_environment.items()))
             datacenter = with_programs(datacenter, found)
-        datacenter = without_shared_majority(datacenter)
+        datacenter = with_separable_hosts(datacenter)
         notes = *datacenter.notes, *unprotected(datacenter), *idle_delays(self.own)
         return replace(
             datacenter,

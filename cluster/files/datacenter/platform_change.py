@@ -24,7 +24,7 @@ from cluster.files.datacenter.expansion.platform_expansion import (
 from cluster.files.datacenter.expansion.storage_expansion import lease_and_renewal_s
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 from cluster.files.datacenter.schema.schema import DatacenterFile
-from fusion.hosts.chassis import without_shared_majority
+from fusion.hosts.chassis import with_separable_hosts
 from fusion.spec import ClusterSpec, Datacenter, HostSpec, PlannedVm
 
 #: Values by the paths of their keys, in the form of a file.
@@ -84,7 +84,7 @@ def on_platform(site: Datacenter, platform: str) -> Datacenter:
     outdated = (*paired_manager(site), *(f"cluster {name} has " for name in clusters))
     notes = (note for note in site.notes if not note.startswith(outdated))
     changed = replace(changed, notes=(*notes, *fragile_quorums(changed), *paired_manager(changed)))
-    return without_shared_majority(changed)
+    return with_separable_hosts(changed)
 
 
 def _cluster(

@@ -79,3 +79,10 @@ def test_a_hung_guest_is_left_alone_on_real_platforms(platform):
         dc.run("70s")
         (client,) = dc.clients
         assert (client.longest_gap_s > 65) == (platform != "none")
+
+
+def test_an_isolated_host_fails_over_although_the_file_packs_its_whole_cluster():
+    with simulate("vsphere", cluster={"isolation_response": "stop"}, hosts_per_actor=3) as dc:
+        cut(dc, "h3")
+        dc.run("120s")
+        assert [*starts(dc)] == ["vm-3"]

@@ -9,6 +9,7 @@ from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, VmPlan
 from cluster.files.datacenter.expansion.storage_expansion import lease_and_renewal_s
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
+from fusion.availability.platforms import needs_quorum
 from fusion.policy.availability.lost_votes import quorum_warning
 from fusion.policy.availability.quorum import least_hosts
 from fusion.spec import Datacenter, Quorum
@@ -30,13 +31,21 @@ def check_quorums(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mis
         quorum = Quorum(cluster.quorum.watchdog, cluster.quorum.arbiter)
         on = [it.group.start for it in hosts if it.cluster == cluster.name for _ in it.names]
         if problem := short_lease(cluster.name, quorum, lease_s):
-            remedy = (
-                "lease > quorum.watchdog must hold: write a longer lease, or a shorter watchdog"
-            )
-            mistakes.add("storage.lease", f"{problem}; {remedy}")
+            mistakes.add(*_short_lease_mistake(file, f"clusters[{index}].quorum", problem))
         if problem := no_majority(cluster.name, quorum, on):
             remedy = "start more hosts, or write quorum: false"
             mistakes.add(f"clusters[{index}].quorum", f"{problem}; {remedy}")
+
+
+def _short_lease_mistake(file: DatacenterFile, key: str, problem: str) -> tuple[str, str]:
+    """Return the place and the text. The file may have been written for another platform."""
+    remedy = "lease > quorum.watchdog must hold: write a longer lease, or a shorter watchdog"
+    if needs_quorum(file.platform):
+        return "storage.lease", f"{problem}; {remedy}"
+    return key, (
+        f"platform {file.platform} has no quorum, and a storage.lease of {problem}; leave this key "
+        f"out, or else {remedy}"
+    )
 
 
 def short_lease(cluster: str, quorum: Quorum, lease_s: float) -> str:

@@ -157,3 +157,12 @@ def test_a_written_delay_without_its_response_is_named(cluster, named):
 def test_onboot_is_autostart():
     with pytest.raises(DatacenterFileError, match="did you mean autostart"):
         loaded("proxmox", vms={"vm-1": {"onboot": True}})
+
+
+def test_a_quorum_that_was_written_for_another_platform_is_named(tmp_path):
+    file = tmp_path / "lab.yaml"
+    file.write_text(json.dumps(estate("proxmox", 2, cluster={"quorum": {"arbiter": True}})))
+    with pytest.raises(
+        DatacenterFileError, match=r"quorum: platform vsphere has no quorum.*leave this"
+    ):
+        load(str(file), replaced={"platform": "vsphere"})
