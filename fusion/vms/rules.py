@@ -100,9 +100,12 @@ CHANGEABLE: dict[str, Changeable] = {
     "pinned_to": Changeable.STOPPED,
 }
 
-#: Fields that the host of a running VM can apply, in the order of the table.
+#: Fields that the host of a running VM can apply, in the order of the table. Only the VRM reads
+#: ``autostart``.
 ALWAYS_CHANGEABLE = tuple(
-    field for field, when in CHANGEABLE.items() if when is not Changeable.STOPPED
+    field
+    for field, when in CHANGEABLE.items()
+    if when is not Changeable.STOPPED and field != "autostart"
 )
 
 #: Fields that change on a running VM only where its guest accepts it.

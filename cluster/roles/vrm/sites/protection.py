@@ -114,7 +114,7 @@ class GroupProtection:
         )
         seat = first_seat(first=True) if group is None else group.seat
         stored = pb.StoreGroupRequest(
-            site=self.partner.here, group=name, number=seat.number, settings=settings, ordered=True
+            site=self.partner.here, group=name, number=seat.number, settings=settings
         )
         self._protecting.add(name)
         try:
@@ -182,6 +182,8 @@ class GroupProtection:
                 f"{self.partner.here} has a group {request.group} that {site} does not serve"
             )
         settings = _seen_from_here(request.settings)
+        if group is None or group.settings != settings:  # each copy repeats them, and copies go on
+            self.check_managed()
         if group is None:
             for vm in filter(None, map(self.core.inventory.vm_named, settings.vms)):
                 raise Refused(

@@ -158,8 +158,6 @@ class SitePeerService(SitePeerServicer):
     @unary
     async def StoreGroup(self, request: pb.StoreGroupRequest) -> pb.StoreGroupReply:
         self.protection.check_sender(request.site)
-        if request.ordered:  # otherwise it belongs to a copy, and those go on
-            self.protection.check_managed()
         return pb.StoreGroupReply(seat=seat_message(self.protection.store(request)))
 
     @unary
