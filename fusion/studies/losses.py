@@ -127,7 +127,11 @@ class Losses:
         missing = {names[row] for row in lost}
         for cluster in without_quorum(self._datacenter, missing):
             vms = [vm for vm in self._running if vm.cluster == cluster]
-            reset = {row_of[vm.name] for vm in vms if self._is_protected(vm)}.difference(lost)
+            armed = [vm.name for vm in vms if self._is_protected(vm)]
+            # A standby takes over from a host that is lost or reset, and so arms its own.
+            standbys = self._launch.standbys.row_of
+            reset = {rows[vm] for rows in (row_of, standbys) for vm in armed if vm in rows}
+            reset = reset.difference(lost)
             resets = ", and the watchdog resets its hosts with HA VMs" if reset else ""
             advice = more_votes(self._datacenter, cluster, missing)
             text, down = f"cluster {cluster} loses its quorum{resets}; {advice}", reset.union(lost)

@@ -45,6 +45,19 @@ def test_vms_that_stay_down(tmp_path: Path, keys: str, hosts: int, gib: int, dow
     assert loss.without_host == down
 
 
+@pytest.mark.parametrize(("tolerant", "down"), [("true", 2), ("false", 1)])
+def test_a_standby_that_takes_over_arms_its_host(tmp_path: Path, tolerant: str, down: int) -> None:
+    file = tmp_path / "estate.yaml"
+    file.write_text(f"""{PROXMOX}
+hosts: [{{name: "h{{}}", count: 2, cores: 8, memory: 32GiB}}]
+vms:
+  - {{name: db, vcpus: 1, memory: 2GiB, initial_host: h1, fault_tolerance: {tolerant}}}
+  - {{name: own, vcpus: 1, memory: 2GiB, initial_host: h2, ha: false}}
+""")
+    [loss] = answers(check_file(str(file)), ["host:h1"], [], 3600.0).losses["host:h1"]
+    assert loss.without_host == down
+
+
 @pytest.mark.parametrize(
     ("keys", "hosts", "needed"),
     [
