@@ -10,7 +10,7 @@ from hashlib import sha256
 
 from cluster.tools.survey.failures import Failure, Part
 from cluster.tools.survey.outlook import Outlook, Room
-from cluster.tools.survey.side_effects import armed_hosts
+from cluster.tools.survey.side_effects import armed_hosts, standby_hosts
 from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec, vms_of
 from fusion.hosts.chassis import chassis_of
 from fusion.policy.balancing.settings import Rule, RuleKind
@@ -200,16 +200,22 @@ class Equality:
 
 def _duties(datacenter: Datacenter, placement: Mapping[str, str]) -> dict[str, object]:
     """Return what else sets hosts apart: an armed watchdog, VMs of the VRM, and the votes that are
-    lost with the links of their process.
+    lost with the links of their process. Hosts that a standby may arm all differ.
     """
     armed, found = armed_hosts(datacenter, placement), dict[str, object]()
+    unique = standby_hosts(datacenter, placement)
     voting = {cluster.name for cluster in datacenter.clusters if cluster.quorum}
     for chassis in chassis_of(datacenter):
         voters = (it for it in chassis.hosts if it.cluster in voting and it.start)
         votes = sorted(Counter((it.cluster, it.name in armed) for it in voters).items())
         for host in chassis.hosts:
             managing = [vm for vm in datacenter.manager.vms if placement.get(vm) == host.name]
-            found[host.name] = host.name in armed, managing, votes
+            found[host.name] = (
+                host.name in armed,
+                managing,
+                votes,
+                host.name * (host.name in unique),
+            )
     return found
 
 

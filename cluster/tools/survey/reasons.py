@@ -10,12 +10,19 @@ from enum import StrEnum
 from cluster.tools.survey.failures import NETWORK, Failure, Part
 from cluster.tools.survey.harm import Result, ended_s
 from cluster.tools.survey.outlook import Outlook
-from cluster.tools.survey.side_effects import lost_voters
+from cluster.tools.survey.side_effects import lost_voters, struck_hosts
 from fusion.availability.services.spec import ServiceGroup, ServiceSpec
 from fusion.base.names import format_names
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.policy.availability.lost_votes import without_quorum
-from fusion.spec import Datacenter, IsolationResponse, RestartPriority, StorageFault, VmSpec
+from fusion.spec import (
+    Datacenter,
+    GuestFaultResponse,
+    IsolationResponse,
+    RestartPriority,
+    StorageFault,
+    VmSpec,
+)
 
 #: Time that a VM waits for others to restart before that is worth a word.
 QUEUED_S = 10.0
@@ -45,6 +52,7 @@ class Sort(StrEnum):
     STORAGE_FAULT = "storage fault"
     UNREACHABLE = "unreachable"  # it runs again, where users do not reach it
     ISOLATION = "isolation"
+    ONE_PROCESS = "one process"  # all hosts of a cluster share it, and so their links
     ARRAY = "array"
     ONE_SWITCH = "one switch"  # VMs that replace each other are behind it, and others are not
     UPLINK = "uplink"
@@ -249,6 +257,7 @@ class Reasons:
         part, spec, cluster = failure.part, self._specs[vm], self._clusters[self._specs[vm].cluster]
         hit = self._outlook.carries(failure, vm, self._placement)
         also = "" if self._has_ha(vm) else ", and high availability is off"
+        is_cut = host in struck_hosts(self._datacenter, failure)  # with all of its process
         match failure.kind:
             case FaultKind.ARRAY_CRASH if hit:
                 return Reason(
@@ -258,32 +267,23 @@ class Reasons:
                 text = f"{vm} cannot write to {part}, and pauses"
                 return Reason(*self._store(part.name), text)
             case FaultKind.GUEST_HANG if part.name == vm:
+                if spec.on_guest_fault is GuestFaultResponse.RESTART:
+                    return Reason(Sort.SLOW, vm, f"its guest boots again, for {spec.boot_s:g} s")
                 text = f"its guest is not restarted: on_guest_fault is {spec.on_guest_fault}"
                 return Reason(Sort.GUEST, vm, text)
             case FaultKind.CLOSED_PORT | FaultKind.WRONG_VLAN | FaultKind.BLOCKED_CLIENTS:
                 if part.name == vm:
                     return Reason(Sort.ALONE, "", _no_second(vm))
-            case FaultKind.PARTITION if part.name == host and spec.pinned_to:
+            case FaultKind.PARTITION if is_cut and spec.pinned_to:
                 return Reason(
                     Sort.NO_HOST, vm, f"no other host may run {vm}: it is pinned to {host}"
                 )
-            case FaultKind.PARTITION if part.name == host and failure.cuts_storage:
+            case FaultKind.PARTITION if is_cut and failure.cuts_storage:
                 if cluster.storage_fault is StorageFault.WAIT:
                     text = f"{vm} is not restarted elsewhere: storage_fault is wait{also}"
                     return Reason(Sort.STORAGE_FAULT, cluster.name, text, needs_ha=bool(also))
-            case FaultKind.PARTITION if part.name == host:
-                stops = cluster.isolation_response is IsolationResponse.STOP
-                if also and (stops or cluster.quorum):
-                    return None  # with HA, it would restart
-                how = (
-                    "stopped, and not restarted elsewhere"
-                    if stops
-                    else "keeps running, but is unreachable"
-                )
-                text = (
-                    f"{vm} {'is ' * stops}{how}: isolation_response is {cluster.isolation_response}"
-                )
-                return Reason(Sort.ISOLATION, cluster.name, text + also, needs_ha=bool(also))
+            case FaultKind.PARTITION if is_cut:
+                return self._isolated(failure, vm)
             case FaultKind.UPLINK_DOWN if part.name.rpartition(".")[0] == host:
                 text = f"{host}, which runs {vm}, has no other uplink"
                 return Reason(Sort.UPLINK, "", text)
@@ -291,6 +291,28 @@ class Reasons:
                 text = f"{host} still runs {vm}, but users reach it through {part} only"
                 return Reason(Sort.SWITCH, part.name, text)
         return None
+
+    def _isolated(self, failure: Failure, vm: str) -> Reason | None:
+        """Return the reason if the isolation of its host keeps ``vm`` from restarting."""
+        cluster = self._specs[vm].cluster
+        settings = self._clusters[cluster]
+        also = "" if self._has_ha(vm) else ", and high availability is off"
+        stops = settings.isolation_response is IsolationResponse.STOP
+        if also and (stops or settings.quorum):
+            return None  # with HA, it would restart
+        if not stops:
+            text = f"{vm} keeps running, but is unreachable: isolation_response is leave-running"
+            return Reason(Sort.ISOLATION, cluster, text + also, needs_ha=bool(also))
+        hosts = {it.name for it in self._datacenter.hosts if it.cluster == cluster and it.start}
+        if not hosts.issubset(struck_hosts(self._datacenter, failure)):
+            return None
+        if len(hosts) == 1:
+            return Reason(Sort.NONE_LEFT, cluster, f"no host of cluster {cluster} is left")
+        text = (
+            f"no host is left to restart {vm}: all hosts of cluster {cluster} share a process, "
+            "and are isolated together"
+        )
+        return Reason(Sort.ONE_PROCESS, cluster, text)
 
     def _without_host(self, result: Result, vm: str) -> Reason:
         """Return why no host could take ``vm``."""

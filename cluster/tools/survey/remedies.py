@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 from cluster.tools.survey.reasons import Reason, Sort
 from fusion.policy.availability.lost_votes import more_votes
-from fusion.spec import Datacenter
+from fusion.spec import AdmissionKind, Datacenter, RestartPriority
 
 #: They name no VM, so that a weak spot of many services has few. ``Sort.OTHER`` has none.
 REMEDIES: Mapping[Sort, str] = {
@@ -33,6 +33,7 @@ REMEDIES: Mapping[Sort, str] = {
     Sort.STORAGE_FAULT: "set storage_fault of the cluster to restart",
     Sort.UNREACHABLE: "connect all hosts of the cluster to the networks of the VM",
     Sort.ISOLATION: "set isolation_response of the cluster to stop, so that the VM can restart",
+    Sort.ONE_PROCESS: "give each host its own links (hosts_per_process: 1)",
     Sort.ARRAY: "give the array a standby, or add a VM on another array that can replace this one",
     Sort.ONE_SWITCH: "put the VMs on hosts behind different switches",
     Sort.UPLINK: "give each host a second uplink",
@@ -64,6 +65,27 @@ _OF_PLATFORMS: Mapping[str, Mapping[Sort, str]] = {
     },
 }
 
+#: Remedies for a datacenter that has a setting of the usual ones.
+_FURTHER: Mapping[Sort, str] = {
+    Sort.ARRAY: "add a VM on another array that can replace this one",
+    Sort.QUEUE: "spread the VMs over more hosts",
+    Sort.NO_ROOM: "add memory or a host",
+}
+
+
+def _is_applied(reason: Reason, datacenter: Datacenter) -> bool:
+    """Return whether ``datacenter`` has a setting that the usual remedy names."""
+    vm = next((it.spec for it in datacenter.vms if it.spec.name == reason.about), None)
+    match reason.sort:
+        case Sort.ARRAY:
+            return any(it.standby for it in datacenter.arrays if it.name == reason.about)
+        case Sort.QUEUE if vm is not None:
+            return vm.restart_priority is RestartPriority.HIGH
+        case Sort.NO_ROOM if vm is not None:
+            clusters = (it for it in datacenter.clusters if it.name == vm.cluster)
+            return any(it.admission.kind is not AdmissionKind.NONE for it in clusters)
+    return False
+
 
 def remedy_for(reason: Reason, datacenter: Datacenter) -> str:
     """Return what helps against ``reason``."""
@@ -71,6 +93,8 @@ def remedy_for(reason: Reason, datacenter: Datacenter) -> str:
     if sort is Sort.NO_VRM and reason.about == "VRM" and datacenter.platform == "fusioncompute":
         return "switch host autonomy on (vrm: {needed_for_ha: false})"
     remedy = _OF_PLATFORMS.get(datacenter.platform, {}).get(sort) or REMEDIES.get(sort, "")
+    if _is_applied(reason, datacenter):
+        remedy = _FURTHER[sort]
     if sort is Sort.NO_QUORUM:
         remedy = more_votes(datacenter, reason.about, reason.lost)
     if reason.needs_ha and not remedy.startswith(_SECOND_PATH):

@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from cluster.tools.survey.failures import NETWORK, Failure
 from fusion.hosts.chassis import chassis_of
 from fusion.policy.availability.lost_votes import without_quorum
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, VmSpec
 
 
 def struck_hosts(datacenter: Datacenter, failure: Failure) -> Iterator[str]:
@@ -31,10 +31,24 @@ def lost_voters(datacenter: Datacenter, failures: Iterable[Failure]) -> set[str]
 
 
 def armed_hosts(datacenter: Datacenter, placement: Mapping[str, str]) -> set[str]:
-    """Return the hosts that their watchdogs would reset: those with HA VMs."""
+    """Return the hosts that their watchdogs may reset: those with HA VMs, or their standbys."""
+    own = {placement[vm.name] for vm in _guarded_vms(datacenter, placement)}
+    return own | standby_hosts(datacenter, placement)
+
+
+def standby_hosts(datacenter: Datacenter, placement: Mapping[str, str]) -> set[str]:
+    """Return the hosts whose watchdogs a standby may arm when it takes over.
+
+    These are all of its cluster, since ``placement`` does not say where standbys are.
+    """
+    clusters = {vm.cluster for vm in _guarded_vms(datacenter, placement) if vm.fault_tolerance}
+    return {host.name for host in datacenter.hosts if host.cluster in clusters}
+
+
+def _guarded_vms(datacenter: Datacenter, placement: Mapping[str, str]) -> list[VmSpec]:
     guarded = {each.name for each in datacenter.clusters if each.quorum and each.ha}
     specs = (vm.spec for vm in datacenter.vms if guarded and vm.spec.name in placement)
-    return {placement[vm.name] for vm in specs if vm.ha and vm.cluster in guarded}
+    return [vm for vm in specs if vm.ha and vm.cluster in guarded]
 
 
 def stranded(

@@ -19,6 +19,7 @@ from cluster.tools.survey.outlook import Outlook
 from cluster.tools.survey.rates import rates_of
 from cluster.tools.survey.result import SurveyResult, surveyed
 from cluster.tools.survey.services import services_of
+from cluster.tools.survey.side_effects import stranded
 from cluster.tools.survey.survey import Measured, Survey
 from cluster.tools.survey.trials import trials
 from cluster.tools.survey.weak_spots import weak_spots
@@ -108,6 +109,19 @@ def test_duties_set_hosts_apart(tmp_path: Path, cluster: Any, vrm: Any, classes:
     datacenter = load(design(tmp_path, 2, cluster, vrm=vrm))
     equality = Equality(Outlook(datacenter), {"vm1": "h1", "own": "h2"})
     assert len(equality.classes([*failures_of(datacenter, ())][:2])) == classes
+
+
+@pytest.mark.parametrize(("tolerant", "hosts"), [(True, {"h1", "h2"}), (False, {"h1"})])
+def test_a_standby_may_arm_a_host(tmp_path: Path, tolerant: bool, hosts: set[str]) -> None:
+    vm = {"name": "db", "vcpus": 1, "memory": "1GiB", "fault_tolerance": tolerant}
+    assert stranded(load(design(tmp_path, 2, QUORUM, vms=[vm])), {"db": "h1"}, ["h1"]) == hosts
+
+
+def test_no_remedy_is_a_response_that_the_cluster_has(tmp_path: Path) -> None:
+    cluster = {"isolation_response": "stop", "isolation_delay": "10s"}
+    file = design(tmp_path, 2, cluster, hosts_per_process=2)
+    [spot] = result_alone(survey_one, file, "host h1 is isolated").weak_spots
+    assert {each.sort for each in spot.services if each.name != "own"} == {"one process"}
 
 
 @pytest.mark.parametrize("platform", ["none", "vsphere"])
