@@ -65,9 +65,12 @@ class Watchdogs(WatchdogsServicer):
         self._renewal_s = datacenter.renewal_s
         self._quorums = {it.name: it.quorum for it in datacenter.clusters if it.quorum is not None}
         self._voters = {
-            cluster: [host.name for host in datacenter.hosts if host.cluster == cluster]
+            cluster: [
+                it.name for it in datacenter.hosts if it.cluster == cluster and not it.joining
+            ]
             for cluster in self._quorums
         }
+        self._hosts = datacenter.hosts
         self._watchdogs: dict[str, _Watchdog] = {}
         self._resets: dict[str, tuple[_Watchdog, float]] = {}  # the last one, with its instant
 
@@ -76,6 +79,7 @@ class Watchdogs(WatchdogsServicer):
 
         A new host gets its vote when it has booted. Before that, the vote could end the quorum.
         """
+        self._hosts = datacenter.hosts
         present = {(host.cluster, host.name) for host in datacenter.hosts}
         for cluster, voters in self._voters.items():
             voters[:] = [host for host in voters if (cluster, host) in present]
@@ -107,6 +111,7 @@ class Watchdogs(WatchdogsServicer):
 
     @unary
     async def ReadWatchdogs(self, request: pb.PowerListRequest) -> pb.WatchdogLog:
+        voters = {cluster: set(hosts) for cluster, hosts in self._voters.items()}
         return pb.WatchdogLog(
             without_quorum=[
                 self._entry(host, dog)
@@ -116,6 +121,11 @@ class Watchdogs(WatchdogsServicer):
             resets=[
                 self._entry(host, dog, self._clock.now() - at_s)
                 for host, (dog, at_s) in self._resets.items()
+            ],
+            without_vote=[
+                host.name
+                for host in self._hosts
+                if host.cluster in voters and host.name not in voters[host.cluster]
             ],
         )
 

@@ -33,6 +33,12 @@ ANSWER_S = 20.0
 #: Outcome of a failover that has not ended.
 UNDER_WAY = "under way"
 
+#: Kinds of the tasks that end with a boot.
+_BOOTS = ("host.power-on", "host.add", "vm.start", "vm.reboot", "vm.wake")
+
+#: Number of the last events in which the beginning of an outage of management is looked for.
+_EVENTS = 2000
+
 
 @dataclass(frozen=True, slots=True)
 class Reading:
@@ -48,8 +54,10 @@ class Reading:
     watchdogs: WatchdogLog = field(default_factory=WatchdogLog)
     #: Hosts without power, if any host may be booting.
     unpowered: Sequence[str] = ()
-    #: Instants at which the VRM switched on the hosts that it still waits for.
-    switched_on_s: Mapping[str, float] = field(default_factory=dict)
+    #: Instants at which boots began, by the name of a host or the identity of a VM.
+    began_s: Mapping[str, float] = field(default_factory=dict)
+    #: Time for which management has been down; 0 if that is unknown.
+    outage_s: float = 0.0
 
 
 async def checked_fault(connection: Connection, wanted: Fault) -> Fault:
@@ -75,7 +83,10 @@ async def read(network: Network, *, switched: bool) -> Reading:
         )
         failovers = [each for each in lost.failovers if each.outcome == UNDER_WAY]
         watchdogs = await _watchdogs(network, status)
-        switched_on_s = await _switched_on_s(vrm, status)
+        hosts_boot = any(host.state == HOST_STATE_BOOTING for host in status.hosts)
+        events = await _events(vrm) if status.vrm_vm else []
+        began_s = {it.vm: it.time_s for it in events if it.kind == "vm.guest-fault"}
+        began_s |= await _boot_tasks_s(vrm) if hosts_boot or status.vrm_vm else {}
         found = Reading(
             status,
             list(ruled.rules),
@@ -83,8 +94,9 @@ async def read(network: Network, *, switched: bool) -> Reading:
             layouts=layouts,
             active=active,
             watchdogs=watchdogs,
-            unpowered=await _unpowered(network) if watchdogs.resets or switched_on_s else (),
-            switched_on_s=switched_on_s,
+            unpowered=await _unpowered(network) if watchdogs.resets or hosts_boot else (),
+            began_s=began_s,
+            outage_s=_outage_s(status, events),
         )
         if not switched:
             return found
@@ -116,13 +128,20 @@ async def _unpowered(network: Network) -> Sequence[str]:
     return list((await stub.ListOff(PowerListRequest(), timeout=ANSWER_S)).hosts)
 
 
-async def _switched_on_s(vrm: VrmStub, status: pb.Status) -> Mapping[str, float]:
-    if not any(host.state == HOST_STATE_BOOTING for host in status.hosts):
-        return {}
+async def _events(vrm: VrmStub) -> list[pb.Event]:
+    request = pb.WatchEventsRequest(last=_EVENTS)
+    return [event async for event in vrm.WatchEvents(request, timeout=ANSWER_S)]
+
+
+def _outage_s(status: pb.Status, events: Sequence[pb.Event]) -> float:
+    changes_s = (it.time_s for it in events if it.kind == "vrm.management-down")
+    age_s = status.now_s - max(changes_s, default=status.now_s)
+    return max(age_s, 0.0) if status.management_down else 0.0
+
+
+async def _boot_tasks_s(vrm: VrmStub) -> dict[str, float]:
     tasks = (await vrm.ListTasks(pb.ListTasksQuery(), timeout=ANSWER_S)).tasks
-    return {
-        it.entity: it.started_s for it in tasks if it.kind == "host.power-on" and it.ended_s < 0
-    }
+    return {it.entity: it.started_s for it in tasks if it.kind in _BOOTS and it.ended_s < 0}
 
 
 async def _layouts(channel: grpc.aio.Channel) -> Sequence[ArrayLayout]:

@@ -111,7 +111,7 @@ def export(
         check_quorum(now, "exported")
         found, moved = launchable(now.settled)
         stream.write(resolved_text(found).encode())
-    notes = [*now.left_out, *moved]
+    notes = [*now.settled_notes, *moved]
     if now.faults:
         notes.append("active faults are not exported; failed hosts start powered off")
     for note in notes:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
@@ -16,6 +17,7 @@ from cluster.tools.fault_forecast.effects import (
     vm_effects,
 )
 from cluster.tools.fault_forecast.instants import FaultInstants
+from cluster.tools.fault_forecast.operations import EarlierOrder
 from cluster.tools.fault_forecast.present import ActiveFault
 from cluster.tools.fault_forecast.restart_time import delay_s, restart_time_s, return_s
 from fusion.chaos.experiment.evidence import Measurement
@@ -25,7 +27,7 @@ from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
-from fusion.policy.availability.failover_times import autostart_s
+from fusion.policy.availability.failover_times import autostart_s, management_delay_s
 from fusion.spec import Datacenter
 
 NAME = "forecast"
@@ -62,7 +64,7 @@ class Effects:
 
 
 class Attempt:
-    """Simulates ``fault`` while earlier ``faults`` last.
+    """Simulates ``fault`` while earlier ``faults`` last, and earlier ``orders`` take effect.
 
     A ``settled`` datacenter cannot be sent to a new process, which launches its own.
     """
@@ -72,9 +74,10 @@ class Attempt:
         datacenter: Datacenter,
         faults: Sequence[ActiveFault],
         fault: Fault,
+        orders: Sequence[EarlierOrder] = (),
         settled: SettledDatacenter | None = None,
     ) -> None:
-        self._given = datacenter, faults, fault
+        self._given = datacenter, faults, fault, orders
         self._settled = settled
 
     def __reduce__(self) -> tuple[type[Attempt], tuple[object, ...]]:
@@ -94,23 +97,27 @@ class Attempt:
 
     @contextmanager
     def _launched(self) -> Iterator[SettledDatacenter]:
-        datacenter, _, _ = self._given
+        datacenter = self._given[0]
         experiment = Experiment(NAME, "", datacenter.name, 0.0, (), settle_s=SETTLE_S)
         with settled_datacenter(Loaded(datacenter.name, experiment, datacenter)) as settled:
             yield settled
 
     def _simulate(self, phase: float, settled: SettledDatacenter) -> Effects:
-        datacenter, faults, fault = self._given
+        datacenter, faults, fault, orders = self._given
         between_s = max(datacenter.renewal_s, datacenter.heartbeat_interval_s)
         together = [fault, *(each.fault for each in faults)]
         restarts_s = restart_time_s(datacenter, together)
         ages_s = [min(each.age_s, restarts_s - min(each.left_s, 0.0)) for each in faults]
         booting = [host for each in faults if each.left_s < 0 for host in each.fault.targets]
         booting += fault.targets if fault.kind is FaultKind.REBOOT else ()
-        if boots_s := return_s(datacenter, booting):  # these hosts return without any healing
+        ordered = {each.target for each in orders}
+        vms_s = (vm.spec.boot_s for vm in datacenter.vms if vm.spec.name in ordered)
+        # These return without any healing.
+        if boots_s := max((return_s(datacenter, {*booting, *ordered}), *vms_s)):
             restarts_s += boots_s + autostart_s(datacenter)
         returns_s = return_s(datacenter, fault.targets)
-        began_s = LEAD_S + phase * between_s + max(ages_s, default=0.0)
+        orders_s = (each.age_s for each in orders if math.isfinite(each.age_s))
+        began_s = LEAD_S + phase * between_s + max((0.0, *ages_s, *orders_s))
         course = FaultInstants.of(began_s, fault.lasts_s, restarts_s, returns_s)
         planned = [
             _planned(
@@ -122,9 +129,13 @@ class Attempt:
             for number, (each, age_s) in enumerate(zip(faults, ages_s, strict=True), 1)
         ]
         planned.append(_planned(NAME, fault, course.began_s, course.healed_s))
-        experiment = Experiment(NAME, "", datacenter.name, course.end_s, tuple(planned))
+        steps = tuple(each.before(course.began_s) for each in orders)
+        experiment = Experiment(
+            NAME, "", datacenter.name, course.end_s, tuple(planned), orders=steps
+        )
         calm_s = datacenter.lease_s + datacenter.renewal_s
         calm_s += delay_s(datacenter, together) + boots_s + autostart_s(datacenter)
+        calm_s += management_delay_s(datacenter) if orders else 0.0
         calm_s += course.healed_s + returns_s if fault.lasts_s else course.began_s
         restarting_s = 0.0
 
@@ -142,6 +153,9 @@ class Attempt:
         run = settled.run(experiment, disturbed=True, finished=finished).run
         if run.aborted:
             return Effects(phase, problem=run.aborted, failed=True)
+        if refused := next((each for each in run.orders if each.refused), None):
+            order = f"{refused.action} {refused.vm or refused.host}"
+            return Effects(phase, problem=f"'{order}' fails: {refused.refused}", failed=True)
         (struck,) = (each for each in run.faults if each.name == NAME)
         return Effects(
             phase,

@@ -6,6 +6,7 @@ import re
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace
 
+from cluster.rpc.errors import MANAGEMENT_DOWN
 from cluster.tools.fault_forecast.instants import FaultInstants
 from cluster.tools.fault_forecast.present import SILENT
 from fusion.availability.services.outages import Outage
@@ -124,10 +125,11 @@ def causes_of(
     since = [each for each in run.events if each.at_s >= course.began_s]
     if text := str(QuorumLosses.of(since, float("inf"))):
         missing = {name for name, it in _down_at(run, course.began_s).items() if it in _VOTELESS}
-        hosts = (replace(it, start=it.start and it.name not in missing) for it in datacenter.hosts)
+        voters = (it for it in datacenter.hosts if not (it.joining and it.name in missing))
+        hosts = (replace(it, start=it.start and it.name not in missing) for it in voters)
         now, lost = replace(datacenter, hosts=tuple(hosts)), reach(fault, datacenter, ()).hosts
         yield "; ".join((text, *(more_votes(now, it, lost) for it in without_quorum(now, lost))))
-    yield from [each.message for each in run.events if each.kind == "vrm.management-down"][:1]
+    yield from [each.message for each in since if each.message.startswith(MANAGEMENT_DOWN)][:1]
 
 
 def _without_quorum(

@@ -44,7 +44,7 @@ def forecast(now: Present, fault: Fault) -> Forecast:
     check_nodes(now.before, [fault.kind])
     datacenter, notes = launchable(now.before)
     clients = with_service_clients(datacenter.clients, datacenter.services, datacenter.vms)
-    attempt = Attempt(replace(datacenter, clients=clients), now.faults, fault)
+    attempt = Attempt(replace(datacenter, clients=clients), now.faults, fault, now.orders)
     jobs = min(os.cpu_count() or 1, len(PHASES))
     campaign: Campaign[float, Effects] = Campaign(
         PHASES.__getitem__,
@@ -61,13 +61,18 @@ def forecast(now: Present, fault: Fault) -> Forecast:
         raise FusionError(f"the present state cannot be simulated: {failure}")
     times_s = [each.restarted_s for each in tries]
     beside = (usual.problem,) if usual.problem else ()
-    lacking = (f"cluster {name} has no quorum already" for name in now.without_quorum)
+    lacking = [f"cluster {name} has no quorum already" for name in now.without_quorum]
+    if now.management_down:
+        restarts = "HA waits" if datacenter.manager.needed_for_ha else "HA goes on"
+        lacking.append(f"management is down already: {now.management_down}; {restarts}")
+    stopped = {vm.spec.name for vm in now.settled.vms if not vm.start}
+    stopped &= {each.target for each in now.orders if each.command == "vm stop"}
     return Forecast(
         fault,
-        usual.vms,
+        tuple(each for each in usual.vms if each.vm not in stopped),
         usual.services,
         spread_s=(max(times_s) - min(times_s)) / 2,
-        notes=(*now.left_out, *notes, *beside),
+        notes=(*now.forecast_notes, *notes, *beside),
         causes=(*lacking, *usual.causes),
         timers=timers_of(datacenter),
     )

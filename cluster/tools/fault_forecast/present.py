@@ -16,6 +16,7 @@ from cluster.rpc.v1 import network_pb2, registry_pb2, vrm_pb2
 from cluster.tools.fault_forecast.guest_clusters import with_active
 from cluster.tools.fault_forecast.loads import later
 from cluster.tools.fault_forecast.members import with_leaders, with_members
+from cluster.tools.fault_forecast.operations import EarlierOrder, management_orders
 from cluster.tools.fault_forecast.settings import clusters_of, network_of, ports_of, with_ports
 from cluster.tools.fault_forecast.shared_volumes import with_own_volumes
 from fusion.base.names import format_names
@@ -76,9 +77,9 @@ class Present:
     """Present state of a datacenter, in two forms.
 
     In ``settled``, failed hosts are off, and all restarts have ended. In ``before``, the ``faults``
-    that still have an effect are about to begin: a simulation repeats them. ``left_out`` has a
-    sentence on everything else that differs. The clusters ``without_quorum`` have hosts that are
-    on, but too few.
+    that still have an effect are about to begin: a simulation repeats them, and the ``orders``.
+    ``left_out`` has a sentence on everything else that differs. The clusters ``without_quorum``
+    have hosts that are on, but too few. ``management_down`` is the reason of an outage.
     """
 
     settled: Datacenter
@@ -86,6 +87,20 @@ class Present:
     faults: tuple[ActiveFault, ...] = ()
     left_out: tuple[str, ...] = ()
     without_quorum: tuple[str, ...] = ()
+    orders: tuple[EarlierOrder, ...] = ()
+    booting: tuple[str, ...] = ()  # hosts
+    management_down: str = ""
+
+    @property
+    def settled_notes(self) -> tuple[str, ...]:
+        """Sentences on how ``settled`` differs from the present state."""
+        return (*self.left_out, *_sentence(self.booting, "booting, and treated as ready"))
+
+    @property
+    def forecast_notes(self) -> tuple[str, ...]:
+        """Sentences on how a simulation from ``before`` treats the present state."""
+        waits = "booting, and treated as off until the boot has ended"
+        return (*self.left_out, *_sentence(self.booting, waits))
 
 
 def present(running: PresentDatacenter, reading: Reading, active: Sequence[ActiveFault]) -> Present:
@@ -103,9 +118,10 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
     host_of = {vm.spec.name: lost.get(vm.spec.name) or vm.host for vm in status.vms}
     dying = down & set(host_of.values())
     # A cluster cannot be launched without its quorum, so it loses all missing votes anew.
-    lacking = _hosts_without_quorum(running, down)
+    joining = down.intersection(reading.watchdogs.without_vote)
+    lacking = _hosts_without_quorum(running, down, joining)
     outvoted = lacking & {each.host for each in reading.watchdogs.without_quorum} - stopped
-    replayed = dying | booting.keys() | down & lacking
+    replayed = dying | booting.keys() - joining | down & lacking
     faults = [each for each in (_still_acting(each, replayed) for each in active) if each]
     struck = {target for each in faults for target in each.fault.targets}
     unexplained = replayed - struck - outvoted - booting.keys()
@@ -114,11 +130,22 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
     faults += [
         ActiveFault(deaths[host].fault, max(deaths[host].age_s, on_s + _MOMENT_S), -on_s)
         for host, on_s in booting.items()
+        if host in replayed
     ]
+    # A host that a fault is to strike would be on at the launch, and so have a vote.
+    orders = [EarlierOrder("host on", it, booting[it]) for it in sorted(joining & booting.keys())]
     if closed := tuple(dict.fromkeys(each.vm for each in reading.ports if each.port.down)):
         faults.append(ActiveFault(Fault(FaultKind.CLOSED_PORT, 0.0, 0.0, closed), CLOSED_S))
-    if hung := tuple(vm.spec.name for vm in status.vms if vm.guest_fault):
-        faults.append(ActiveFault(Fault(FaultKind.GUEST_HANG, 0.0, 0.0, hung), HANG_DETECTED_S))
+    hung = [vm.spec.name for vm in status.vms if vm.guest_fault]
+    for targets, age_s in (
+        (tuple(vm for vm in hung if vm != status.vrm_vm), HANG_DETECTED_S),
+        (tuple(vm for vm in hung if vm == status.vrm_vm), HANG_DETECTED_S + reading.outage_s),
+    ):
+        if targets:
+            faults.append(ActiveFault(Fault(FaultKind.GUEST_HANG, 0.0, 0.0, targets), age_s))
+    silenced = (it.spec.name for it in status.vms if host_of[it.spec.name] in down or _frozen(it))
+    orders += management_orders(running.manager, reading, {*hung, *silenced})
+    ordered = {each.target for each in orders if each.command.startswith("vm ")}
     active_first = tuple(sorted(running.manager.vms, key=lambda vm: vm != status.vrm_vm))
     ports, planned = ports_of(reading.ports), {vm.spec.name: vm for vm in running.vms}
     vms = [
@@ -138,9 +165,14 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
         starts = vm.start and vm.spec.ha and vm.spec.cluster in protected
         return replace(vm, initial_host="", start=starts, paused=False)
 
-    def datacenter(off: AbstractSet[str], placed: Iterable[PlannedVm]) -> Datacenter:
+    def before_orders(vm: PlannedVm) -> PlannedVm:
+        return replace(vm, start=True, paused=False) if vm.spec.name in ordered else vm
+
+    def datacenter(
+        off: AbstractSet[str], placed: Iterable[PlannedVm], joining: AbstractSet[str] = frozenset()
+    ) -> Datacenter:
         found = replace(
-            running.with_hosts(_hosts(running.hosts, status.hosts, off)),
+            running.with_hosts(_hosts(running.hosts, status.hosts, off, joining)),
             clusters=clusters,
             arrays=tuple(_array(array, reading) for array in running.arrays),
             vms=(*placed, *coming),
@@ -159,15 +191,19 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
     placed = [replace(vm, initial_host=host_of[vm.spec.name]) for vm in vms]
     presumed = [_presumed(it) for host, it in deaths.items() if host in unexplained & dying]
     failed = down - booting.keys()
-    short, alive = _hosts_without_quorum(running, failed), outvoted | lacking - failed
+    short = _hosts_without_quorum(running, failed, joining & failed)
+    alive = outvoted | lacking - failed
     return Present(
         settled=datacenter(failed, map(restarted, placed)),
-        before=datacenter(down - replayed, placed),
+        before=datacenter(down - replayed, map(before_orders, placed), joining),
         faults=tuple(sorted(faults, key=lambda each: -each.age_s)),
         left_out=(*presumed, *_left_out(reading, faults, running, booting.keys())),
         without_quorum=tuple(
             dict.fromkeys(host.cluster for host in running.hosts if host.name in short & alive)
         ),
+        orders=tuple(orders),
+        booting=tuple(sorted(booting)),
+        management_down=status.management_down,
     )
 
 
@@ -193,16 +229,18 @@ def _booting(running: Datacenter, reading: Reading) -> Iterator[tuple[str, float
         if not boots_s.get(name) or name in counting or state is HostState.POWERED_OFF:
             continue
         if state is HostState.BOOTING:
-            yield name, max(now_s - reading.switched_on_s.get(name, now_s), _MOMENT_S)
+            yield name, max(now_s - reading.began_s.get(name, now_s), _MOMENT_S)
         elif _is_silent(host) and resets_s.get(name, math.inf) < boots_s[name] + REGISTERED_S:
             yield name, max(resets_s[name], _MOMENT_S)
 
 
-def _hosts_without_quorum(running: Datacenter, down: AbstractSet[str]) -> set[str]:
-    """Return all hosts of the clusters that lack their quorum while some are ``down``."""
+def _hosts_without_quorum(
+    running: Datacenter, down: AbstractSet[str], joining: AbstractSet[str]
+) -> set[str]:
+    """Return all voters of the clusters that lack their quorum while some are ``down``."""
     found = set[str]()
     for cluster in running.clusters:
-        hosts = {host.name for host in running.hosts if host.cluster == cluster.name}
+        hosts = {host.name for host in running.hosts if host.cluster == cluster.name} - joining
         if cluster.quorum and len(hosts - down) < least_hosts(cluster.quorum, len(hosts)):
             found |= hosts
     return found
@@ -248,7 +286,10 @@ def _presumed(death: ActiveFault) -> str:
 
 
 def _hosts(
-    specs: Sequence[HostSpec], hosts: Sequence[vrm_pb2.Host], off: AbstractSet[str]
+    specs: Sequence[HostSpec],
+    hosts: Sequence[vrm_pb2.Host],
+    off: AbstractSet[str],
+    joining: AbstractSet[str],
 ) -> Iterator[HostSpec]:
     state_of = {host.spec.name: HOST_STATE_OF[host.state] for host in hosts}
     standby = {host.spec.name for host in hosts if host.standby}
@@ -258,6 +299,7 @@ def _hosts(
             start=spec.name not in off,
             standby=spec.name in standby and spec.name in off,
             maintenance=state_of[spec.name] is HostState.MAINTENANCE,
+            joining=spec.name in joining,
         )
 
 
@@ -326,10 +368,13 @@ def _left_out(
             "to change at its next restart, which is not simulated",
         ),
         (sorted(coming - booting), "booting, and treated as ready"),
-        (sorted(booting), "booting; only forecasts of faults wait for that"),
     ):
-        if names:
-            yield f"{format_names(names, NAMED)} {'is' if len(names) == 1 else 'are'} {state}"
+        yield from _sentence(names, state)
+
+
+def _sentence(names: Sequence[str], state: str) -> Iterator[str]:
+    if names:
+        yield f"{format_names(names, NAMED)} {'is' if len(names) == 1 else 'are'} {state}"
 
 
 def _in_state(vms: Sequence[vrm_pb2.Vm], state: VmState) -> list[str]:

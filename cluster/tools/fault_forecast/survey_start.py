@@ -40,7 +40,7 @@ def survey_start(now: Present) -> tuple[Datacenter, tuple[str, ...]]:
             )
     clients = tuple(client for client in datacenter.clients if set(client.vms) & set(running))
     start = replace(datacenter, services=services, clients=clients)
-    return start, (*now.left_out, *notes)
+    return start, (*now.settled_notes, *notes)
 
 
 def check_quorum(now: Present, verb: str) -> None:

@@ -29,6 +29,22 @@ def test_a_host_has_no_vote_until_it_has_booted(after_s: float, is_reset: bool) 
     assert all(vm.runs_after_s for vm in found.vms)
 
 
+@pytest.mark.parametrize(("hosts", "is_reset"), [(2, True), (3, False)])
+def test_an_added_host_does_not_count_until_it_has_booted(hosts: int, is_reset: bool) -> None:
+    with simulate("none", hosts, **QUORUM) as dc:
+        dc.hosts.add("new", wait=False)
+        dc.run(10)
+        found, began_s = dc.forecast("host_crash", "h1"), dc.now
+        dc.fault("host_crash", "h1")
+        dc.run(20)
+        assert bool(resets(dc)) == is_reset
+        dc.wait_until(lambda: dc.vms["vm-1"].state == "running")
+        assert found.vms[0].runs_after_s == pytest.approx(dc.now - began_s, abs=4)
+    assert bool(found.causes) == is_reset
+    assert not any("bring new back" in each for each in found.causes)
+    assert list(found.notes) == ["new is booting, and treated as off until the boot has ended"]
+
+
 @pytest.mark.parametrize("begins", ["reset", "power on"])
 def test_a_host_that_dies_while_it_boots_gives_no_vote(begins: str) -> None:
     with simulate("none", 2, off=1, **QUORUM) as dc:
