@@ -15,14 +15,8 @@ from fusion.availability.services.spec import ServiceGroup, ServiceSpec
 from fusion.base.names import format_names
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.policy.availability.lost_votes import without_quorum
-from fusion.spec import (
-    Datacenter,
-    GuestFaultResponse,
-    IsolationResponse,
-    RestartPriority,
-    StorageFault,
-    VmSpec,
-)
+from fusion.spec import Datacenter, IsolationResponse, RestartPriority, StorageFault, VmSpec
+from fusion.vms.guest_faults.faults import GuestFaultResponse
 
 #: Time that a VM waits for others to restart before that is worth a word.
 QUEUED_S = 10.0
@@ -52,7 +46,6 @@ class Sort(StrEnum):
     STORAGE_FAULT = "storage fault"
     UNREACHABLE = "unreachable"  # it runs again, where users do not reach it
     ISOLATION = "isolation"
-    ONE_PROCESS = "one process"  # all hosts of a cluster share it, and so their links
     ARRAY = "array"
     ONE_SWITCH = "one switch"  # VMs that replace each other are behind it, and others are not
     UPLINK = "uplink"
@@ -306,13 +299,8 @@ class Reasons:
         hosts = {it.name for it in self._datacenter.hosts if it.cluster == cluster and it.start}
         if not hosts.issubset(struck_hosts(self._datacenter, failure)):
             return None
-        if len(hosts) == 1:
-            return Reason(Sort.NONE_LEFT, cluster, f"no host of cluster {cluster} is left")
-        text = (
-            f"no host is left to restart {vm}: all hosts of cluster {cluster} share a process, "
-            "and are isolated together"
-        )
-        return Reason(Sort.ONE_PROCESS, cluster, text)
+        text = f"no host of cluster {cluster} is left that is not isolated, so {vm} cannot restart"
+        return Reason(Sort.NONE_LEFT, cluster, text)
 
     def _without_host(self, result: Result, vm: str) -> Reason:
         """Return why no host could take ``vm``."""

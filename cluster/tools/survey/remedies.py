@@ -33,7 +33,6 @@ REMEDIES: Mapping[Sort, str] = {
     Sort.STORAGE_FAULT: "set storage_fault of the cluster to restart",
     Sort.UNREACHABLE: "connect all hosts of the cluster to the networks of the VM",
     Sort.ISOLATION: "set isolation_response of the cluster to stop, so that the VM can restart",
-    Sort.ONE_PROCESS: "give each host its own links (hosts_per_process: 1)",
     Sort.ARRAY: "give the array a standby, or add a VM on another array that can replace this one",
     Sort.ONE_SWITCH: "put the VMs on hosts behind different switches",
     Sort.UPLINK: "give each host a second uplink",

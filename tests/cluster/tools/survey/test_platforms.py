@@ -119,9 +119,9 @@ def test_a_standby_may_arm_a_host(tmp_path: Path, tolerant: bool, hosts: set[str
 
 def test_no_remedy_is_a_response_that_the_cluster_has(tmp_path: Path) -> None:
     cluster = {"isolation_response": "stop", "isolation_delay": "10s"}
-    file = design(tmp_path, 2, cluster, hosts_per_process=2)
+    file = design(tmp_path, 1, cluster, vms=[{"name": "db", "vcpus": 1, "memory": "1GiB"}])
     [spot] = result_alone(survey_one, file, "host h1 is isolated").weak_spots
-    assert {each.sort for each in spot.services if each.name != "own"} == {"one process"}
+    assert {each.sort for each in spot.services} == {"none left"}
 
 
 @pytest.mark.parametrize("platform", ["none", "vsphere"])
