@@ -83,7 +83,8 @@ shared-processes:
 lost-machines:
   share: 0
   needs: [shared-processes]
-  not_with: [library]  # which refuses it in the simulated world
+  # The library refuses it in the simulated world, and the others can lower hosts_per_process.
+  not_with: [library, platforms, quorum]
   faults: [{fault: node_loss, target: $host, weight: 3}]
 
 stopped-vms:
