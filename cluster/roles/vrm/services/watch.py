@@ -97,6 +97,8 @@ class ServiceWatch:
         states = self.states().values()
         if any(each.state is State.UNKNOWN and not each.reason for each in states):
             return True
+        if any(each.is_launching for each in states):  # time does not count until that has ended
+            return True
         vms = map(self._core.inventory.known_vm, self._awaited)
         return any(vm is not None and vm.works for vm in vms)
 
