@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Sequence
 
-from fusion.spec import ArraySpec, VmSpec
+from fusion.spec import ArraySpec, Datacenter, VmSpec
 
 #: Share of an array's capacity that boots have at least beside ordinary operations.
 FREE_SHARE = 0.8
@@ -24,6 +24,15 @@ def longest_boots_s(arrays: Sequence[ArraySpec], vms: Sequence[VmSpec]) -> list[
     return [
         vm.boot_s * (slowness[vm.volumes[0].array] if _reads_to_boot(vm) else 1.0) for vm in vms
     ]
+
+
+def launch_boots_s(datacenter: Datacenter) -> float:
+    """Return the time that boots can add to a launch: of hosts, of the management, of other VMs."""
+    vms_s = longest_boots_s(datacenter.arrays, [each.spec for each in datacenter.vms])
+    hosts_s = max((host.boot_s for host in datacenter.hosts), default=0.0)
+    second = datacenter.second_site
+    there_s = launch_boots_s(second.datacenter) if second else 0.0
+    return max(hosts_s + 2 * max(vms_s, default=0.0), there_s)
 
 
 def _reads_to_boot(vm: VmSpec) -> bool:

@@ -22,6 +22,7 @@ from cluster.simulated.world.world import SimulatedWorld
 from fusion.hosts.states import HostState
 from fusion.policy.availability.lost_votes import missing_quorums
 from fusion.programs.published import Published
+from fusion.storage.load_boots import launch_boots_s
 from fusion.units import format_duration
 from fusion.vms.states import VmState
 
@@ -106,7 +107,7 @@ def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:
             with simulation.turn():
                 no_quorum = _missing_quorums(site) if step is LaunchStep.VMS else ""
             unfinished.append(no_quorum)
-            until_s = simulation.now() + (_start_s(site) if no_quorum else _DONE_WITHIN_S)
+            until_s = simulation.now() + (_start_s(site) if no_quorum else _limit_s(site))
             done = 0
             while True:
                 before = done
@@ -136,6 +137,10 @@ def _missing_quorums(site: SimulatedWorld) -> str:
     return missing_quorums(site.datacenter, off)
 
 
+def _limit_s(site: SimulatedWorld) -> float:
+    return max(_DONE_WITHIN_S, 2 * launch_boots_s(site.datacenter))
+
+
 def _start_s(site: SimulatedWorld) -> float:
     """Return the time for the VMs of other clusters, while those of one wait for its quorum."""
     return max((vm.spec.boot_s for vm in site.datacenter.vms), default=0.0) + _START_S
@@ -158,7 +163,7 @@ def _wait_for_services(simulation: Simulation) -> str:
 def _time_limit_text(site: SimulatedWorld, step: LaunchStep, done: int, of: int) -> str:
     return (
         f"the launch of {site.datacenter.name} has reached its time limit of "
-        f"{format_duration(_DONE_WITHIN_S)}: {_UNFINISHED[step].format(done=done, of=of)}"
+        f"{format_duration(_limit_s(site))}: {_UNFINISHED[step].format(done=done, of=of)}"
     )
 
 

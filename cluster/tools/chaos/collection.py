@@ -75,8 +75,10 @@ async def collect_run(
     protection = await _request(lambda: observer.protection(lasts_s), clock) or ()
     for pattern in ("", *all_classes(experiment, sorted(observer.wanted))) if traffic else ():
         outcomes.update(traffic_outcomes(traffic, pattern))
+    lost = observer.lost.without_failover(failovers or (), faults, observer.vrm_zero_s)
     if failovers is not None:
-        outcomes.update(failover_outcomes(failovers))
+        resumed_s = observer.lost.resumed_after_s(failovers, observer.vrm_zero_s)
+        outcomes.update(failover_outcomes(failovers, lost, resumed_s))
     if migrations is not None:
         outcomes.update(migration_outcomes(migrations))
     if migrations is not None and moves is not None:
@@ -94,6 +96,7 @@ async def collect_run(
         states=observer.spans.until(lasts_s),
         faults=faults,
         recoveries=tuple(failover_of(each, zero_s) for each in failovers or ()),
+        lost_vms=lost,
         migrations=tuple(
             migration_of(each, zero_s, lasts_s, move_of.get(each.task)) for each in migrations or ()
         ),

@@ -44,11 +44,16 @@ class HostSample(NamedTuple):
 
 
 class VmSample(NamedTuple):
-    """Data of a VM for one measurement."""
+    """Data of a VM for one measurement.
+
+    With ``silent_ha``, it is to be restarted if it does not run; with ``down_ha``, that is so.
+    """
 
     name: str
     host: str  # empty: none
     state: common_pb2.VmState.ValueType
+    silent_ha: bool = False
+    down_ha: bool = False
 
 
 def host_samples(states: vrm_pb2.States) -> list[HostSample]:
@@ -67,6 +72,10 @@ def vm_samples(states: vrm_pb2.States, interval_s: float = math.inf) -> list[VmS
     for row, vm in enumerate(vms if silent else ()):
         if vm.host in silent and vm.state in WORKING:
             vms[row] = vm._replace(state=common_pb2.VM_STATE_UNKNOWN)
+    for row in states.silent_ha_vm:
+        vms[row] = vms[row]._replace(silent_ha=True)
+    for row in states.down_ha_vm:
+        vms[row] = vms[row]._replace(down_ha=True)
     return vms
 
 
@@ -141,6 +150,16 @@ def running_vms(
     return working | {vm for vm in silent if answered.get(vm)}, silent - answered.keys()
 
 
+def lost_vms(
+    hosts: Sequence[HostSample], vms: Sequence[VmSample], answered: Mapping[str, bool]
+) -> tuple[set[str], set[str]]:
+    """Return the VMs with HA that a failure has stopped, and those of which that is unknown."""
+    silent = [vm for vm in vms if vm.silent_ha and vm.state not in WORKING]
+    working, unknown = running_vms(hosts, silent, answered)
+    unheard = {vm.name for vm in silent if vm.state == common_pb2.VM_STATE_UNKNOWN}
+    return {vm.name for vm in vms if vm.down_ha} | (unheard - working - unknown), unknown
+
+
 def vrm_gauges(
     hosts: Sequence[HostSample],
     vms: Sequence[VmSample],
@@ -148,8 +167,8 @@ def vrm_gauges(
     classes: Sequence[str],
     answered: Mapping[str, bool],
 ) -> Iterator[tuple[str, float]]:
-    """Yield the gauges of hosts and VMs; ``wanted`` are the VMs that should run. The number of
-    running VMs is left out if it is unknown for any of them.
+    """Yield the gauges of hosts and VMs; ``wanted`` are the VMs that should run. The numbers of
+    running and of waiting VMs are left out if the state of any that they count is unknown.
     """
     normal = [host for host in hosts if host.state == common_pb2.HOST_STATE_NORMAL]
     put_away = sum(host.state in PUT_AWAY and not host.vms for host in hosts)
@@ -162,7 +181,9 @@ def vrm_gauges(
     yield from _running("", working, unknown, wanted)
     placeless = {vm.name for vm in vms if not vm.host} & wanted
     hibernated = {vm.name for vm in vms if vm.state == common_pb2.VM_STATE_HIBERNATED}
-    yield "vms_waiting", float(len(placeless - working - hibernated))
+    lost, maybe_lost = lost_vms(hosts, vms, answered)
+    if not maybe_lost:
+        yield "vms_waiting", float(len((placeless - working - hibernated) | lost))
     yield "vms_hibernated", float(len(hibernated))
     migrating = sum(vm.state == common_pb2.VM_STATE_MIGRATING for vm in vms)
     yield "migrations_running", float(migrating)

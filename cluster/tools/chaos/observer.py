@@ -26,6 +26,7 @@ from cluster.tools.chaos.client_gauges import ClientGauges
 from cluster.tools.chaos.fault_tolerance import protection_of
 from cluster.tools.chaos.host_loads import HostLoads
 from cluster.tools.chaos.kept_records import KeptRecords
+from cluster.tools.chaos.lost_vms import LostVms
 from cluster.tools.chaos.measurements import (
     ClientRequests,
     VmSample,
@@ -39,7 +40,13 @@ from cluster.tools.chaos.services import ObservedServices
 from cluster.tools.chaos.sites import SecondSiteObserver, SiteMeasurement
 from cluster.tools.chaos.spans import Spans
 from cluster.tools.chaos.vm_traffic import Pairs, VmTraffic
-from fusion.chaos.experiment.evidence import Measurement, ServiceResult, Span, TrafficResult
+from fusion.chaos.experiment.evidence import (
+    HEALTHY_STATES,
+    Measurement,
+    ServiceResult,
+    Span,
+    TrafficResult,
+)
 from fusion.chaos.experiment.service_outages import present_gauges, service_results
 from fusion.chaos.experiment.spec import Selector
 from fusion.programs.measured import with_probes
@@ -99,6 +106,7 @@ class Observer:
         self.probes = frozenset(client.vm for client in datacenter.clients[own_clients:])
         self.clients: tuple[ClientSpec, ...] = datacenter.clients
         self.spans = Spans()
+        self.lost = LostVms(datacenter)
         self.loads = loads
         self.requests: list[ClientRequests] = []
         self.wanted = frozenset(vm.spec.name for vm in datacenter.vms if vm.lasting)
@@ -203,6 +211,15 @@ class Observer:
         """The host of each VM at the last measurement, by name."""
         return {vm.name: vm.host for vm in self._vms if vm.host}
 
+    def unready(self) -> list[str]:
+        """Return the wanted VMs and the hosts that did no work at the last measurement."""
+        vms = {vm.name for vm in self._vms}
+        states = dict.fromkeys(sorted(self.wanted - vms), "not created") if vms else {}
+        states |= self.spans.present()
+        found = [name for name, state in states.items() if state not in HEALTHY_STATES]
+        found.sort(key=lambda name: name not in self.wanted)
+        return [f"{name} ({states[name]})" for name in found]
+
     async def resolve_leader(self, selector: Selector) -> Selector:
         """Return ``selector`` with the present leader of its service, if any, in ``host_of``."""
         if not selector.leader_of or self.services is None:
@@ -245,7 +262,9 @@ class Observer:
             vms = elsewhere.with_first(vm_samples(states, self.datacenter.heartbeat_interval_s))
             self.spans.record(hosts, [vm for vm in vms if vm.name in self.wanted], at_s)
             self._vms = vms
-            values.update(vrm_gauges(hosts, vms, self.wanted, self._classes, self._vms_answered()))
+            answered = self._vms_answered()
+            self.lost.record(hosts, vms, answered, at_s)
+            values.update(vrm_gauges(hosts, vms, self.wanted, self._classes, answered))
         if datastores is not None:
             values.update(datastore_gauges(datastores.datastores))
         if attempts is not None and requests is not None:

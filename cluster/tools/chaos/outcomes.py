@@ -15,6 +15,7 @@ from fusion.chaos.experiment.evidence import (
     REQUEST,
     UNDER_WAY,
     ClientResult,
+    LostVm,
     ObservedEvent,
     ObservedFailover,
     ObservedMigration,
@@ -33,16 +34,22 @@ _SEVERITIES = {
 }
 
 
-def failover_outcomes(failovers: Sequence[vrm_pb2.Failover]) -> Iterator[tuple[str, float]]:
-    """Yield the outcomes of failovers; without any, times are left out."""
+def failover_outcomes(
+    failovers: Sequence[vrm_pb2.Failover], lost: Sequence[LostVm], resumed_s: float
+) -> Iterator[tuple[str, float]]:
+    """Yield the outcomes of failovers; without any, times are left out.
+
+    ``resumed_s`` is the longest outage that ended while its failover was delayed.
+    """
     ran = [each for each in failovers if each.outcome == RUNNING]
     if ran:
-        yield "rto_s", max(each.running_s - began_s(each) for each in ran)
+        yield "rto_s", max(resumed_s, *(each.running_s - began_s(each) for each in ran))
     if failovers:
         yield "detection_s", max(each.detected_s - began_s(each) for each in failovers)
     yield "failovers", float(len(ran))
     # A failover ends without a restart only where none was wanted: HA is off, or it was stopped.
-    yield "given_up", float(sum(each.outcome == UNDER_WAY for each in failovers))
+    under_way = sum(each.outcome == UNDER_WAY for each in failovers)
+    yield "given_up", float(under_way + sum(each.down_s is not None for each in lost))
 
 
 def migration_outcomes(

@@ -23,6 +23,7 @@ from cluster.tools.chaos.observer import Observer
 from cluster.tools.chaos.orders import Orders
 from cluster.tools.chaos.retries import retry_until_answered
 from cluster.tools.chaos.timetable import Step, StepKind, timetable_of
+from fusion.base.names import format_names
 from fusion.base.seeds import generator
 from fusion.chaos.experiment.classes import requested_classes, requested_services
 from fusion.chaos.experiment.evidence import Measurement, Run
@@ -36,12 +37,16 @@ from fusion.chaos.experiment.spec import Experiment, ExperimentStep, PlannedFaul
 from fusion.chaos.experiment.verdict import meets_abort_condition, unsteady_hypotheses
 from fusion.errors import FusionError
 from fusion.spec import Datacenter, LaunchedDatacenter, PresentDatacenter
+from fusion.storage.load_boots import launch_boots_s
 
 if TYPE_CHECKING:
     from cluster.tools.chaos.programs import ExperimentPrograms
 
-#: Time limit for a datacenter until all its VMs run.
+#: Time limit for a datacenter until all its VMs run, apart from their boots.
 READY_S = 300.0
+
+#: Number of hosts or VMs that a message names.
+_NAMED = 5
 
 #: Time that other steps of an instant wait for its measurement, which takes longer if a party does
 #: not respond.
@@ -114,22 +119,27 @@ async def settle(experiment: Experiment, context: RunContext) -> None:
     await context.clock.sleep(settled_s - context.clock.now())
 
 
+def ready_limit_s(datacenter: Datacenter) -> float:
+    """Return the time limit for ``datacenter`` until all its VMs run."""
+    return READY_S + launch_boots_s(datacenter)
+
+
 async def wait_until_up(experiment: Experiment, context: RunContext) -> None:
-    """Wait until all hosts serve and all wanted VMs run, for ``READY_S`` at most.
+    """Wait until all hosts serve and all wanted VMs run, for ``ready_limit_s`` at most.
 
     Raises ``FusionError``.
     """
     observer = _observer(experiment, replace(context, programs=None))
-    began_s = context.clock.now()
-    while _missing(look := await observer.measure(), context.datacenter):
+    began_s, limit_s = context.clock.now(), ready_limit_s(context.datacenter)
+    while missing := _missing(look := await observer.measure(), context.datacenter):
         waited_s = context.clock.now() - began_s
-        if context.interrupted() or waited_s > READY_S:
+        if context.interrupted() or waited_s > limit_s:
+            names = format_names(observer.unready(), _NAMED) if observer.unready() else ""
             raise FusionError(
-                f"after {waited_s:.0f} s the datacenter is not ready: "
-                f"{_missing(look, context.datacenter)}; "
-                "'fusion status' shows what is missing"
+                f"after {waited_s:.0f} s the datacenter is not ready: {missing}"
+                f"{names and f'; it waits for {names}'}"
             )
-        context.watcher(ExperimentProgress("settling", waited_s, READY_S, look))
+        context.watcher(ExperimentProgress("settling", waited_s, limit_s, look))
         await context.clock.sleep(experiment.look_s)
 
 

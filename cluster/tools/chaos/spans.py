@@ -38,6 +38,10 @@ class Spans:
             if state or vm.name in self._now:
                 self._set_state(vm.name, state, at_s)
 
+    def present(self) -> dict[str, str]:
+        """Return the last state of each host, and of each VM that does not run."""
+        return {entity: state for entity, (state, _) in self._now.items()}
+
     def until(self, to_s: float) -> tuple[Span, ...]:
         """Return all periods in the order of their beginning; current ones end at ``to_s``."""
         lasting = [

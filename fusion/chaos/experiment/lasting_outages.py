@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
+from itertools import chain
 
 from fusion.availability.services.clients import own_clients
 from fusion.chaos.experiment.evidence import UNDER_WAY, Run
 from fusion.chaos.experiment.spec import Condition
 
+_OF_FAILOVERS = ("rto_s", "detection_s", "failovers", "given_up")
 _OF_SERVICES = ("service_lost_s", "service_longest_outage_s", "service_degraded_s")
 
 
@@ -25,9 +27,12 @@ def lasting_outage(condition: Condition, run: Run) -> LastingOutage | None:
     """Return the longest outage behind the figure of ``condition`` that had not ended."""
     lasts_s = run.looks[-1].at_s if run.looks else 0.0
     pattern = condition.pattern or "*"
+    found: Iterator[LastingOutage]
     match condition.figure:
         case "rto_s":
-            found = _failovers(run, lasts_s)
+            found = chain(_failovers(run, lasts_s), _before_failovers(run, lasts_s))
+        case "detection_s":
+            found = _before_failovers(run, lasts_s)
         case "longest_gap_s":
             ours = own_clients([each for each in run.clients if fnmatchcase(each.vm, pattern)])
             found = _gaps(((each.name, each.gaps) for each in ours), lasts_s)
@@ -51,6 +56,32 @@ def _failovers(run: Run, lasts_s: float) -> Iterator[LastingOutage]:
     for each in run.recoveries:
         if each.outcome == UNDER_WAY:
             yield LastingOutage(lasts_s - each.began_s, f"{each.vm} did not run again")
+
+
+def _before_failovers(run: Run, lasts_s: float) -> Iterator[LastingOutage]:
+    for each in run.lost_vms:
+        if each.down_s is not None:
+            sentence = f"{each.vm} was down and its failover had not begun"
+            yield LastingOutage(lasts_s - each.down_s, sentence)
+
+
+def uncounted_failover(condition: Condition, run: Run) -> str:
+    """Return why the figure of ``condition`` may lack a failover; empty if it lacks none."""
+    if condition.figure not in _OF_FAILOVERS:
+        return ""
+    reasons = [
+        f"{each.vm} is {'unknown' if each.down_s is None else 'down'} "
+        "and its failover has not begun"
+        for each in run.lost_vms
+        if each.down_s is None or condition.figure != "given_up"
+    ]
+    if condition.figure == "failovers":
+        waiting = (each.vm for each in run.recoveries if each.outcome == UNDER_WAY)
+        reasons += [f"the failover of {vm} has not ended" for vm in waiting]
+    last = [look.values for look in run.looks[-2:]]
+    if last and all(each.get("vrm_up") == 0 and "hosts_normal" not in each for each in last):
+        reasons.append("the VRM did not answer at the end")
+    return f"{reasons[0]}; lengthen the duration" if reasons else ""
 
 
 def _services(run: Run, figure: str, pattern: str, lasts_s: float) -> Iterator[LastingOutage]:

@@ -75,6 +75,7 @@ def test_the_history_of_hosts_in_an_older_export_revives_none(tmp_path: Path) ->
 
 def test_a_launch_warns_when_it_reaches_its_time_limit(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(simulating, "_DONE_WITHIN_S", 10.0)
+    monkeypatch.setattr(simulating, "launch_boots_s", lambda _: 0.0)
 
     def launch(boot_s: float) -> None:
         with Datacenter.simulate(SMALL | {"vms": [{"name": "web", **VM, "boot": boot_s}]}):

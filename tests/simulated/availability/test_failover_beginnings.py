@@ -24,13 +24,13 @@ LOSSES = {
 }
 
 
-def source(limits: str) -> dict[str, Any]:
+def source(limits: str, durability: str) -> dict[str, Any]:
     vm = {"name": "a", "vcpus": 1, "memory": "1GiB", "boot": 3, "initial_host": "h1"}
     return {
         "datacenter": "small",
         "hosts": [{"name": "h{}", "count": 2, "cores": 8, "memory": "64GiB"}],
         "vms": [vm | {"on_guest_fault": "failover"}],
-        "clients": [{"vms": "a", "every": "500ms", "durability": "ram"}],
+        "clients": [{"vms": "a", "every": "500ms", "durability": durability}],
         "clusters": [{"name": "main", "storage_fault": "restart", "isolation_response": "stop"}],
         **LIMITS[limits],
     }
@@ -40,7 +40,8 @@ def source(limits: str) -> dict[str, Any]:
 @pytest.mark.parametrize("loss", LOSSES)
 def test_a_failover_begins_with_the_last_answer(loss: str, limits: str) -> None:
     kind, target, options, cause = LOSSES[loss]
-    with Datacenter.simulate(source(limits)) as dc:
+    # Without storage, only requests that write to the disk block at once.
+    with Datacenter.simulate(source(limits, "disk" if loss == "no-storage" else "ram")) as dc:
         dc.run(5.3)
         dc.fault(kind, target, **options)
         dc.run(45)
@@ -48,4 +49,5 @@ def test_a_failover_begins_with_the_last_answer(loss: str, limits: str) -> None:
 
     assert failover.cause == cause
     # It may begin a little early, but later only by the interval of the client.
-    assert -2.0 <= failover.last_seen_s - failover.last_answer_s <= 0.6
+    early_s = 3.0 if loss == "no-storage" else 2.0  # the last renewal dates a loss of storage
+    assert -early_s <= failover.last_seen_s - failover.last_answer_s <= 0.6

@@ -15,6 +15,7 @@ from cluster.roles.vrm.alarms.alarm_log import AlarmLog
 from cluster.roles.vrm.api.host_memory import HostMemoryClient
 from cluster.roles.vrm.api.shared_memory import SharedMemoryClient
 from cluster.roles.vrm.api.vm_lists import VmLists
+from cluster.roles.vrm.availability.pending_losses import LATE, endangered_rows
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.hibernation.orders import Hibernation
 from cluster.roles.vrm.hibernation.plans.client_requests import ClientRequests
@@ -88,6 +89,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         self._about = about
         self._speed = speed
         self._inventory = core.inventory
+        self._late_s = LATE * core.interval_s
         self._tasks = core.tasks
         self._kinds = core.kinds
         self._events = core.events
@@ -128,6 +130,9 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
     async def GetStates(self, request: vrm_pb2.GetStatesRequest) -> vrm_pb2.States:
         now_s, generation = self._clock.now(), self._about.vrm_generation
         answer = messages.states_answer(self._inventory, now_s, generation, request.names)
+        silent, down = endangered_rows(self._inventory, now_s - self._late_s)
+        answer.silent_ha_vm.extend(silent)
+        answer.down_ha_vm.extend(down)
         answer.task_changes = self._tasks.changes
         answer.alarm_changes = self._alarms.revision
         answer.service_changes = self._services.changes

@@ -95,13 +95,13 @@ class FailureDetection:
             case HostVerdict.DEAD if may_run := self.storage.may_run(host, reading):
                 # Nothing could fence these anyway. The others have no leases left.
                 lost = [vm for vm in self._lost_with(host) if vm.spec.volumes and vm not in may_run]
-                self.availability.fail_over(host, Cause.DEAD, seen_s, lost)
+                self.storage.fail_over(host, Cause.DEAD, seen_s, lost, reading)
             case HostVerdict.DEAD:
                 self.core.inventory.host_states.apply_event(host, HostEvent.FAILED)
                 self._report(host, "dead", reading)
                 self.core.hooks.host_dead(host)
                 self.core.failovers.attribute_to_death(host, seen_s)
-                self.availability.fail_over(host, Cause.DEAD, seen_s, self._lost_with(host))
+                self.storage.fail_over(host, Cause.DEAD, seen_s, self._lost_with(host), reading)
             case HostVerdict.CUT_OFF if not self._renewed_after_reports(host, reading):
                 pass  # it may have died right after its last renewal
             case HostVerdict.ISOLATED | HostVerdict.CUT_OFF:
@@ -126,7 +126,7 @@ class FailureDetection:
                 return
             if self._has_waited(host, cluster.isolation_delay_s):
                 vms = [vm for vm in inventory.vms_on(host) if not why_not_restarted(inventory, vm)]
-                self.availability.fail_over(host, Cause.ISOLATED, seen_s, vms)
+                self.storage.fail_over(host, Cause.ISOLATED, seen_s, vms, reading)
         self.storage.judge(host, reading, reports=False)
 
     def _has_waited(self, host: Host, delay_s: float) -> bool:

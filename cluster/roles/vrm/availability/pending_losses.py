@@ -17,6 +17,8 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import Desired, Vm
 from fusion.hosts.states import HostState
+from fusion.spec import StorageFault
+from fusion.vms.states import VmState
 
 #: Heartbeat intervals without a report after which a host is in doubt.
 LATE = 1.5
@@ -83,6 +85,26 @@ class PendingLosses:
             host.spec.cluster == cluster and host.state in _RETURNING and not host.withdrawn
             for host in self.core.inventory.hosts
         )
+
+
+def endangered_rows(inventory: Inventory, late_s: float) -> tuple[list[int], list[int]]:
+    """Return the rows of the VMs with HA that may be lost, and of those that are down.
+
+    Both can last long before a failover begins. Reports from before ``late_s`` are late.
+    """
+    late = inventory.host_figures.last_report_s < late_s
+    troubled = {host for host in inventory.present_hosts if host.missed or late[host.row]}
+    silent, down = list[int](), list[int]()
+    for row, vm in enumerate(inventory.vms.values()):
+        is_calm = vm.host not in troubled and vm.state is VmState.RUNNING
+        if is_calm or why_not_restarted(inventory, vm):
+            continue
+        restarts = inventory.cluster(vm.spec.cluster).storage_fault is StorageFault.RESTART
+        if vm.abandoned or (restarts and vm.host is not None and vm.host.misses(vm.spec.arrays)):
+            down.append(row)
+        elif vm.state is VmState.UNKNOWN or (vm.host is not None and late[vm.host.row]):
+            silent.append(row)
+    return silent, down
 
 
 def why_not_restarted(inventory: Inventory, vm: Vm) -> str:

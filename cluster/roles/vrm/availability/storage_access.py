@@ -154,7 +154,30 @@ class StorageAccess:
         for vm in lost:
             by_instant.setdefault(self._ran_until_s(vm, host, reading), []).append(vm)
         for lost_s, vms in by_instant.items():
-            self.availability.fail_over(host, Cause.STORAGE_LESS, lost_s, vms)
+            self.fail_over(host, Cause.STORAGE_LESS, lost_s, vms, reading)
+
+    def fail_over(
+        self, host: Host, cause: Cause, lost_s: float, vms: Sequence[Vm], reading: HeartbeatReading
+    ) -> None:
+        """Fail ``vms`` over. If ``host`` outlived its access to an array, the outages of the VMs
+        there begin with its last renewal: their writes have been blocked since.
+        """
+        failovers = self.core.failovers
+        new = [vm for vm in vms if failovers.open_for(vm) is None]
+        self.availability.fail_over(host, cause, lost_s, vms)
+        lived_s = last_seen_s(self.core, host, reading) - self.renewal_s - self.core.interval_s
+        for failover in filter(None, map(failovers.open_for, new)):
+            blocked_s = max(self._blocked_s(failover.vm, host, reading), 0.0)
+            if blocked_s < lived_s:
+                failovers.backdate(failover, blocked_s)
+
+    def _blocked_s(self, vm: Vm, host: Host, reading: HeartbeatReading) -> float:
+        """Return the instant of the last renewal for ``vm`` whose answer ``host`` can have got."""
+        reported, lease_s = self._reported.get(host, {}), self.limit_s + self.renewal_s
+        renewed_s = self.core.clock.now() - reading.oldest_s(host.row, vm.spec.arrays)
+        return min(
+            [renewed_s, *(reported[it] - lease_s for it in vm.spec.arrays if it in reported)]
+        )
 
     def _missed_s(self, vm: Vm, host: Host, reading: HeartbeatReading) -> float:
         """Return for how long ``host`` has missed an array of ``vm``.

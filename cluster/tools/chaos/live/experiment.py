@@ -47,10 +47,10 @@ from cluster.tools.chaos.live.site_checks import violations_of_sites
 from cluster.tools.chaos.programs import ExperimentPrograms
 from cluster.tools.chaos.retries import PATIENCE_S
 from cluster.tools.chaos.runner import (
-    READY_S,
     ExperimentProgress,
     RunContext,
     measure,
+    ready_limit_s,
     settle,
     wait_for_random_phase,
 )
@@ -186,7 +186,8 @@ async def carry_out(
 def _longest_s(loaded: Loaded) -> float:
     """Return a time after which both runs have ended in any case."""
     lasts_s = loaded.experiment.settle_s + loaded.experiment.duration_s
-    return 2 * (2 * READY_S + lasts_s + sum(it.timeout_s for it in loaded.checks) + PATIENCE_S * 10)
+    ready_s = ready_limit_s(loaded.datacenter)
+    return 2 * (2 * ready_s + lasts_s + sum(it.timeout_s for it in loaded.checks) + PATIENCE_S * 10)
 
 
 async def _alerts(state: RunState, run: Run) -> tuple[ObservedAlert, ...] | None:

@@ -1,0 +1,115 @@
+"""Figures of failovers cover VMs that wait for the end of a lease or of a delay."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from cluster.tools.chaos import runner
+from cluster.tools.chaos.file import load
+from cluster.tools.chaos.simulated_experiment import carry_out
+from fusion.chaos.experiment.evidence import Evidence, Judgement
+
+PASS, FAIL, INCONCLUSIVE = Judgement.PASS, Judgement.FAIL, Judgement.INCONCLUSIVE
+
+CLIENT = "clients: [{vms: [db], every: 1s}]"
+LONG_LEASE = "storage: {lease: 60s}"
+DELAY = "clusters: [{name: c, storage_fault: restart, storage_fault_delay: 30s}]"
+CRASH = "{kind: host_crash, targets: h1, at: 2s, lasts: 17s}"
+NO_STORAGE = "{kind: partition, targets: h1, planes: storage, at: 2s, lasts: %ds}"
+
+
+def run(
+    folder: Path, *lines: str, faults: str, expect: str, lasts_s: int = 20, db: str = "boot: 2s"
+) -> Evidence:
+    datacenter = [
+        "datacenter: lab",
+        "hosts: [{name: 'h{}', count: 3, cores: 8, memory: 32GiB}]",
+        f"vms: [{{name: db, vcpus: 1, memory: 2GiB, initial_host: h1, {db}}}]",
+        *lines,
+    ]
+    (folder / "dc.yaml").write_text("\n".join(datacenter), encoding="utf-8")
+    (folder / "case.yaml").write_text(
+        f"{{question: 'Well?', datacenter: dc.yaml, settle: 3s, duration: {lasts_s}s, "
+        f"faults: [{faults}], expectations: [{expect}]}}",
+        encoding="utf-8",
+    )
+    return carry_out(load(str(folder / "case.yaml")))
+
+
+def judgements(evidence: Evidence) -> list[Judgement]:
+    return [each.judgement for each in evidence.verdict.findings]
+
+
+def test_a_vm_that_is_down_counts_before_its_failover_begins(tmp_path: Path) -> None:
+    expect = "given_up == 0, failovers == 0, rto_s <= 5s, rto_s <= 90s, detection_s <= 5s"
+    evidence = run(tmp_path, LONG_LEASE, CLIENT, faults=CRASH, expect=expect)
+    assert not evidence.run.recoveries
+    assert judgements(evidence) == [FAIL, INCONCLUSIVE, FAIL, INCONCLUSIVE, FAIL]
+    assert evidence.run.looks[-1].values["vms_waiting"] == 1
+
+
+def test_a_vm_without_a_client_may_be_down(tmp_path: Path) -> None:
+    evidence = run(tmp_path, LONG_LEASE, faults=CRASH, expect="given_up == 0")
+    assert judgements(evidence) == [INCONCLUSIVE]
+    assert "db is unknown and its failover has not begun" in evidence.verdict.findings[0].sentence
+    assert "vms_waiting" not in evidence.run.looks[-1].values
+
+
+@pytest.mark.parametrize(
+    ("faults", "db", "expected"),
+    [
+        (CRASH, "ha: false", PASS),
+        (
+            "{kind: partition, targets: h1, planes: management, at: 2s, lasts: 17s}",
+            "ha: true",
+            PASS,
+        ),
+        ("{kind: host_hang, targets: h1, at: 18s, lasts: 1500ms}", "ha: true", INCONCLUSIVE),
+        (
+            "{kind: guest_hang, targets: db, at: 2s}",
+            "on_guest_fault: failover",
+            INCONCLUSIVE,
+        ),
+    ],
+)
+def test_only_vms_that_need_a_restart_count(
+    faults: str, db: str, expected: Judgement, tmp_path: Path
+) -> None:
+    expect = "given_up == 0, failovers == 0"
+    evidence = run(tmp_path, LONG_LEASE, CLIENT, faults=faults, expect=expect, db=db)
+    assert judgements(evidence) == [expected] * 2
+
+
+@pytest.mark.parametrize(("cluster", "expected"), [(DELAY, FAIL), ("", PASS)])
+def test_a_vm_without_storage_counts_if_it_is_to_restart(
+    cluster: str, expected: Judgement, tmp_path: Path
+) -> None:
+    evidence = run(tmp_path, cluster, faults=NO_STORAGE % 17, expect="given_up == 0")
+    assert judgements(evidence) == [expected]
+
+
+@pytest.mark.parametrize("more", ["", ", {kind: host_crash, targets: h1, at: 20s, lasts: 25s}"])
+def test_the_recovery_time_begins_when_writes_block(more: str, tmp_path: Path) -> None:
+    faults = NO_STORAGE % 45 + more
+    evidence = run(tmp_path, DELAY, CLIENT, faults=faults, expect="given_up == 0", lasts_s=50)
+    outcomes = evidence.run.outcomes
+    assert judgements(evidence) == [PASS]
+    assert -2.0 <= outcomes["rto_s"] - outcomes["longest_gap_s"] <= 3.0  # a request, a renewal
+
+
+def test_an_outage_that_ends_during_the_delay_counts_beside_failovers(tmp_path: Path) -> None:
+    faults = "{kind: host_crash, targets: h1, at: 1s, lasts: 5s}, "
+    faults += "{kind: partition, targets: {host_of: db}, planes: storage, at: 20s, lasts: 25s}"
+    evidence = run(tmp_path, DELAY, faults=faults, expect="rto_s <= 20s, rto_s <= 35s", lasts_s=52)
+    assert evidence.run.outcomes["failovers"] == 1
+    assert judgements(evidence) == [FAIL, PASS]
+
+
+def test_the_wait_for_a_launch_grows_with_the_boots(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(runner, "READY_S", 10.0)
+    evidence = run(tmp_path, faults=CRASH, expect="given_up <= 1", db="boot: 30s")
+    assert judgements(evidence) == [PASS]
