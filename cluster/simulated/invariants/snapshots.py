@@ -60,6 +60,9 @@ class Snapshots(Invariant):
             return
         known = {each.number: each for each in scene.facts.snapshots.all()}
         changing = changing_snapshots(scene)
+        if not scene.settled:  # a restore waits for a lease, which can outlast the run
+            busy = {task.entity for task in scene.facts.tasks() if not task.ended}
+            changing |= {number for number, each in known.items() if each.vm.id in busy}
         for snapshot in known.values():
             if snapshot.state is SnapshotState.READY:
                 self._compare(scene, snapshot, report)

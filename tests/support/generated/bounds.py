@@ -89,6 +89,15 @@ class ServiceBounds:
                 return True
         return False
 
+    def has_all_it_needs(self) -> bool:
+        """Return whether its VMs can be reached now, and a sender of each ``over`` to show that."""
+        requests, now = self._truth.world.datacenter.traffic.requests, self._truth.now.reachable
+        return all(now.issuperset(it.vms) for it in self.groups) and all(
+            any(it.sender in now for it in requests if it.traffic == group.over)
+            for group in self.groups
+            if group.over
+        )
+
     def possible_outages(self) -> list[Period]:
         """Return when some users may have had no answer."""
         periods = self._truth.periods(

@@ -6,6 +6,7 @@ from cluster import Datacenter
 from cluster.api.operations.rows import Row
 from cluster.api.operations.tasks import ENDED
 from fusion.availability.services.spec import groups_of
+from tests.support.generated.bounds import ServiceBounds
 from tests.support.generated.plans import Plan
 from tests.support.generated.truth import Truth
 
@@ -67,7 +68,8 @@ def _has_cause(alarm: Row, dc: Datacenter, truth: Truth, plan: Plan) -> bool:
         return alarm["vm"] not in truth.now.working
     if name.startswith("service."):
         groups = groups_of(alarm["object"], datacenter.services)
-        return any(not truth.now.reachable.issuperset(group.vms) for group in groups)
+        lacks_vms = any(not truth.now.reachable.issuperset(group.vms) for group in groups)
+        return lacks_vms or not ServiceBounds(truth, alarm["object"]).has_all_it_needs()
     if name.startswith("guest-cluster."):
         return any(not truth.now.working.issuperset(it.members) for it in datacenter.clients)
     if name == "mirror.incomplete":

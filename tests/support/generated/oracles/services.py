@@ -91,5 +91,5 @@ def check_launch(findings: Findings, truth: Truth, services: dict[str, Row], war
     for name, row in services.items():
         is_up, shown = row["state"] in ANSWERING, f"{name} is {row['state']}; warning: {warning!r}"
         findings.expect("launch", is_up != (f"{name} (" in warning), shown)
-        if all(truth.now.reachable.issuperset(it.vms) for it in ServiceBounds(truth, name).groups):
+        if ServiceBounds(truth, name).has_all_it_needs():
             findings.expect("launch", is_up, shown)
