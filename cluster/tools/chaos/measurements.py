@@ -46,7 +46,7 @@ class HostSample(NamedTuple):
 class VmSample(NamedTuple):
     """Data of a VM for one measurement.
 
-    With ``silent_ha``, it is to be restarted if it does not run; with ``down_ha``, that is so.
+    A VM with HA that should run is ``silent_ha`` if it may be lost, and ``down_ha`` if it is down.
     """
 
     name: str

@@ -127,7 +127,7 @@ def causes_of(
         missing = {name for name, it in _down_at(run, course.began_s).items() if it in _VOTELESS}
         voters = (it for it in datacenter.hosts if not (it.joining and it.name in missing))
         hosts = (replace(it, start=it.start and it.name not in missing) for it in voters)
-        now, lost = replace(datacenter, hosts=tuple(hosts)), reach(fault, datacenter, ()).hosts
+        now, lost = datacenter.with_hosts(hosts), reach(fault, datacenter, ()).hosts
         yield "; ".join((text, *(more_votes(now, it, lost) for it in without_quorum(now, lost))))
     yield from [each.message for each in since if each.message.startswith(MANAGEMENT_DOWN)][:1]
 

@@ -60,7 +60,7 @@ def quorum_warning(name: str, quorum: Quorum | None, hosts: int, on: int) -> str
 def missing_quorums(datacenter: Datacenter, off: Collection[str]) -> str:
     """Return a message on the clusters that begin without a quorum since hosts are ``off``."""
     hosts = tuple(replace(host, start=host.name not in off) for host in datacenter.hosts)
-    now = replace(datacenter, hosts=hosts)
+    now = datacenter.with_hosts(hosts)
     return "; ".join(
         f"cluster {name} has no quorum, so its VMs cannot start or stay up; "
         f"{more_votes(now, name, ())}"

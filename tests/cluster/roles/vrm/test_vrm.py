@@ -143,7 +143,9 @@ def test_states_are_those_of_the_status_in_columns() -> None:
                 for each in status.hosts
             ]
             seen = vm_samples(states)
-            assert seen == [(each.spec.name, each.host, each.state) for each in status.vms]
+            assert seen == [
+                (each.spec.name, each.host, each.state, False, False) for each in status.vms
+            ]
             assert [each.name for each in seen if not each.host] == ["spare"]
 
     in_virtual_time(scenario())
