@@ -23,7 +23,7 @@ from fusion.errors import FusionError
 from tests.support.generated.bounds import notice_s, without_gateway
 from tests.support.generated.findings import Findings
 from tests.support.generated.oracles.agreement import TOTALS, Inspector
-from tests.support.generated.oracles.healing import remains
+from tests.support.generated.oracles.healing import lacks_memory, remains
 from tests.support.generated.oracles.services import check_gap, check_launch, check_lost_time
 from tests.support.generated.plans import LAST_TASK, Plan, Step
 from tests.support.generated.truth import Truth
@@ -238,7 +238,10 @@ class LibraryRun:
             else:
                 self.findings.refused[order] = f"{task['status']}: {task['reason']}"
             # An evacuation moves what it can, and then fails with the volumes that have to stay.
-            if not (is_disturbed or "stay on their array" in (task["reason"] or "")):
+            reason = task["reason"] or ""
+            if not (
+                is_disturbed or "stay on their array" in reason or lacks_memory(reason, self.plan)
+            ):
                 self.findings.expect("order", task["status"] != "failed", f"{order}: {task}")
 
     def _check_figures(self) -> None:

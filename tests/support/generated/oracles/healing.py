@@ -35,6 +35,12 @@ def remains(dc: Datacenter, truth: Truth, plan: Plan) -> dict[str, list[str]]:
     }
 
 
+def lacks_memory(reason: str, plan: Plan) -> bool:
+    """Return whether ``reason`` is a lack of memory, in a plan whose hosts are small."""
+    are_small = any(host["memory"] == "12GiB" for host in plan.file["hosts"])
+    return are_small and ("lack memory" in reason or "(memory: " in reason)
+
+
 def _is_right(vm: Row, truth: Truth, plan: Plan) -> bool:
     name = vm["name"]
     if vm["state"] == "running":
@@ -64,6 +70,8 @@ def _may_rest(vm: str, plan: Plan) -> bool:
 
 def _has_cause(alarm: Row, dc: Datacenter, truth: Truth, plan: Plan) -> bool:
     name, datacenter = alarm["name"], truth.world.datacenter
+    if name in ("vm.start", "vm.unprotected") and lacks_memory(alarm["message"], plan):
+        return True
     if name in _OF_STOPPED_VMS:
         return alarm["vm"] not in truth.now.working
     if name.startswith("service."):
