@@ -8,10 +8,15 @@ from collections.abc import Set
 from cluster.tools.survey.failures import DISKS
 from cluster.tools.survey.outlook import Room
 from cluster.tools.survey.pair_costs import ByRates
+from cluster.tools.survey.pools import Pools
 from cluster.tools.survey.rates import Rate
 from cluster.tools.survey.survey import Survey
 from fusion.availability.services.spec import vms_of, with_needed
 from fusion.base.names import format_names
+from fusion.policy.availability.quorum import surplus_hosts
+from fusion.policy.balancing.settings import Automation
+from fusion.policy.balancing.standbys import with_hosts_for_pairs
+from fusion.spec import ClusterSpec, Datacenter
 
 #: Number of VMs that a sentence names.
 _NAMED = 3
@@ -81,6 +86,38 @@ def _crowded_out(survey: Survey, unprotected: Set[str]) -> set[str]:
             if sum(each for each in coming if each <= host.restart_memory_bytes) > free_bytes:
                 found.update(own)
     return found
+
+
+def with_fewer_hosts(datacenter: Datacenter) -> dict[str, str]:
+    """Return the services that power management can leave with fewer hosts than any trial has, each
+    with the reason.
+    """
+    shrinking = {each.name for each in datacenter.clusters if _can_shrink(datacenter, each)}
+    clusters, found = {vm.spec.name: vm.spec.cluster for vm in datacenter.vms}, {}
+    managers = datacenter.manager.vms if datacenter.manager.needed_for_ha else ()
+    for service in datacenter.services if shrinking else ():
+        vms = (*vms_of(with_needed(service.name, datacenter.services)), *managers)
+        if own := shrinking.intersection(map(clusters.get, vms)):
+            found[service.name] = (
+                f"power management can gather the VMs of cluster {min(own)} on fewer hosts, so "
+                "that restarts wait for the boot of a host; survey with --now once it has, or "
+                "raise least_hosts to the number of hosts that are on"
+            )
+    return found
+
+
+def _can_shrink(datacenter: Datacenter, cluster: ClusterSpec) -> bool:
+    """Return whether power management may switch off a host that is on, at some load."""
+    if cluster.power.automation is not Automation.AUTOMATIC:
+        return False
+    hosts = [each for each in datacenter.hosts if each.cluster == cluster.name]
+    on = {each.name for each in hosts if each.start}
+    vms = (vm.spec for vm in datacenter.vms if vm.lasting and vm.spec.cluster == cluster.name)
+    return (
+        len(on) > with_hosts_for_pairs(cluster, vms).least_hosts
+        and surplus_hosts(cluster, len(hosts), len(on)) > 0
+        and not on <= Pools(datacenter).hosts
+    )
 
 
 def untried_pairs_s(survey: Survey) -> dict[str, ByRates] | None:

@@ -13,7 +13,7 @@ from cluster.tools.survey.causes import Cause, causes_of
 from cluster.tools.survey.failures import failures_of
 from cluster.tools.survey.harm import Case, Harm, Method
 from cluster.tools.survey.moves import shifts_of
-from cluster.tools.survey.omissions import staying_down, untried_pairs_s
+from cluster.tools.survey.omissions import staying_down, untried_pairs_s, with_fewer_hosts
 from cluster.tools.survey.rates import YEAR_S
 from cluster.tools.survey.reasons import Reasons
 from cluster.tools.survey.remedies import remedy_for
@@ -220,7 +220,10 @@ def _result(
     rates = tuple(sources_of(datacenter, survey.failures))
     methods = [each.method for each in survey.run.known.values()]
     down = staying_down(survey)
-    services = tuple(sorted(_years(survey, causes, down), key=_rank))
+    omitted = dict(down)
+    for name, reason in with_fewer_hosts(datacenter).items():
+        omitted[name] = f"{down[name]}; besides, {reason}" if name in down else reason
+    services = tuple(sorted(_years(survey, causes, omitted), key=_rank))
     assumptions = assumptions_of(datacenter, basis, rates, operator=bool(down))
     if any(each.untried_pairs_s for each in services):
         assumptions += (assumption_of_bound(survey.bounds.extra_s),)
@@ -288,16 +291,16 @@ def _rank(service: ServiceYear) -> tuple[int, float]:
 
 
 def _years(
-    survey: Survey, causes: Sequence[Cause], down: Mapping[str, str]
+    survey: Survey, causes: Sequence[Cause], omitted: Mapping[str, str]
 ) -> Iterator[ServiceYear]:
-    """Yield the forecast of each service; those that can stay ``down`` have the reason."""
+    """Yield the forecast of each service; ``omitted`` has the reasons for lower bounds."""
     own: dict[str, list[Cause]] = {service.name: [] for service in survey.run.services}
     for cause in causes:
         own[cause.service].append(cause)
     complete, untried_s = survey.complete, untried_pairs_s(survey)
     for service in survey.run.services:
         name = service.name
-        year, at_least = year_of(name, own[name]), down.get(name, "")
+        year, at_least = year_of(name, own[name]), omitted.get(name, "")
         most_s, high_s = None, math.inf
         if untried_s is not None:
             most_s = min(sum(untried_s[name].values(), 0.0), YEAR_S - year.expected_s)

@@ -107,3 +107,18 @@ def test_an_import_is_summed_up_by_failure(fusion: Fusion, tmp_path: Path) -> No
         assert "each running VM counts as one" in output
         assert "assumed to be in one rack" in output
         assert "assumed to be on one array" in output
+
+
+@pytest.mark.parametrize(
+    ("power", "is_met"),
+    [({"least_hosts": 1}, False), ({"least_hosts": 2}, True), ({"automation": "manual"}, True)],
+)
+def test_no_objective_is_met_while_hosts_can_go_on_standby(
+    tmp_path: Path, power: dict, is_met: bool
+) -> None:
+    tree = with_defaults("aa", Service("web", (("h1", "h2"),) * 2))
+    tree["clusters"][0] |= {"drs": True, "power_management": power}
+    result = deaths(tmp_path, tree, roles=("host",), pairs=False)
+    [web] = result.services
+    assert (web.verdict is Verdict.MET, "--now" in web.at_least) == (is_met, not is_met)
+    assert not any("An operator" in each for each in result.assumptions)
