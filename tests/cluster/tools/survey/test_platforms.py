@@ -145,11 +145,12 @@ def test_a_forecast_follows_autostart(tmp_path: Path) -> None:
     assert [(vm.restarts_on, vm.why_down) for vm in found.vms if vm.vm == "own"] == [("h2", None)]
 
 
+@pytest.mark.parametrize("boot", ["1s", "40s"])  # the longer trial ends early
 @pytest.mark.parametrize(("response", "verdict"), [("leave", "uncertain"), ("restart", "met")])
 def test_no_objective_is_met_that_needs_an_operator(
-    tmp_path: Path, response: str, verdict: str
+    tmp_path: Path, response: str, verdict: str, boot: str
 ) -> None:
-    vms = [{"name": "vm", "vcpus": 1, "memory": "1GiB", "boot": "1s", "on_guest_fault": response}]
+    vms = [{"name": "vm", "vcpus": 1, "memory": "1GiB", "boot": boot, "on_guest_fault": response}]
     services = [{"name": "app", "needs": [{"all": "vm"}], "objective": "90%"}]
     file = design(tmp_path, 1, {}, vms=vms, services=services)
     result = result_alone(survey_one, file, "VM vm hangs")
