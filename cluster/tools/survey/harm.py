@@ -18,6 +18,7 @@ from fusion.chaos.faults.kinds import FaultKind
 
 _WAITS = re.compile(r"VM (?P<vm>\S+) \(.*?\) waits for a host: (?P<why>.*)")
 _AWAITS_STORAGE = re.compile(r"VM (?P<vm>\S+) \(.*?\) waits for storage: ")
+_WOKEN = re.compile(r"host (?P<host>\S+) is switched on for VM ")
 
 #: Beginning of the first failure.
 FIRST_S = 2.0
@@ -163,6 +164,8 @@ class Result:
     lost: Mapping[str, str] = field(default_factory=dict)
     #: VMs whose restart has waited for a pool.
     awaited_storage: frozenset[str] = frozenset()
+    #: Hosts on standby that were switched on for VMs.
+    woken: frozenset[str] = frozenset()
 
     def loses_data(self, service: str) -> bool:
         """Return whether data is lost that may be that of ``service``."""
@@ -196,6 +199,9 @@ class Result:
             quorum=quorum,
             awaited_storage=frozenset(
                 match["vm"] for each in run.events if (match := _AWAITS_STORAGE.match(each.message))
+            ),
+            woken=frozenset(
+                it["host"] for each in run.events if (it := _WOKEN.match(each.message))
             ),
         )
 

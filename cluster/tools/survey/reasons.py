@@ -419,6 +419,9 @@ class Reasons:
         if queued_s >= QUEUED_S and managing and self._manager.needed_for_ha:
             text = f"{awaited.vm} waits {queued_s:.0f} s while management is down"
             return Reason(Sort.MANAGEMENT, "takeover", text)
+        if phases.get("place", 0.0) >= QUEUED_S and (host := awaited.to_host) in result.woken:
+            text = f"{awaited.vm} waits {queued_s:.0f} s for the boot of {host} from standby"
+            return Reason(Sort.STANDBY, cluster, text)
         if queued_s >= QUEUED_S and awaited.vm in result.waits:
             text = f"{awaited.vm} waits {queued_s:.0f} s until a host has room for it"
             return Reason(Sort.NO_ROOM, awaited.vm, text)

@@ -34,6 +34,7 @@ REMEDIES: Mapping[Sort, str] = {
     ),
     Sort.NONE_LEFT: "add a host to the cluster, in another rack if possible",
     Sort.NO_ROOM: "add memory or a host, or reserve capacity with admission control",
+    Sort.STANDBY: "raise least_hosts of power_management, or shorten the boot of the hosts",
     Sort.PRIORITY: "raise the restart_priority of the VM above that of the others, or add capacity",
     Sort.HA: "switch high availability on (ha: true)",
     Sort.QUEUE: "raise the restart_priority of the VM, or restarts_per_host of the cluster",

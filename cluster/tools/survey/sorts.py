@@ -22,6 +22,7 @@ class Sort(StrEnum):
     NO_HOST = "no host"  # no other host suits the VM, however empty it is
     NONE_LEFT = "none left"  # all hosts of a cluster have failed
     NO_ROOM = "no room"
+    STANDBY = "host on standby"  # it has room, but has to boot first
     PRIORITY = "priority"  # others take the room first
     WATCHDOG = "watchdog"  # it resets a host with VMs that nothing restarts
     HA = "ha"  # it is off

@@ -25,6 +25,9 @@ MOST_AT_ONCE = 0.5
 #: Weaknesses of nearly every datacenter, which surprise nobody.
 _USUAL = (Sort.ALONE, Sort.DATASTORE, Sort.NO_VRM)
 
+#: Weaknesses that matter however short the outage is.
+_AVOIDABLE = (Sort.TOGETHER, Sort.QUEUE, Sort.NO_ROOM, Sort.STANDBY, Sort.ALONE, Sort.MANAGEMENT)
+
 
 @dataclass(frozen=True, slots=True)
 class _Explained:
@@ -102,7 +105,7 @@ def _matters(survey: Survey, each: _Explained) -> bool:
     result, harm = each.finding.result, each.finding.harm
     if harm.stuck or result.loses_data(each.finding.service) or result.problem:
         return True
-    if each.reason.sort in (Sort.TOGETHER, Sort.QUEUE, Sort.NO_ROOM, Sort.ALONE, Sort.MANAGEMENT):
+    if each.reason.sort in _AVOIDABLE:
         return True
     service = next(one for one in survey.run.services if one.name == each.finding.service)
     return harm.lost_s > MOST_AT_ONCE * (1.0 - service.objective) * YEAR_S

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -11,6 +12,7 @@ import yaml
 from cluster import Datacenter
 from cluster.cli.chaos.survey_runs import Design, Options
 from cluster.files.datacenter import load
+from cluster.files.datacenter.resolved import resolved_text
 from cluster.tools.survey.causes import costs_of
 from cluster.tools.survey.equality import Equality
 from cluster.tools.survey.failures import failures_of
@@ -210,3 +212,17 @@ def test_a_remedy_names_all_that_a_vm_without_ha_lacks(
     result = result_alone(survey_one, design(tmp_path, 2, cluster), failure)
     [own] = (it for spot in result.weak_spots for it in spot.services if it.name == "own")
     assert (own.sort, "also need high availability" in own.remedy) == (sort, needs_ha)
+
+
+def test_a_vm_waits_for_a_host_on_standby(tmp_path: Path) -> None:
+    vms = [{"name": "vm", "vcpus": 1, "memory": "1GiB", "boot": "1s"}]
+    datacenter = load(design(tmp_path, 2, {"drs": True, "power_management": True}, vms=vms))
+    on, off = datacenter.hosts
+    hosts = on, replace(off, start=False, standby=True, boot_s=20.0)
+    file = tmp_path / "now.json"
+    file.write_text(resolved_text(replace(datacenter, hosts=hosts)))
+    result = result_alone(survey_one, file, "host h1 dies")
+    [effect] = result.weak_spots[0].services
+    assert "the boot of h2" in effect.why
+    assert "least_hosts" in effect.remedy
+    assert not result.services[0].at_least  # no further host can go off
