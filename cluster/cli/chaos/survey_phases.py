@@ -41,7 +41,7 @@ class Phases:
                 check_answers(first)
             return limit.ended()
 
-        self._progress.begin("single failures", is_last=False, guess_s=0.0)
+        self._progress.begin("runs of single failures", is_last=False, guess_s=0.0)
         survey.try_singles(ended)
         ended()
         self._each_s = (monotonic() - began_s) / max(len(known), 1)

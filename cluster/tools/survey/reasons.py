@@ -384,10 +384,8 @@ class Reasons:
                 return Reason(Sort.WATCHDOG, self._specs[vm].cluster, text)
         if not restarted:
             [*_, (_, last)] = result.case.failures
-            boots_s = max(self._specs[vm].boot_s for vm in group.vms)
             if len(group.vms) == 1:
-                text = f"{_no_second(group.vms[0])} while it boots ({boots_s:g} s)"
-                return Reason(Sort.ALONE, "", text)
+                return self._interrupted(last, self._specs[group.vms[0]])
             return Reason(Sort.SLOW, str(group), f"{last}, and others take over")
         if group.led and len(group.vms) > 1 and under is None:
             text = f"another VM of {group.text} becomes the leader after {group.takeover_s:g} s"
@@ -408,6 +406,15 @@ class Reasons:
             text = f"{self._gathered(result, group, under)}, and have to restart elsewhere"
             return Reason(Sort.TOGETHER, str(group), text)
         return self._boot(awaited)
+
+    def _interrupted(self, failure: Failure, spec: VmSpec) -> Reason:
+        """Return why the only VM of a group was silent for a while, without any failover."""
+        when, host = "while it stalls", self._placement.get(spec.name)
+        if failure.kind is FaultKind.GUEST_HANG:
+            when = f"while it boots ({spec.boot_s:g} s)"
+        elif spec.fault_tolerance and host in self._outlook.hosts_of(failure):
+            when = "until its standby takes over"
+        return Reason(Sort.ALONE, "", f"{_no_second(spec.name)} {when}")
 
     def _delay(self, result: Result, awaited: ObservedFailover) -> Reason | None:
         """Return the reason if a VM had to wait before its restart."""

@@ -226,3 +226,16 @@ def test_a_vm_waits_for_a_host_on_standby(tmp_path: Path) -> None:
     assert "the boot of h2" in effect.why
     assert "least_hosts" in effect.remedy
     assert not result.services[0].at_least  # no further host can go off
+
+
+@pytest.mark.parametrize(
+    ("failure", "words"),
+    [("host h1 loses storage", "until its standby takes over"), ("VM vm hangs", "while it boots")],
+)
+def test_a_protected_vm_boots_only_if_its_guest_fails(
+    tmp_path: Path, failure: str, words: str
+) -> None:
+    vm = {"name": "vm", "vcpus": 1, "memory": "1GiB", "boot": "1s", "initial_host": "h1"}
+    vm["fault_tolerance"] = {"interval": "200ms", "timeout": "1s"}
+    [spot] = result_alone(survey_one, design(tmp_path, 2, {}, vms=[vm]), failure).weak_spots
+    assert words in spot.services[0].why
