@@ -63,8 +63,8 @@ def list_states(datacenter: DatacenterName = None, json: Json = False) -> None:
         Column("STATE", [row["name"] for row in rows]),
         Column("TIME", instants, right=True),
         Column("SAVED", [(row["saved_at"] or "")[:19].replace("T", " ") for row in rows]),
-        Column("SIZE", [format_size(row["size_bytes"]) for row in rows], right=True),
-        Column("VERSION", [row["fusion_version"] or "" for row in rows]),
+        Column("SIZE", [format_size(row["size_bytes"]) for row in rows], right=True, dispensable=1),
+        Column("VERSION", [row["fusion_version"] or "" for row in rows], dispensable=2),
     ]
     none = "There are no saved states; 'fusion state save NAME' saves one."
     tables.show(output.console(), columns, none)

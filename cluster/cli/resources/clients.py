@@ -79,8 +79,8 @@ def _columns(rows: Sequence[Row]) -> list[Column]:
         Column("REQUESTS", [str(row["requests"]) for row in rows], right=True, dispensable=3),
         Column("ANSWERED", [str(row["answered"]) for row in rows], right=True),
         Column("FAILED", [str(row["failed"]) for row in rows], right=True),
-        Column("P50", [_latency(row["latency_p50_s"]) for row in rows], right=True, dispensable=1),
-        Column("P99", [_latency(row["latency_p99_s"]) for row in rows], right=True),
+        Column("P50", [_latency(row["latency_p50_s"]) for row in rows], right=True, dispensable=2),
+        Column("P99", [_latency(row["latency_p99_s"]) for row in rows], right=True, dispensable=1),
         Column("LONGEST GAP", [_gap(row["longest_gap_s"]) for row in rows], right=True),
         Column("LOST", [_lost(row) for row in rows], right=True),
     ]

@@ -69,19 +69,20 @@ def _columns(rows: Sequence[Row]) -> list[Column]:
             phase.replace("_", " ").upper(),
             [_length(row["phases"][f"{phase}_s"]) for row in rows],
             right=True,
+            dispensable=3,
         )
         for phase in operations.PHASES
     ]
     return [
         Column("#", [str(row["number"]) for row in rows], right=True, dispensable=6),
         Column("VM", [row["vm_name"] or row["vm"] for row in rows]),
-        Column("FROM", [row["from_host"] or "-" for row in rows], dispensable=1),
-        Column("TO", [row["to_host"] or "-" for row in rows], dispensable=1),
+        Column("FROM", [row["from_host"] or "-" for row in rows]),
+        Column("TO", [row["to_host"] or "-" for row in rows]),
         Column("CAUSE", [row["cause"] for row in rows], dispensable=2),
         Column("AT", [tables.clock(row["detected_s"] or 0.0) for row in rows], dispensable=5),
         *phases,
         Column("GAP", [_length(row["gap_s"]) for row in rows], right=True),
-        Column("OUTCOME", [row["outcome"] for row in rows], dispensable=3),
+        Column("OUTCOME", [row["outcome"] for row in rows]),
     ]
 
 

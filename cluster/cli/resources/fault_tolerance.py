@@ -39,7 +39,7 @@ def list_pairs(datacenter: DatacenterName = None, json: Json = False) -> None:
         Column("PAUSE", [_time(row["pause_s"]) for row in rows], right=True, dispensable=3),
         Column("OVERHEAD", [_share(row["slowdown"]) for row in rows], right=True, dispensable=1),
         Column("TAKEOVERS", [str(row["takeovers"]) for row in rows], right=True, dispensable=4),
-        Column("REASON", [row["reason"] or "" for row in rows], dispensable=5),
+        Column("REASON", [row["reason"] or "" for row in rows]),
     ]
     tables.show(
         output.console(), columns, "No VM has fault tolerance; turn it on with 'fusion vm protect'."

@@ -78,7 +78,7 @@ def _columns(vms: list[Row]) -> list[Column]:
         Column("BALLOON", sizes("ballooned_bytes"), right=True, dispensable=3),
         Column("SWAPPED", sizes("swapped_bytes"), right=True, dispensable=2),
         Column("SLOWER", [_percent(vm["slower_share"]) for vm in vms], right=True),
-        Column("REASON", [_reason(vm) for vm in vms], dispensable=1),
+        Column("REASON", [_reason(vm) for vm in vms]),
     ]
 
 

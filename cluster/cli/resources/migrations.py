@@ -57,7 +57,7 @@ def _columns(rows: Sequence[Row]) -> list[Column]:
         _figures("MEMORY SENT", rows, "raw_bytes", format_size, dispensable=2),
         _figures("ON THE NETWORK", rows, "wire_bytes", format_size, dispensable=1),
         Column("OUTCOME", [outcome for outcome, _ in outcomes], coloured=True),
-        Column("REASON", [reason for _, reason in outcomes], dispensable=7),
+        Column("REASON", [reason for _, reason in outcomes]),
     ]
 
 

@@ -52,8 +52,8 @@ def _columns(rows: list[Row]) -> list[Column]:
         Column("REQUESTS", [str(row["requests"]) for row in rows], right=True, dispensable=4),
         Column("ANSWERED", [str(row["answered"]) for row in rows], right=True),
         Column("LOST", [str(row["lost"]) for row in rows], right=True),
-        Column("P50", [_time(row["latency_p50_s"]) for row in rows], right=True, dispensable=1),
-        Column("P99", [_time(row["latency_p99_s"]) for row in rows], right=True),
+        Column("P50", [_time(row["latency_p50_s"]) for row in rows], right=True, dispensable=2),
+        Column("P99", [_time(row["latency_p99_s"]) for row in rows], right=True, dispensable=1),
         Column("LONGEST GAP", [_time(row["longest_gap_s"]) for row in rows], right=True),
     ]
 

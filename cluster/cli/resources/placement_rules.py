@@ -136,7 +136,7 @@ def list_rules(
         Column("CLUSTER", [rule.cluster for rule in found], dispensable=2),
         Column("REQUIREMENT", [demand(rule_from_message(rule)) for rule in found]),
         Column("ENABLED", ["yes" if rule.enabled else "no" for rule in found]),
-        Column("VIOLATION", [rule.broken for rule in found], dispensable=1),
+        Column("VIOLATION", [rule.broken for rule in found]),
     ]
     tables.show(output.console(), columns, "There are no rules.")
 

@@ -47,7 +47,7 @@ def list_volumes(
         return
     columns = [
         Column("VOLUME", [row["id"] for row in rows]),
-        Column("NAME", [row["name"] or "-" for row in rows], dispensable=1),
+        Column("NAME", [row["name"] or "-" for row in rows]),
         Column("STATE", [row["unserved"] or row["state"] for row in rows]),
         Column("VM", [_place(row) for row in rows]),
         Column("DATASTORE", [row["datastore"] for row in rows]),

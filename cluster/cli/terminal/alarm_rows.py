@@ -34,13 +34,15 @@ def status(row: Row) -> str:
 def alarm_columns(rows: Sequence[Row]) -> list[Column]:
     return [
         Column("SERIAL", [str(row["serial"]) for row in rows], right=True),
-        Column("RAISED", [tables.clock(row["raised_s"]) for row in rows], right=True),
+        Column(
+            "RAISED", [tables.clock(row["raised_s"]) for row in rows], right=True, dispensable=1
+        ),
         Column("LEVEL", [row["level"] for row in rows]),
         Column("ALARM", [row["name"] for row in rows]),
         Column("ABOUT", [about(row) for row in rows]),
         Column("STATUS", [status(row) for row in rows]),
         Column("NUMBER", [row["number"] for row in rows], dispensable=2),
-        Column("MESSAGE", [plain(row["message"]) for row in rows], dispensable=1),
+        Column("MESSAGE", [plain(row["message"]) for row in rows]),
     ]
 
 

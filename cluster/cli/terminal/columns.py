@@ -1,5 +1,8 @@
-"""Columns of tables for a terminal. Where they do not fit, long names are shortened in the middle
-if their column allows it, and the most dispensable columns are left out.
+"""Layout of tables for a terminal of any width.
+
+A result is never left out, and no word is broken. A table that is too wide first shortens very long
+names, and then hides columns of details, which a note names. Results that still do not fit stand
+below their row.
 """
 
 from __future__ import annotations
@@ -7,36 +10,49 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from cluster.cli.terminal.text import wrapped
+
 GAP = 2
 
 #: Width of names that are long enough to recognise in a table.
 SHORTEST_NAME = 24
 
+#: Cells without a value.
+_EMPTY = ("", "-")
+
 
 @dataclass(frozen=True, slots=True)
 class Column:
-    """A column; a narrow terminal drops those with the largest ``dispensable`` first.
-
-    Cells may be shortened to the width ``shortest``, as long as they stay distinct; 0 keeps them.
-    """
+    """A column of a table, with one cell for each row."""
 
     title: str
     cells: Sequence[str]
     right: bool = False
-    dispensable: int = 0
+    dispensable: int = 0  # 0 for a result; of the details, the largest number is hidden first
     coloured: bool = False  # cells are states
-    shortest: int = 0
+    shortest: int = 0  # width to which longer names may be shortened; 0 keeps them whole
+    full_title: str = ""  # for a title that is only clear beside the previous column
+
+    @property
+    def name(self) -> str:
+        return self.full_title or self.title
 
     @property
     def width(self) -> int:
-        return max(len(text) for text in (self.title, *self.cells))
+        return max(map(_width, (self.title, *self.cells)))
+
+    @property
+    def is_empty(self) -> bool:
+        return all(cell in _EMPTY for cell in self.cells)
 
     @property
     def least_width(self) -> int:
-        """Width at which the cells are as short as they may be."""
-        if not self.shortest:
+        """Width at which the cells are as short as they may be, and still distinct."""
+        if not self.shortest or not all(cell.isascii() for cell in self.cells):
             return self.width
-        least, distinct = max(len(self.title), self.shortest), len(set(self.cells))
+        whole = [it for it in self.cells if all(len(word) <= self.shortest for word in it.split())]
+        least = max(self.shortest, *map(len, (self.title, *whole)))
+        distinct = len(set(self.cells))
         for width in range(least, self.width):
             if len({shortened(text, width) for text in self.cells}) == distinct:
                 return width
@@ -46,7 +62,80 @@ class Column:
         """Return the title and the cells, padded to the column's width."""
         width = self.width
         align = str.rjust if self.right else str.ljust
-        return [align(text, width) for text in (self.title, *self.cells)]
+        return [align(text, width + len(text) - _width(text)) for text in (self.title, *self.cells)]
+
+
+@dataclass(frozen=True, slots=True)
+class Layout:
+    """The place of each column in a terminal that is ``width`` wide."""
+
+    width: int
+    beside: Sequence[Column]  # side by side, under the heading
+    below: Sequence[Column]  # each cell with its title, in lines below its row
+    hidden: Sequence[Column]
+
+    def rows(self) -> Iterator[tuple[str, ...]]:
+        """Yield the padded cells of the heading, and then of each row."""
+        return zip(*(column.aligned() for column in self.beside), strict=True)
+
+    def lines_below(self, row: int) -> list[str]:
+        """Return the lines below ``row``. Short cells share a line."""
+        found: list[str] = []
+        for column in self.below:
+            if column.cells[row] in _EMPTY:
+                continue
+            text = f"{column.name}: {column.cells[row]}"
+            if found and _width(found[-1] + text) + GAP <= self.width:
+                found[-1] = joined([found[-1], text])
+            else:
+                found += wrapped(text, " " * GAP, indent=2 * GAP, width=self.width)
+        return found
+
+    def note(self) -> list[str]:
+        """Return the lines that name the hidden columns."""
+        names = ", ".join(column.name for column in self.hidden)
+        text = f"Hidden columns: {names} (use --json or a wider terminal)"
+        return list(wrapped(text, indent=GAP, width=self.width)) if names else []
+
+
+def layout(columns: Sequence[Column], width: int) -> Layout:
+    """Return the layout of ``columns`` in ``width``, with names as long as there is room for."""
+    least = [column.least_width for column in columns]
+
+    def room(places: Sequence[int]) -> int:
+        return width - sum(least[place] + GAP for place in places) + GAP
+
+    kept = [place for place, column in enumerate(columns) if not column.dispensable]
+    below = []
+    while room(kept) < 0 and len(kept) > 1:
+        # A sentence goes first, since it reads well on a line of its own.
+        long = [place for place in kept[1:] if least[place] > SHORTEST_NAME]
+        below.append(max(long, key=least.__getitem__) if long else kept[-1])
+        kept.remove(below[-1])
+    details = [place for place, column in enumerate(columns) if column.dispensable]
+    details.sort(key=lambda place: (columns[place].is_empty, columns[place].dispensable))
+    hidden = []
+    while details and room(kept + details) < 0:
+        hidden.append(details.pop())
+    beside, left = [], max(room(kept + details), 0)
+    for place in sorted(kept + details):
+        column = columns[place]
+        own = min(column.width, least[place] + left)
+        beside.append(replace(column, cells=[shortened(text, own) for text in column.cells]))
+        left -= own - least[place]
+    moved, left_out = ([columns[place] for place in sorted(each)] for each in (below, hidden))
+    return Layout(width, beside, moved, left_out)
+
+
+def lines(columns: Sequence[Column], width: int) -> Iterator[str]:
+    """Yield the lines of a table without colours, the heading first."""
+    table = layout(columns, width)
+    heading, *rows = table.rows()
+    yield joined(heading)
+    for row, cells in enumerate(rows):
+        yield joined(cells)
+        yield from table.lines_below(row)
+    yield from table.note()
 
 
 def joined(cells: Sequence[str]) -> str:
@@ -55,32 +144,17 @@ def joined(cells: Sequence[str]) -> str:
 
 
 def shortened(text: str, width: int) -> str:
-    """Return ``text`` without its middle if it is longer than ``width``."""
-    if len(text) <= width:
+    """Return ``text`` without its middle if it is wider than ``width``."""
+    if _width(text) <= width:
         return text
     end = (width - 1) // 2
     return f"{text[: width - 1 - end]}…{text[len(text) - end :]}"
 
 
-def fitting(columns: Sequence[Column], width: int) -> list[Column]:
-    """Return the columns that fit into ``width``, with names as long as there is room for."""
-    kept = list(columns)
-    least = [column.least_width for column in kept]
-    while sum(least) + GAP * (len(least) - 1) > width:
-        place = max(range(len(kept)), key=lambda each: kept[each].dispensable)
-        if kept[place].dispensable == 0:
-            break
-        del kept[place], least[place]
-    room = width - sum(least) - GAP * (len(least) - 1)
-    for place, column in enumerate(kept):
-        own = min(column.width, least[place] + max(room, 0))
-        if own < column.width:
-            kept[place] = replace(column, cells=[shortened(text, own) for text in column.cells])
-        room -= own - least[place]
-    return kept
+def _width(text: str) -> int:
+    """Return the width of ``text`` on a terminal, where a Chinese character takes two places."""
+    if text.isascii():
+        return len(text)
+    from rich.cells import cell_len
 
-
-def lines(columns: Sequence[Column], width: int) -> Iterator[str]:
-    """Yield the lines of a table without colours, the heading first."""
-    for cells in zip(*(column.aligned() for column in fitting(columns, width)), strict=True):
-        yield joined(cells)
+    return cell_len(text)

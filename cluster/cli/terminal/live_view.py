@@ -64,9 +64,16 @@ def frame(picture: ReceivedState, width: int, height: int, *, ascii_only: bool =
     body = [*host_lines, Text(), *_events(picture, room)]
     body += [Text()] * (left - len(body))
     lines = [*top[: height - 1], *body[: max(0, left)], _footer(picture)]
-    for line in lines:
-        line.truncate(width, overflow="ellipsis")
-    return Text("\n").join(lines[-height:])
+    return Text("\n").join(_within(line, width) for line in lines[-height:])
+
+
+def _within(line: Text, width: int) -> Text:
+    """Return ``line`` without the words that do not fit into ``width``."""
+    line.rstrip()
+    if line.cell_len > width:
+        line.truncate(width - 1)
+        line = line[: line.plain.rfind(" ") + 1].append("…")
+    return line
 
 
 def _header(picture: ReceivedState, width: int) -> list[Text]:
@@ -96,7 +103,7 @@ def _clusters(picture: ReceivedState, width: int, ascii_only: bool) -> list[Text
     clusters = picture.clusters
     name_width = _name_width([cluster.name for cluster in clusters], "CLUSTER")
     # Besides the bars: margin, name, hosts, two percentages with their capacities, and gaps.
-    bar = max(4, min(30, (width - name_width - 54) // 2))
+    bar = max(1, min(30, (width - name_width - 54) // 2))
     lines = [
         Text(f" {'CLUSTER':<{name_width}}  {'HOSTS':<10}  {'CPU':<{bar + 19}}  MEMORY", "bold")
     ]

@@ -8,15 +8,15 @@ import sys
 from typing import TYPE_CHECKING, Any
 
 from cluster.cli.terminal.exits import PlanRefused, TasksFailed, kind_of
-from cluster.cli.terminal.text import error_width, wrapped
+from cluster.cli.terminal.text import error_width, paragraph, wrapped
 from fusion.base.retention import KEPT_RECORDS
 from fusion.errors import FusionError
 
 if TYPE_CHECKING:
     from rich.console import Console
 
-#: Width of tables that no terminal shows.
-PIPE_WIDTH = 240
+#: Width of output that no terminal shows: other programs get all columns, and a row in one line.
+PIPE_WIDTH = 100_000
 
 
 def document(value: object) -> None:
@@ -27,6 +27,11 @@ def document(value: object) -> None:
 def line(value: object) -> None:
     """Print ``value`` at once, as one line of a stream of JSON documents."""
     print(json.dumps(value, ensure_ascii=_lacks_signs()), flush=True)
+
+
+def sentence(text: str, label: str = "") -> None:
+    """Print a result after ``label``; on a terminal, its lines are broken between words."""
+    print(*paragraph(text, label, indent=None if label else 2), sep="\n", flush=True)
 
 
 def _lacks_signs() -> bool:

@@ -35,7 +35,7 @@ def _show(plan: Row, hosts: str, forecast: str) -> None:
     columns = [
         Column("CHECK", [check["name"] for check in checks]),
         Column("RESULT", results, coloured=True),
-        Column("REASON", [check["reason"] or "" for check in checks], dispensable=1),
+        Column("REASON", [check["reason"] or "" for check in checks]),
     ]
     tables.show(console, columns, "There were no checks.")
     for line in paragraph(forecast) if forecast else ():

@@ -20,7 +20,7 @@ def program_columns(rows: Sequence[Row]) -> list[Column]:
         Column("STARTS", [str(row["starts"]) for row in rows], right=True),
         Column("LAST EXIT", [_last_exit(row) or "-" for row in rows]),
         Column("ADDRESS", [row["address"] or "-" for row in rows], dispensable=1),
-        Column("REASON", [row["cause"] or "-" for row in rows], dispensable=2),
+        Column("REASON", [row["cause"] or "-" for row in rows]),
     ]
 
 
@@ -51,7 +51,7 @@ def probe_columns(rows: Sequence[Row]) -> list[Column]:
         times("LONGEST GAP", "longest_gap_s"),
         times("P50", "latency_p50_s", 3),
         times("P99", "latency_p99_s", 4),
-        Column("FAILURE", failures, dispensable=1, shortest=SHORTEST_NAME),
+        Column("FAILURE", failures),
     ]
 
 

@@ -26,7 +26,7 @@ def service_columns(services: Iterable[pb.Service], now_s: float) -> list[Column
             "FOR", [format_duration(max(now_s - each.since_s, 0.0)) for each in found], right=True
         ),
         Column("MISSING", [each.reason or "-" for each in found]),
-        Column("NO ANSWER FROM", list(map(_silent, found)), dispensable=1),
+        Column("NO ANSWER FROM", list(map(_silent, found))),
     ]
 
 

@@ -1,4 +1,4 @@
-"""Tables for a terminal: columns that do not fit are left out, not cut."""
+"""Tables in colour, and the columns of clusters, hosts, VMs and tasks."""
 
 from __future__ import annotations
 
@@ -8,7 +8,8 @@ from typing import TYPE_CHECKING
 from cluster.api.operations.hosts import host_row
 from cluster.api.operations.rows import Row
 from cluster.api.operations.vms import vm_row
-from cluster.cli.terminal.columns import GAP, Column, fitting, joined
+from cluster.cli.terminal.columns import GAP, Column, joined, layout
+from cluster.cli.terminal.text import wrapped
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.units import format_duration, format_mhz, format_size
 
@@ -58,29 +59,33 @@ def show(console: Console, columns: Sequence[Column], empty: str) -> None:
     from rich.text import Text
 
     if not columns or not columns[0].cells:
-        console.print(empty, style="dim", soft_wrap=True)
+        console.print(empty, style="dim", markup=False)
         return
-    kept = fitting(columns, console.width)
-    heading, *rows = zip(*(column.aligned() for column in kept), strict=True)
-    console.print(Text(joined(heading), "bold"), no_wrap=True, overflow="ellipsis")
-    for cells in rows:
-        line = Text(joined(cells))
-        start = 0
-        for column, cell in zip(kept, cells, strict=True):
+    table = layout(columns, console.width)
+    heading, *rows = table.rows()
+    console.print(Text(joined(heading), "bold"), soft_wrap=True)
+    for row, cells in enumerate(rows):
+        line = Text("\n".join([joined(cells), *table.lines_below(row)]))
+        start, end = 0, len(joined(cells))
+        for column, cell in zip(table.beside, cells, strict=True):
             if column.coloured:
-                line.stylize(state_colour(cell.strip()), start, start + len(cell))
+                line.stylize(state_colour(cell.strip()), start, min(start + len(cell), end))
             start += len(cell) + GAP
-        console.print(line, no_wrap=True, overflow="ellipsis")
+        console.print(line, soft_wrap=True)
+    for note in table.note():
+        console.print(Text(note, "dim"), soft_wrap=True)
 
 
 def show_facts(console: Console, facts: Mapping[str, str]) -> None:
-    """Print one fact a line, states in their colours."""
+    """Print each fact after its name, states in their colours."""
     from rich.text import Text
 
     width = max(map(len, facts)) + GAP
     for name, value in facts.items():
         style = state_colour(value) if name in ("State", "Status") else ""
-        console.print(Text(name.ljust(width), "dim") + Text(value, style), soft_wrap=True)
+        parts = (wrapped(part, " " * width, width=console.width) for part in value.split("\n"))
+        text = "\n".join(line for part in parts for line in part)[width:]
+        console.print(Text(name.ljust(width), "dim") + Text(text, style), soft_wrap=True)
 
 
 def share(used: float, capacity: float, formatted: Callable[[float], str]) -> str:
@@ -104,13 +109,17 @@ def cluster_columns(clusters: Iterable[vrm.Cluster]) -> list[Column]:
         Column("HOSTS", [f"{c.hosts_normal}/{c.hosts} normal{standby(c)}" for c in found]),
         Column("VMS", [f"{c.vms_running}/{c.vms} running{unknown(c)}" for c in found]),
         Column("CPU", [_load(c.cpu_used_mhz, c.cpu_capacity_mhz) for c in found], right=True),
-        Column("OF", [format_mhz(c.cpu_capacity_mhz) for c in found], right=True, dispensable=2),
+        _capacity("CPU", [format_mhz(c.cpu_capacity_mhz) for c in found]),
         Column("MEMORY", [_load(c.memory_used_bytes, c.memory_bytes) for c in found], right=True),
-        Column("OF", [format_size(c.memory_bytes) for c in found], right=True, dispensable=2),
+        _capacity("MEMORY", [format_size(c.memory_bytes) for c in found]),
         Column("PLACEMENT", [cluster.placement for cluster in found], dispensable=3),
         Column("HA", [_availability(cluster) for cluster in found], dispensable=4),
         Column("DRS", [_balancing(cluster) for cluster in found], dispensable=5),
     ]
+
+
+def _capacity(resource: str, cells: Sequence[str]) -> Column:
+    return Column("OF", cells, right=True, dispensable=1, full_title=f"{resource} CAPACITY")
 
 
 def _availability(cluster: vrm.Cluster) -> str:
@@ -129,11 +138,11 @@ def host_columns(hosts: Iterable[vrm.Host], machines: dict[str, str] | None = No
         Column("HOST", [row["name"] for row in rows]),
         Column("STATE", [host_phrase(row) for row in rows], coloured=True),
         Column("CLUSTER", [row["cluster"] for row in rows], dispensable=3),
-        Column("RACK", [row["rack"] for row in rows], dispensable=1),
+        Column("RACK", [row["rack"] for row in rows], dispensable=2),
         Column("CPU", [_host_cpu(row) for row in rows], right=True),
-        Column("OF", [format_mhz(row["cpu_capacity_mhz"]) for row in rows], right=True),
+        _capacity("CPU", [format_mhz(row["cpu_capacity_mhz"]) for row in rows]),
         Column("MEMORY", [_host_memory(row) for row in rows], right=True),
-        Column("OF", [format_size(row["memory_bytes"]) for row in rows], right=True),
+        _capacity("MEMORY", [format_size(row["memory_bytes"]) for row in rows]),
         Column("VMS", [str(row["vms"]) for row in rows], right=True),
         *([Column("MACHINE", places, dispensable=1)] if places else []),
         Column("PID", [str(row["pid"] or "-") for row in rows], right=True, dispensable=5),
@@ -164,7 +173,9 @@ def vm_columns(vms: Iterable[vrm.Vm]) -> list[Column]:
         Column("CLUSTER", [row["cluster"] for row in rows], dispensable=3),
         Column("HOST", [row["host"] or "-" for row in rows]),
         Column("VCPUS", [str(row["vcpus"]) for row in rows], right=True, dispensable=1),
-        Column("MEMORY", [format_size(row["memory_bytes"]) for row in rows], right=True),
+        Column(
+            "MEMORY", [format_size(row["memory_bytes"]) for row in rows], right=True, dispensable=1
+        ),
         Column("CPU MHZ", [_whole(row["cpu_used_mhz"]) for row in rows], right=True),
         Column("DEMAND", [_whole(row["cpu_demand_mhz"]) for row in rows], right=True),
         Column("READY", [format_duration(row["cpu_ready_s"]) for row in rows], right=True),
