@@ -28,25 +28,32 @@ def only_needed_processes() -> Iterator[None]:
     Raises ``FusionError`` where this Ray would start its dashboard process all the same, and that
     process would send requests to other machines.
     """
-    from ray._private.node import Node
-
-    file = Path.home() / BOOTSTRAP_FILE
-    if not _can_omit_dashboard(Node) and not file.is_file():
+    node, file = _node_class(), Path.home() / BOOTSTRAP_FILE
+    if not _can_omit_dashboard(node) and not file.is_file():
         raise FusionError(
             f"version {version('ray')} would send requests to the metadata services of clouds; "
             f"to prevent that, run: echo '{{}}' > {file}"
         )
-    usual = {name: getattr(Node, name) for name in _UNUSED if hasattr(Node, name)}
+    usual = {name: getattr(node, name) for name in _UNUSED if hasattr(node, name)}
     for name in usual:
-        setattr(Node, name, _start_nothing)
+        setattr(node, name, _start_nothing)
     try:
         yield
     finally:
         for name, method in usual.items():
-            setattr(Node, name, method)
+            setattr(node, name, method)
 
 
-def _can_omit_dashboard(node: type) -> bool:
+def _node_class() -> type | None:
+    """Return Ray's class ``Node``; ``None`` if this version has it elsewhere."""
+    try:
+        from ray._private.node import Node
+    except ImportError:
+        return None
+    return Node
+
+
+def _can_omit_dashboard(node: type | None) -> bool:
     """Return whether a head starts its dashboard process by the method that is replaced here."""
     code = getattr(getattr(node, "start_head_processes", None), "__code__", None)
     return hasattr(node, _DASHBOARD) and code is not None and _DASHBOARD in code.co_names

@@ -116,8 +116,14 @@ def with_shortcuts(command: Sequence[str], worker: str, client: Sequence[str]) -
 
 @contextlib.contextmanager
 def _changing_raylet(server: ForkServer) -> Iterator[None]:
-    """Give the shortcuts to a raylet that starts during the block."""
-    from ray._private import services
+    """Give the shortcuts to a raylet that starts during the block.
+
+    Raises ``LookupError`` if this version of Ray starts its processes in another way.
+    """
+    try:
+        from ray._private import services
+    except ImportError as error:
+        raise LookupError(f"Ray has changed: {error}") from None
 
     usual = services.start_ray_process
     worker = str(Path(services.__file__).parent / "workers" / "default_worker.py")

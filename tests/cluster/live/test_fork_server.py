@@ -56,6 +56,13 @@ threading.Thread(target=signal.pause, daemon=True).start()
 server._prepare = input
 server.main()
 """
+WITH_CHANGED_RAY = """
+import sys
+from cluster.live.launch.fork_server import server
+sys.modules["ray"] = None
+server._prepare = server._import_ray
+server.main()
+"""
 HURRIED_CLIENT = f"""
 import runpy, sys
 client = runpy.run_path({client.__file__!r})
@@ -174,8 +181,12 @@ def test_a_server_that_hangs_makes_no_second_worker_later(server: ForkServer) ->
 
 @pytest.mark.parametrize(
     ("code", "why"),
-    [("from os import renamed", "ImportError"), (WITH_THREAD, "has started a thread")],
-    ids=["an import fails", "it has a thread"],
+    [
+        ("from os import renamed", "ImportError"),
+        (WITH_THREAD, "has started a thread"),
+        (WITH_CHANGED_RAY, "Ray has changed"),
+    ],
+    ids=["an import fails", "it has a thread", "Ray has changed"],
 )
 def test_a_server_that_fails_gives_its_reason(start: Start, code: str, why: str) -> None:
     server = start(code)

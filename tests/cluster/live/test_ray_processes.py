@@ -1,6 +1,8 @@
 """No head of Ray sends requests to the metadata services of clouds. No request leaves a test."""
 
+import ast
 import re
+import sys
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -66,6 +68,30 @@ def test_a_changed_ray_starts_with_the_file_only(change, node, monkeypatch, tmp_
     usual = node.start_monitor
     with only_needed_processes():
         assert node.start_monitor is not usual
+
+
+def test_a_ray_without_the_module_starts_with_the_file_only(node, monkeypatch, tmp_path):
+    monkeypatch.setitem(sys.modules, "ray._private.node", None)
+    with pytest.raises(FusionError, match="metadata"), only_needed_processes():
+        pytest.fail("Ray would have started")
+    head_home(tmp_path)
+    usual = node.start_monitor
+    with only_needed_processes():
+        assert node.start_monitor is usual
+
+
+def test_each_import_of_a_private_part_of_ray_is_guarded():
+    private = re.compile(r"\bray\._\w")
+    texts = [file.read_text(encoding="utf-8") for file in ROOT.glob("cluster/**/*.py")]
+    texts = list(filter(private.search, texts))
+    assert texts
+    for text in texts:
+        guarded = [
+            ast.unparse(each.body)
+            for each in ast.walk(ast.parse(text))
+            if isinstance(each, ast.Try) and "except ImportError" in ast.unparse(each.handlers)
+        ]
+        assert len(private.findall("\n".join(guarded))) == len(private.findall(text))
 
 
 def test_a_home_without_the_file_is_refused(tmp_path):

@@ -61,6 +61,7 @@ OBSTACLES = {
     "runtime environment": lambda patch, _: patch.setenv("RAY_RUNTIME_ENV_HOOK", "own.hook"),
     "no process": lambda patch, _: patch.setattr(sys, "executable", "/nonexistent"),
     "function renamed": lambda patch, services: patch.delattr(services, "start_ray_process"),
+    "package renamed": lambda patch, _: patch.setitem(sys.modules, "ray._private", None),
 }
 
 

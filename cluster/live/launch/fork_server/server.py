@@ -44,34 +44,43 @@ def main() -> None:
     """Serve clients; in each copy, run the worker."""
     listener = socket.socket(fileno=int(sys.argv[1]))
     signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})  # as in all processes of Ray
-    _prepare()
+    worker = _prepare()
     connection = _copy_for_clients(listener)
     command = _take_place_of_client(connection)
-    _report_when_connected(connection)
+    _report_when_connected(worker, connection)
     sys.argv = command
     runpy.run_path(command[0], run_name="__main__")
 
 
-def _prepare() -> None:
-    """Do the work that all workers have in common."""
+def _prepare() -> Any:
+    """Do the work that all workers have in common, and return Ray's worker object."""
     gc.disable()
     for module in MODULES:
         importlib.import_module(module)
     from fusion.hosts.memory import content
 
     content.make_pools()
-    _import_ray()
+    worker = _import_ray()
     gc.freeze()  # a collection would write to all objects, and so end the sharing of their pages
     gc.enable()
+    return worker
 
 
-def _import_ray() -> None:
-    """Import Ray once the raylet runs: Ray reads these two variables only at its import."""
+def _import_ray() -> Any:
+    """Import Ray, and return its worker object.
+
+    This waits until the raylet runs, since Ray reads the two variables only at its import.
+    """
     raylet = sys.stdin.readline().strip()
     if not raylet:
         os._exit(0)
     os.environ.update(RAY_RAYLET_PID=raylet, RAY_JOB_ID=_NO_JOB)
-    importlib.import_module("ray._private.workers.default_worker")
+    try:
+        importlib.import_module("ray._private.workers.default_worker")
+        from ray._private.worker import global_worker
+    except ImportError as error:  # without the server, clients become usual workers
+        sys.exit(f"Ray has changed: {error}")
+    return global_worker
 
 
 def _copy_for_clients(listener: socket.socket) -> socket.socket:
@@ -120,11 +129,8 @@ def _set_environment(wanted: dict[str, str]) -> None:
     os.environ.update(wanted.items() - os.environ.items())
 
 
-def _report_when_connected(connection: socket.socket) -> None:
+def _report_when_connected(worker: Any, connection: socket.socket) -> None:
     """Release the client when the worker begins to wait for tasks."""
-    from ray._private.worker import global_worker
-
-    worker: Any = global_worker
     main_loop = worker.main_loop
 
     def report_and_loop() -> None:
