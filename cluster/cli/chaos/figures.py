@@ -6,6 +6,7 @@ import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
+from cluster.cli.terminal.columns import hidden_note
 from cluster.cli.terminal.text import paragraph, table_width
 from cluster.files.reports.charts.values import short_difference, short_value
 from cluster.tools.chaos.report import ReportedCampaign, Trials
@@ -45,10 +46,13 @@ def distribution_lines(trials: Trials) -> Iterator[str]:
         names = [_name(each.key) for each in nonzero]
         columns = _distribution_columns(nonzero)
         room = table_width() - len(GAP) - min(max(map(len, names)), NAME_WIDTH)
+        hidden = []
         for heading in _DISPENSABLE:
             if sum(column.width + len(GAP) for column in columns) > room:
                 columns = [column for column in columns if column.heading != heading]
+                hidden.append(heading)
         yield from _table("", names, columns)
+        yield from hidden_note(hidden, table_width())
     yield from _zero_figures(trials.distributions, nonzero)
 
 
@@ -162,10 +166,14 @@ def _row(name: str, width: int, columns: Sequence[FigureColumn], cells: Sequence
 
 
 def folded(name: str, width: int) -> list[str]:
-    """Return ``name`` in lines of ``width``, broken after hyphens, dots and slashes if possible."""
+    """Return ``name`` in lines of ``width``, broken between words.
+
+    A word that is longer than a line is broken after hyphens, dots and slashes if possible.
+    """
     lines = [""]
-    for part in re.findall(rf"[^-_./ ]{{1,{width - 1}}}[-_./ ]?|[-_./ ]", name):
-        if len(lines[-1]) + len(part) > width:
+    word = rf"(?<![^ ])[^ ]{{1,{width}}}(?: |$)"
+    for part in re.findall(rf"{word}|[^-_./ ]{{1,{width - 1}}}[-_./ ]?|[-_./ ]", name):
+        if len(lines[-1]) + len(part.rstrip()) > width:
             lines.append("")
         lines[-1] += part
     return [line.rstrip() for line in lines]

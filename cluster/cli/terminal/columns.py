@@ -92,10 +92,13 @@ class Layout:
         return found
 
     def note(self) -> list[str]:
-        """Return the lines that name the hidden columns."""
-        names = ", ".join(column.name for column in self.hidden)
-        text = f"Hidden columns: {names} (use --json or a wider terminal)"
-        return list(wrapped(text, indent=GAP, width=self.width)) if names else []
+        return hidden_note([column.name for column in self.hidden], self.width)
+
+
+def hidden_note(names: Sequence[str], width: int) -> list[str]:
+    """Return the lines that name the hidden columns, if there are any."""
+    text = f"Hidden columns: {', '.join(names)} (use --json or a wider terminal)"
+    return list(wrapped(text, indent=GAP, width=width)) if names else []
 
 
 def layout(columns: Sequence[Column], width: int) -> Layout:
@@ -105,15 +108,16 @@ def layout(columns: Sequence[Column], width: int) -> Layout:
     def room(places: Sequence[int]) -> int:
         return width - sum(least[place] + GAP for place in places) + GAP
 
-    kept = [place for place, column in enumerate(columns) if not column.dispensable]
+    # A column without any value counts as a detail, and is the first to be hidden.
+    details = [k for k, each in enumerate(columns) if (k and each.is_empty) or each.dispensable]
+    details.sort(key=lambda place: (columns[place].is_empty, columns[place].dispensable))
+    kept = [place for place in range(len(columns)) if place not in details]
     below = []
     while room(kept) < 0 and len(kept) > 1:
         # A sentence goes first, since it reads well on a line of its own.
         long = [place for place in kept[1:] if least[place] > SHORTEST_NAME]
         below.append(max(long, key=least.__getitem__) if long else kept[-1])
         kept.remove(below[-1])
-    details = [place for place, column in enumerate(columns) if column.dispensable]
-    details.sort(key=lambda place: (columns[place].is_empty, columns[place].dispensable))
     hidden = []
     while details and room(kept + details) < 0:
         hidden.append(details.pop())

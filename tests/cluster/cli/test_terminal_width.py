@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 from rich.console import Console
 
 from cluster.cli.launch.launch_display import TITLES, LaunchDisplay
+from cluster.cli.manual.rendering import Page
 from cluster.cli.terminal import output
 from cluster.cli.terminal.columns import Column, lines
 from cluster.cli.terminal.text import wrapped
@@ -78,3 +79,59 @@ def test_long_names_are_shortened_before_columns_are_left_out() -> None:
     assert max(map(len, rows)) <= 70
     assert len({row.split()[0] for row in rows}) == 12
     assert next(lines(table, 40)).split() == ["CLUSTER", "MEMORY"]
+
+
+CELLS = st.lists(st.text("abc", min_size=1, max_size=20), min_size=1, max_size=8).map(" ".join)
+
+
+@given(st.lists(st.tuples(CELLS, st.integers(0, 2)), max_size=10), st.integers(40, 120))
+def test_a_cell_is_shown_whole_or_is_a_detail_that_is_named(cells, width):
+    table = [Column("NAME", ["n" * 20])]
+    table += [Column(f"T{k}", [text], dispensable=rank) for k, (text, rank) in enumerate(cells)]
+    found = list(lines(table, width))
+    assert max(map(len, found)) <= width
+    shown, _, note = " ".join(" ".join(found).split()).partition("Hidden columns:")
+    for column in table:
+        if column.title in note:
+            assert column.dispensable and column.title not in shown
+        else:
+            assert column.title in shown and column.cells[0] in shown
+
+
+@pytest.mark.parametrize(
+    ("width", "expected"),
+    [
+        (62, ["VM    OUTCOME" + " " * 45 + "AT", f"db-1  {'x' * 50}  0:01"]),
+        (
+            61,
+            [
+                "VM    OUTCOME",
+                f"db-1  {'x' * 50}",
+                "Hidden columns: AT (use --json or a wider terminal)",
+            ],
+        ),
+        (55, ["VM    AT", "db-1  0:01", "  OUTCOME:", f"    {'x' * 50}"]),
+    ],
+)
+def test_details_are_hidden_before_a_result_moves_below_its_row(width, expected):
+    table = [
+        Column("VM", ["db-1"]),
+        Column("OUTCOME", ["x" * 50]),
+        Column("AT", ["0:01"], dispensable=1),
+    ]
+    assert list(lines(table, width)) == expected
+
+
+def test_chinese_takes_two_places():
+    table = [Column("NAME", ["升级前", "first"]), Column("SIZE", ["1", "2"])]
+    assert list(lines(table, 80)) == ["NAME    SIZE", "升级前  1", "first   2"]
+
+
+@pytest.mark.parametrize("length", [30, 60])
+def test_a_table_of_the_manual_breaks_no_name(length):
+    words = ["m" * length, "l" * 25, *["meaning"] * 12]
+    console = Console(file=io.StringIO(), width=WIDTH)
+    console.print(
+        Page(f"| a | b | c |\n|-|-|-|\n| {words[0]} | {words[1]} | {' '.join(words[2:])} |")
+    )
+    assert [word for word in console.file.getvalue().split() if len(word) > 2] == words
