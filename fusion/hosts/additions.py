@@ -9,6 +9,10 @@ from dataclasses import replace
 
 from fusion.base import plausible
 from fusion.base.names import suggestion
+from fusion.base.valid_names import (
+    is_name,
+    name_remedy,
+)
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.hosts.changes import HostChange, is_packed, new_host
 from fusion.hosts.chassis import RESERVED
@@ -19,7 +23,6 @@ from fusion.spec import HostSpec, PresentDatacenter
 from fusion.units import format_size
 
 _VRM_NODES = re.compile(r"vrm-[12]", re.ASCII)
-_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,62}", re.ASCII)
 
 #: Largest counts, by field of a change, with its name in the datacenter file.
 _MOST = {
@@ -60,7 +63,7 @@ def completed(datacenter: PresentDatacenter, change: HostChange) -> HostChange:
 
 
 def _check_name(datacenter: PresentDatacenter, name: str) -> None:
-    if not _NAME.fullmatch(name):
+    if not is_name(name):
         raise InvalidInput(_no_name("name", name))
     if any(host.name == name for host in datacenter.hosts):
         raise Refused(f"there is a host {name} already; choose another name")
@@ -73,10 +76,7 @@ def _check_name(datacenter: PresentDatacenter, name: str) -> None:
 
 
 def _no_name(place: str, name: str) -> str:
-    return (
-        f"{place}: {name[:80]!r} is not a name; use at most 63 letters, digits, - _ . and start "
-        "with a letter or digit"
-    )
+    return f"{place}: {name[:80]!r} is not a name; {name_remedy(name)}"
 
 
 def _model(datacenter: PresentDatacenter, change: HostChange) -> HostSpec:
@@ -108,7 +108,7 @@ def _no_such(noun: str, name: str, known: Iterable[str]) -> NotFound:
 
 
 def _mistakes_of_values(change: HostChange) -> Iterator[str]:
-    if change.rack and not _NAME.fullmatch(change.rack):
+    if change.rack and not is_name(change.rack):
         yield _no_name("rack", change.rack)
     for field, (place, most) in _MOST.items():
         count = getattr(change, field)

@@ -6,6 +6,10 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 
 from fusion.base.names import closest
+from fusion.base.valid_names import (
+    is_name,
+    name_remedy,
+)
 from fusion.base.violation import Violation
 from fusion.errors import InvalidInput
 from fusion.networks.addresses import parse_range
@@ -24,7 +28,6 @@ from fusion.networks.switching.config import (
 from fusion.networks.switching.limits import port_group_limits, subnet_limits
 from fusion.networks.switching.vlans import HIGHEST, UNTAGGED, Vlans, parse_vlans
 
-_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,62}", re.ASCII)
 _PORTS = re.compile(r"([0-9]{1,5})(?:-([0-9]{1,5}))?", re.ASCII)
 _HIGHEST_PORT = 65535
 
@@ -59,12 +62,8 @@ def port_group_violations(group: PortGroup, config: NetworkConfig) -> Iterator[V
 
 def name_violations(name: str) -> Iterator[Violation]:
     """Yield the mistake in the ``name`` of an object, if there is one."""
-    if not _NAME.fullmatch(name):
-        yield Violation(
-            "name",
-            f"{name[:70]!r} is not a name; use at most 63 letters, digits, - _ . and start with a "
-            "letter or digit",
-        )
+    if not is_name(name):
+        yield Violation("name", f"{name[:70]!r} is not a name; {name_remedy(name)}")
 
 
 def _access_violations(group: PortGroup) -> Iterator[Violation]:

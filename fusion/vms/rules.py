@@ -20,6 +20,10 @@ from enum import Enum
 from functools import lru_cache
 
 from fusion.availability.fault_tolerance.settings import pair_violations
+from fusion.base.valid_names import (
+    is_name,
+    name_remedy,
+)
 from fusion.base.violation import Violation
 from fusion.errors import InvalidInput, Refused
 from fusion.hosts.memory import layout
@@ -49,7 +53,6 @@ from fusion.vms.states import VmState
 
 #: The form of a VM's identity, which no name may have.
 IDENTITY = re.compile(r"i-[0-9]{8}", re.ASCII)
-_NAME = re.compile(r"[A-Za-z0-9]([A-Za-z0-9._-]{0,62})", re.ASCII)
 
 #: Labels of a VM, and characters of the name and of the value of each.
 MOST_LABELS, LONGEST_LABEL = 64, 1024
@@ -200,13 +203,11 @@ def label_violations(labels: Sequence[tuple[str, str]]) -> Iterator[Violation]:
 
 def name_violations(name: str) -> Iterator[Violation]:
     """Yield the rules that a VM's name breaks."""
-    if not _NAME.fullmatch(name) or IDENTITY.fullmatch(name):
-        yield Violation(
-            "name",
-            f"{name!r} is not a name",
-            "use up to 63 letters, digits, '.', '_' and '-', beginning with a letter or digit, and "
-            "not the form of an identity",
-        )
+    if not is_name(name):
+        yield Violation("name", f"{name!r} is not a name", name_remedy(name))
+    elif IDENTITY.fullmatch(name):
+        remedy = f"it has the form of an identity; write for example vm-{name}"
+        yield Violation("name", f"{name!r} is not a name", remedy)
 
 
 def check_snapshot_name(name: str) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from glob import escape
 from typing import Any
 
@@ -10,6 +11,7 @@ import grpc
 
 from cluster.api.connection import Connection, only
 from cluster.api.errors import Unreachable
+from cluster.api.operations.hosts import host_state
 from cluster.api.operations.rows import Row
 from cluster.programs.client import SupervisorClient
 from cluster.rpc.errors import error_of
@@ -109,6 +111,27 @@ async def crash_host(connection: Connection, host: str) -> None:
         raise error_of(failure) from None
     if (folder := connection.deployment.programs_folder) is not None:
         SupervisorClient(folder).settle()
+
+
+async def crashed_hosts(connection: Connection) -> list[str]:
+    """Return the hosts without power that no healing brings back, as far as that can be read.
+
+    Those that the VRM has switched off are left out, if it answers.
+    """
+    stub = power_pb2_grpc.PowerLogStub(connection.network.channel(BMC, Plane.BMC))
+    try:
+        off = set((await stub.ListOff(power_pb2.PowerListRequest(), timeout=POWER_CUT_S)).hosts)
+    except grpc.aio.AioRpcError:
+        return []
+    for fault in (each.fault for each in await connection.faults.under_way(examined=False)):
+        if fault.kind in (FaultKind.NODE_LOSS, FaultKind.SITE_LOSS):
+            return []  # these also stop hosts that are not their targets
+        if fault.kind.spec.stops_target:
+            off -= set(fault.targets)
+    with suppress(FusionError):
+        hosts = await connection.hosts() if off else ()
+        off &= {host.spec.name for host in hosts if host_state(host) != "powered-off"}
+    return sorted(off)
 
 
 def shortfall(started: StartedFault) -> str:

@@ -75,6 +75,10 @@ def inject(
             "host.",
         ),
     ] = "",
+    rack: Annotated[
+        str,
+        typer.Option(metavar="NAME", help="Target all hosts of this rack, or only TARGET there."),
+    ] = "",
     peer: Peers = None,
     plane: Planes = None,
     direction: Way = None,
@@ -159,7 +163,7 @@ def inject(
     from cluster.api.operations.faults import wanted_fault
     from cluster.cli.chaos import by_hand
 
-    kind = kind_of(fault, "FAULT")
+    kind = kind_of(fault, "FAULT", "--rack NAME")
     given = {
         "peers": tuple(peer) if peer else None,
         "direction": direction,
@@ -181,9 +185,13 @@ def inject(
     if lasts_s and not kind.spec.has_duration:
         output.note(f"--for: ignored, since {kind} has no duration")
     if leader_of:
-        if targets:
-            raise InvalidInput("--leader-of: write either this or targets")
+        if targets or rack:
+            raise InvalidInput(
+                f"--leader-of: write either this or {'--rack' if rack else 'targets'}"
+            )
         targets = [by_hand.leader_target(datacenter, leader_of, kind)]
+    if rack:
+        targets = by_hand.rack_targets(datacenter, rack, targets or (), kind)
     wanted = wanted_fault(kind, targets or [], lasts_s, given, option_of)
     if forecast:
         from cluster.cli.chaos.forecast import show_forecast
@@ -204,7 +212,10 @@ def heal(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> int:
-    """Heal one active fault or all of them, whichever command injected them."""
+    """Heal one active fault or all of them, whichever command injected them.
+
+    A host of 'fusion host crash' stays dead until 'fusion host on'.
+    """
     from cluster.cli.chaos import by_hand
 
     return by_hand.heal(datacenter, name, json=json)

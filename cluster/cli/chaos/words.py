@@ -185,6 +185,7 @@ def _counted(number: int, role: PartyRole) -> str:
 def _aim_line(aim: ExpectedTargets) -> str:
     fault, selector = aim.fault, aim.fault.targets
     lasting = f" for {format_duration(fault.lasts_s)}" if fault.lasts_s else ""
+    lasting = " to the end" if fault.to_the_end else lasting
     if aim.targets:
         targets = names(aim.targets)
         if len(aim.targets) < len(aim.candidates):

@@ -16,7 +16,11 @@ def crash(
     names: Annotated[list[str], typer.Argument(metavar="HOST...", help="Names of the hosts.")],
     datacenter: DatacenterName = None,
 ) -> None:
-    """Crash hosts to test HA: cut their power, and leave the VRM to detect the failure."""
+    """Crash hosts to test HA: cut their power, and leave the VRM to detect the failure.
+
+    They stay dead until 'fusion host on'. For a crash that is healed after a time, use 'fusion
+    chaos inject host_crash'.
+    """
     from cluster.api.operations.faults import check_hosts, crash_host
 
     async def cut_power() -> None:

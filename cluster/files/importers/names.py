@@ -3,20 +3,14 @@
 from __future__ import annotations
 
 import re
-import unicodedata
 from collections.abc import Hashable, Iterable, Mapping, Sequence
 from itertools import count
 
-from cluster.files.datacenter.schema.values import MAX_NAME_LENGTH, NAME
 from cluster.files.importers.inventory import Datastore, Entry, Inventory
+from fusion.base.valid_names import MAX_NAME_LENGTH, usable
 from fusion.storage.pool_spec import LOCAL_ROLE
 
-_LETTERS = str.maketrans(
-    {"ä": "ae", "ö": "oe", "ü": "ue", "Ä": "Ae", "Ö": "Oe", "Ü": "Ue", "ß": "ss", "æ": "ae"}
-    | {"Æ": "Ae", "ø": "o", "Ø": "O", "ł": "l", "Ł": "L", "đ": "d", "Đ": "D"}
-)
 _ADDRESS = re.compile(r"[0-9.]+", re.ASCII)
-_OTHERS = re.compile(r"[^A-Za-z0-9_.]+")
 #: Names with a meaning of their own, for hosts and for VMs.
 _RESERVED = re.compile(r"vrm|bmc|launcher|arbiter|gateway|all|chassis-[0-9]+|i-[0-9]{8}", re.ASCII)
 #: Characters that the name of a host leaves for that of a local datastore, and a dot.
@@ -74,16 +68,6 @@ class Names:
 
     def _joined(self, name: str, ending: str) -> str:
         return name[: self._length - len(ending)] + ending
-
-
-def usable(written: str) -> str:
-    """Return ``written`` with letters, digits, dots and underscores, and hyphens for the rest."""
-    if len(written) <= MAX_NAME_LENGTH and NAME.fullmatch(written):
-        return written
-    plain = unicodedata.normalize("NFC", written).translate(_LETTERS)
-    plain = unicodedata.normalize("NFKD", plain)
-    plain = "".join(letter for letter in plain if not unicodedata.combining(letter))
-    return _OTHERS.sub("-", plain).strip("-._")[:MAX_NAME_LENGTH].rstrip("-._")
 
 
 def short(name: str) -> str:

@@ -7,11 +7,12 @@ from pathlib import Path
 from typing import TypeVar
 
 from cluster.files.importers.inventory import Datastore, Host, Inventory
-from cluster.files.importers.names import is_same_host, short, usable
+from cluster.files.importers.names import is_same_host, short
 from cluster.files.importers.tables.csv_files import read_csv
 from cluster.files.importers.tables.table import Columns, Row, Sheet, table_of
 from cluster.files.importers.tables.workbook import Workbook, is_workbook
 from fusion.base.names import closest
+from fusion.base.valid_names import usable
 from fusion.errors import InvalidInput
 
 _COLUMNS = Columns(

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import numpy as np
 
-from cluster.files.datacenter.schema.values import MAX_COUNT, NAME
+from cluster.files.datacenter.schema.values import MAX_COUNT
 from cluster.files.importers.migrations import migration_assumptions
 from cluster.files.importers.yaml_text import escaped, mapping, scalar, size
 from cluster.files.traces.formats import Format, has_one_column, read, recognised, trace_files
@@ -18,6 +18,7 @@ from cluster.files.traces.selection import Selection
 from cluster.files.traces.trace_set import CLIPPED, TracedVm, TraceSet
 from fusion.availability.platforms import NO_PLATFORM
 from fusion.availability.timers import default_timers
+from fusion.base.valid_names import NAME
 from fusion.errors import InvalidInput
 from fusion.hosts.compute.power_classes import assumed_watts
 from fusion.spec import Dom0

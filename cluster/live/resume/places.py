@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import fcntl
 import os
-import re
 import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -14,22 +13,22 @@ from cluster.files.saved_states.folder import finish_replacement, interrupted_in
 from cluster.live.run.run_folder import last_launched
 from cluster.live.run.run_state import home
 from fusion.base.names import suggestion
+from fusion.base.valid_names import (
+    is_name,
+    name_remedy,
+)
 from fusion.errors import InvalidInput, NotFound
 
 #: State that ``down --keep`` saves.
 KEPT = "kept"
 
 _FOLDER = "states"
-_NAME = re.compile(r"[A-Za-z0-9][\w.-]{0,62}", re.ASCII)
 
 
 def state_folder(datacenter: str, name: str) -> Path:
     """Return the folder of a state, which need not exist. Raises ``InvalidInput``."""
-    if not _NAME.fullmatch(name):
-        raise InvalidInput(
-            f"{name!r} is not a valid name for a state; use up to 63 letters, digits, '-', '_' "
-            "and '.', and begin with a letter or a digit"
-        )
+    if not is_name(name):
+        raise InvalidInput(f"{name!r} is not a valid name for a state; {name_remedy(name)}")
     return home() / datacenter / _FOLDER / name
 
 
@@ -41,7 +40,7 @@ def states_of(datacenter: str) -> list[Path]:
     with locked(parent):
         for folder in interrupted_in(parent):
             finish_replacement(folder)
-        return sorted(each for each in parent.iterdir() if _NAME.fullmatch(each.name))
+        return sorted(each for each in parent.iterdir() if is_name(each.name))
 
 
 def find_state(datacenter: str, name: str) -> Path:

@@ -30,6 +30,9 @@ Elapsed = Callable[[], float]
 _BUSY = "another fault there excluded it"
 _ADDED = "it was added after the fault had begun"
 
+#: Time for reading the results. A live fault expires by itself, in case its experiment is killed.
+_READING_S = 600.0
+
 
 def all_planned_faults(experiment: Experiment, datacenter: Datacenter) -> tuple[PlannedFault, ...]:
     """Return the faults of ``experiment``, with random ones from its seed if it wants them."""
@@ -195,9 +198,13 @@ class RunFaults:
             episode.unhealed = str(failure)
         await self._note_programs(episode)  # VMs may have moved meanwhile
 
-    async def heal_all(self, now_s: Elapsed) -> None:
-        """End all active faults."""
-        under_way = [each for each in self._episodes.values() if each.handle]
+    async def heal_all(self, now_s: Elapsed, *, keep_lasting: bool = False) -> None:
+        """Heal all active faults; with ``keep_lasting``, except those that last to the end."""
+        under_way = [
+            each
+            for each in self._episodes.values()
+            if each.handle and not (keep_lasting and each.planned.to_the_end)
+        ]
         await asyncio.gather(*(self.heal(each.planned, now_s) for each in under_way))
 
     async def examine(self, now_s: Elapsed) -> None:
@@ -216,8 +223,8 @@ class RunFaults:
             if episode.handle and episode.health is not None
         }
 
-    def struck(self) -> tuple[ObservedFault, ...]:
-        """Return all faults that occurred, in the order of their beginning."""
+    def struck(self, end_s: float) -> tuple[ObservedFault, ...]:
+        """Return the faults of a run that ended at ``end_s``, in the order of their beginning."""
         return tuple(
             ObservedFault(
                 name=name,
@@ -225,7 +232,7 @@ class RunFaults:
                 targets=each.targets,
                 peers=each.peers,
                 began_s=each.began_s,
-                ended_s=each.began_s if each.ended_s is None else each.ended_s,
+                ended_s=end_s if each.ended_s is None else each.ended_s,
                 observed=bool(each.struck),
                 unhealed=each.unhealed,
                 vms=each.vms,
@@ -277,7 +284,8 @@ class RunFaults:
             parameters = replace(
                 parameters, peers=self._peers(planned, targets, parties, host_of, rng)
             )
-        return Fault(planned.kind, planned.at_s, planned.lasts_s, targets, parameters)
+        lasts_s = planned.lasts_s + (_READING_S if planned.to_the_end else 0.0)
+        return Fault(planned.kind, planned.at_s, lasts_s, targets, parameters)
 
     def _peers(
         self,

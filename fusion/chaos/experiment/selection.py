@@ -154,6 +154,10 @@ def candidates(
         for pattern in selector.names:
             if not any(fnmatchcase(name, pattern) for name in found):
                 there = _existing(found) if found else _none(wanted)
+                if PartyRole.HOST in wanted and pattern in parties.rack_of.values():
+                    there = f"for that rack, write {{rack: {pattern}}} in a file, or --rack"
+                elif PartyRole.HOST in wanted and pattern in parties.all_of([PartyRole.VM]):
+                    there += f"; a file selects the host of that VM by {{host_of: {pattern}}}"
                 raise NotFound(f"{pattern!r} is not the name of any {_either(wanted)}; {there}")
         found = tuple(n for n in found if any(fnmatchcase(n, p) for p in selector.names))
     if selector.rack:

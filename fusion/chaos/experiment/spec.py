@@ -109,6 +109,7 @@ class PlannedFault:
     targets: Selector
     peers: Selector | None = None  # other ends of a fault of links
     parameters: Parameters = None  # peers are resolved when it begins
+    to_the_end: bool = False  # it is only healed when the results have been read
 
 
 #: Requests of operators: about VMs, and about hosts. VMs that have to leave a host migrate.

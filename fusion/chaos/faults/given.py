@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from fusion.chaos.faults.kind_hints import kind_hint
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import PLANES, Direction, Key, Parameters, key_of
 from fusion.chaos.faults.validation import find_problem
@@ -14,15 +15,13 @@ from fusion.errors import InvalidInput
 OF_LINKS = ("peers", "direction", "planes")
 
 
-def kind_of(given: object, place: str) -> FaultKind:
+def kind_of(given: object, place: str, of_rack: str = "its hosts") -> FaultKind:
     """Return the kind that is called ``given``. Raises ``InvalidInput``."""
     try:
         return FaultKind(given.replace("-", "_") if isinstance(given, str) else "")
     except ValueError:
-        kinds = ", ".join(FaultKind)
-        raise InvalidInput(
-            f"{place}: {given!r} is not a kind of fault; write one of {kinds}"
-        ) from None
+        hint = kind_hint(str(given), of_rack)
+        raise InvalidInput(f"{place}: {given!r} is not a kind of fault; {hint}") from None
 
 
 def parameters(

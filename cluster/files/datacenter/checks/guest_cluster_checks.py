@@ -18,13 +18,13 @@ from cluster.files.datacenter.schema.guest_cluster_schema import GuestCluster
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.files.datacenter.schema.storage_schema import Client
-from cluster.files.datacenter.schema.values import MAX_NAME_LENGTH
 from fusion.availability.guest_clusters.spec import (
     LEAST_VOLUME_BYTES,
     MOST_MEMBERS,
     SIGN_S,
     rule_name,
 )
+from fusion.base.valid_names import MAX_NAME_LENGTH
 from fusion.storage.catalog import Catalog
 from fusion.units import format_duration, format_size
 from fusion.vms.rules import IDENTITY

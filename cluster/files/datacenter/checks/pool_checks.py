@@ -8,8 +8,8 @@ from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes
 from cluster.files.datacenter.expansion.pool_expansion import local_datastores, pool, racks_of
 from cluster.files.datacenter.schema.pool_schema import Pool
 from cluster.files.datacenter.schema.schema import DatacenterFile
-from cluster.files.datacenter.schema.values import MAX_NAME_LENGTH
 from fusion.base.names import some_of
+from fusion.base.valid_names import MAX_NAME_LENGTH
 from fusion.hosts.chassis import RESERVED
 from fusion.spec import Datacenter, DatastoreSpec
 from fusion.storage.pool_spec import LOCAL_ROLE, PoolKind, PoolSpec, volume_key

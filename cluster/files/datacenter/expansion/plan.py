@@ -12,10 +12,11 @@ from cluster.files.datacenter.reading.totals import MOST, too_many
 from cluster.files.datacenter.schema.host_schema import DEFAULT_MHZ, HostGroup
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError, did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
-from cluster.files.datacenter.schema.values import MAX_COUNT, MAX_NAME_LENGTH
+from cluster.files.datacenter.schema.values import MAX_COUNT
 from cluster.files.datacenter.schema.vm_schema import Flavour, VmGroup
 from cluster.files.datacenter.schema.workload_schema import ConstantLoad, TraceLoad, TracesLoad
 from fusion.base.blocks import block_of
+from fusion.base.valid_names import MAX_NAME_LENGTH
 from fusion.errors import InvalidInput
 from fusion.spec import Workload
 from fusion.units import format_duration

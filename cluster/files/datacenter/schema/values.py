@@ -20,6 +20,13 @@ from cluster.files.datacenter.schema.written import (
     WholeText,
 )
 from fusion.base import plausible
+from fusion.base.valid_names import (
+    MAX_NAME_LENGTH,
+    NAME,
+    name_remedy,
+    similar_name,
+    usable,
+)
 from fusion.errors import InvalidInput
 from fusion.spec import LEAST_STEP_S
 from fusion.units import (
@@ -31,9 +38,7 @@ from fusion.units import (
 )
 
 MAX_COUNT = 100_000
-MAX_NAME_LENGTH = 63
 
-NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9_.-]*", re.ASCII)
 _WHOLE = re.compile(r"[-+]?[0-9]{1,30}", re.ASCII)
 _FRACTION = re.compile(r"[-+]?(?:[0-9]{1,30}\.[0-9]{0,30}|\.[0-9]{1,30})", re.ASCII)
 _PATTERN = re.compile(r"[A-Za-z0-9_.-]*\{(?::0?[0-9]{0,2}d?)?\}[A-Za-z0-9_.-]*", re.ASCII)
@@ -55,14 +60,12 @@ def quantity(
 def _name(value: str) -> str:
     if len(value) > MAX_NAME_LENGTH:
         raise InvalidInput(
-            f"a name of {len(value)} characters is too long; at most {MAX_NAME_LENGTH}"
+            f"a name of {len(value)} characters is too long; at most {MAX_NAME_LENGTH}, for "
+            f"example {similar_name(value)}"
         )
     if not NAME.fullmatch(value):
         hint = "; {:02d} is the running number" if any(sign in value for sign in "%*#$[") else ""
-        raise InvalidInput(
-            f"{value!r} is not a name; use letters, digits, - _ . and start with a letter or digit"
-            f"{hint}"
-        )
+        raise InvalidInput(f"{value!r} is not a name; {name_remedy(value)}{hint}")
     return value
 
 
@@ -79,6 +82,10 @@ def _pattern(value: str) -> str:
     if "{" not in value and "}" not in value:
         return _name(value)
     if not _PATTERN.fullmatch(value):
+        before, *rest = re.split(r"(\{[^{}]*\})", value)
+        if len(rest) == 2 and _PATTERN.fullmatch(rest[0]):  # only the text around it is wrong
+            valid = "-".join(filter(None, (similar_name(before), rest[0], usable(rest[1]))))
+            raise InvalidInput(f'{value!r} is not a pattern of names; write for example "{valid}"')
         raise InvalidInput(
             f"{value!r} is not a pattern of names; write one {{}} or {{:02d}} for the number, "
             "for example web-{:02d}"

@@ -7,8 +7,9 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TypeVar
 
 from cluster.files.importers.inventory import Vm
-from cluster.files.importers.names import is_same_host, short, usable
+from cluster.files.importers.names import is_same_host, short
 from cluster.files.importers.tables.cells import text
+from fusion.base.valid_names import usable
 
 Key = TypeVar("Key", str, int)
 

@@ -8,8 +8,11 @@ from fnmatch import fnmatchcase
 from cluster.files.datacenter.expansion.plan import Mistakes
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.tools.chaos.file.added_hosts import with_added_hosts
+from cluster.tools.chaos.file.conditions import FOR_SERVICES
 from cluster.tools.chaos.file.contradictions import check_contradictions
+from cluster.tools.chaos.file.mistakes import TO_THE_END
 from fusion.availability.alarms import ALARMS
+from fusion.base.names import some_of, suggestion
 from fusion.chaos.experiment.figures import EXIT_CODE, FIGURES, FigureKind, FigureScope
 from fusion.chaos.experiment.links import check_links
 from fusion.chaos.experiment.missing_requests import OF_LEDGERS
@@ -192,13 +195,13 @@ def _check_time(fault: PlannedFault, place: str, duration_s: float, mistakes: Mi
         if fault.lasts_s:
             mistakes.add(f"{place}.lasts", f"{fault.kind} has no duration; leave the key out")
     elif not fault.lasts_s:
-        mistakes.add(f"{place}.lasts", "missing; write how long, for example 30s")
-    elif fault.at_s + fault.lasts_s >= duration_s:
+        mistakes.add(f"{place}.lasts", f"must be above 0; write for example 30s, or {TO_THE_END}")
+    elif fault.at_s + fault.lasts_s >= duration_s and not fault.to_the_end:
         ends = format_duration(fault.at_s + fault.lasts_s)
         mistakes.add(
             f"{place}.lasts",
-            f"ends at {ends}, but faults must end before the experiment does; "
-            "write less, or a longer duration",
+            f"it would be healed at {ends}, when the experiment is over; write less, or a longer "
+            f"duration, or {TO_THE_END}",
         )
 
 
@@ -324,14 +327,19 @@ class _Conditions:
             return ""
         match FIGURES[condition.figure].by:
             case None:
-                return f" has no value per VM; leave 'of {pattern}' out"
+                return (
+                    self._as_service(condition) or f" has no value per VM; leave 'of {pattern}' out"
+                )
             case FigureScope.VM if condition.figure in OF_CLIENTS and any(
                 fnmatchcase(name, pattern) for name in (*self._guest_clusters, *self._probes)
             ):
                 return ""
             case FigureScope.VM if not any(fnmatchcase(vm, pattern) for vm in self._vms):
                 probes = bool(self._probes) and condition.figure in OF_CLIENTS
-                return f" of {pattern}: no VM{' or probe' * probes} of the datacenter has that name"
+                return self._as_service(condition) or (
+                    f" of {pattern}: no VM{' or probe' * probes} of the datacenter has that name; "
+                    f"{self._meant_vms(pattern)}"
+                )
             case FigureScope.ALARM if not any(fnmatchcase(kind, pattern) for kind in ALARMS):
                 hint = did_you_mean(pattern, list(ALARMS), "there are")
                 return f" of {pattern}: no alarm has that name; {hint}"
@@ -339,15 +347,38 @@ class _Conditions:
                 fnmatchcase(name, pattern) for name in self._services
             ):
                 hint = did_you_mean(pattern, self._services, "there is")
+                of_vms = [key for key, each in FOR_SERVICES.items() if each == condition.figure]
+                if of_vms and any(fnmatchcase(vm, pattern) for vm in self._vms):
+                    figure = of_vms[0] if FIGURES[of_vms[0]].by else "longest_gap_s"
+                    hint = f"for VMs, write {figure} of {pattern}"
                 return f" of {pattern}: no service has that name; {hint}"
         return ""
+
+    def _as_service(self, condition: Condition) -> str:
+        """Return the correction of a figure of VMs whose pattern names a service, if it does."""
+        pattern = condition.pattern
+        if not any(fnmatchcase(name, pattern) for name in self._services):
+            return ""
+        if meant := FOR_SERVICES.get(condition.figure):
+            return f" of {pattern}: that is a service; write {meant} of {pattern}"
+        fix = "name its VMs, or " if FIGURES[condition.figure].by else ""
+        return f" has no value per service; {fix}leave 'of {pattern}' out"
+
+    def _meant_vms(self, pattern: str) -> str:
+        if sum(vm.startswith(pattern) for vm in self._vms) > 1:
+            return f"did you mean {pattern}*?"
+        return suggestion(pattern, self._vms, f"there are {some_of(self._vms) or 'none'}")
 
     def _measurable(self, condition: Condition) -> str:
         """Return the reason why ``condition`` can never be evaluated; empty if it can."""
         figure, pattern = condition.figure, condition.pattern or "*"
         asked = self._asked if figure in OF_LEDGERS else [*self._asked, *self._probes]
         if figure in OF_CLIENTS and not any(fnmatchcase(vm, pattern) for vm in asked):
-            return f" is measured by clients, and no VM of {pattern} has any; add clients"
+            named = next((vm for vm in self._vms if fnmatchcase(vm, pattern)), "NAME")
+            example = f"[{{vms: {named if condition.pattern else 'all'}, every: 1s}}]"
+            return (
+                f" is measured by clients, and no VM of {pattern} has any; add clients: {example}"
+            )
         if figure in OF_TRAFFIC and not any(fnmatchcase(vm, pattern) for vm in self._senders):
             return f" needs requests between VMs, and no VM of {pattern} sends any; add traffic"
         if figure in OF_SERVICES and not self._services:

@@ -41,6 +41,19 @@ _USUAL = {
     **dict.fromkeys(("rto", "recovery_time"), "rto_s"),
     "rpo": "rpo_s",
     "latency": "latency_p95_s",
+    **dict.fromkeys(("data_loss", "lost_data", "lost_writes"), "lost_durable_entries"),
+    "service_downtime": "service_lost_s",
+    "service_outage": "service_longest_outage_s",
+    "service_uptime": "service_availability",
+}
+
+#: Figures of VMs, with their counterparts for a service.
+FOR_SERVICES = {
+    "longest_gap_s": "service_lost_s",
+    "rto_s": "service_longest_outage_s",
+    "availability": "service_availability",
+    "answered_share": "service_up_share",
+    "vms_running_share": "service_up_share",
 }
 
 
@@ -54,8 +67,10 @@ def parse_condition(value: object) -> Condition:
         )
     figure = FIGURES.get(parts["figure"])
     if figure is None:
-        meant = _USUAL.get(parts["figure"].lower())
+        meant = _USUAL.get(parts["figure"].lower().removesuffix("_s"))
         hint = f"did you mean {meant}?" if meant else ""
+        if meant in FOR_SERVICES:
+            hint = f"write {FOR_SERVICES[meant]} for a service, or {meant} for VMs"
         hint = hint or did_you_mean(parts["figure"], list(FIGURES), "there are")
         raise InvalidInput(f"{parts['figure']} is not a known figure; {hint}")
     comparison = _COMPARISONS[parts["comparison"]]

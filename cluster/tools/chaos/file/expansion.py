@@ -26,6 +26,7 @@ from fusion.chaos.experiment.spec import (
     PlannedFault,
     Selector,
 )
+from fusion.chaos.faults.kind_hints import kind_hint
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.parameters import PLANES, Direction, Parameters
 from fusion.errors import InvalidInput
@@ -38,6 +39,14 @@ _ROLES = {
     **dict.fromkeys(DATASTORE_ACTIONS, PartyRole.DATASTORE),
 }
 
+#: Keys that other programs have for those of a fault.
+_USUAL_KEYS = {
+    **dict.fromkeys(("for", "duration", "length", "heal_after"), "lasts"),
+    **dict.fromkeys(("target", "host", "hosts", "vm", "vms", "node", "selector"), "targets"),
+    **dict.fromkeys(("after", "start", "time", "when"), "at"),
+    **dict.fromkeys(("type", "fault", "action"), "kind"),
+}
+
 
 def expand(
     file: ExperimentFile, scenario: str, sources: dict[str, str], mistakes: Mistakes
@@ -46,7 +55,7 @@ def expand(
     others keep their places.
     """
     faults = [
-        _fault(entry, index, mistakes) or _stand_in(index)
+        _fault(entry, index, file.duration, mistakes) or _stand_in(index)
         for index, entry in enumerate(file.faults)
     ]
     return Experiment(
@@ -188,26 +197,34 @@ def _name_of(condition: Condition) -> str:
     return f"{words[:1].upper()}{words[1:]}"
 
 
-def _fault(entry: FaultEntry, index: int, mistakes: Mistakes) -> PlannedFault | None:
+def _fault(
+    entry: FaultEntry, index: int, duration_s: float, mistakes: Mistakes
+) -> PlannedFault | None:
     place = f"faults[{index}]"
     if entry.kind not in list(FaultKind):
-        hint = did_you_mean(entry.kind, [kind.value for kind in FaultKind], "there are")
+        hint = kind_hint(entry.kind, "targets: {rack: NAME}")
         mistakes.add(f"{place}.kind", f"{shown(entry.kind)} is not a kind of fault; {hint}")
+        for key in (key for key in entry.others if key in _USUAL_KEYS):
+            mistakes.add(f"{place}.{key}", f"unknown key; did you mean {_USUAL_KEYS[key]}?")
         return None
     kind = FaultKind(entry.kind)
     targets = _targets(kind, entry.targets)
+    parameters = _parameters(kind, entry, place, mistakes)
     if targets is None:
-        example = f"{{role: {kind.spec.targets[0]}, count: 1}}"
-        mistakes.add(f"{place}.targets", f"missing; write for example targets: {example}")
+        if "targets" not in map(_USUAL_KEYS.get, entry.others):  # that key has its own mistake
+            example = f"{{role: {kind.spec.targets[0]}, count: 1}}"
+            mistakes.add(f"{place}.targets", f"missing; write for example targets: {example}")
         return None
+    to_the_end = kind.spec.has_duration and "lasts" not in entry.given
     return PlannedFault(
         name=entry.name or f"{kind}-{index + 1}",
         kind=kind,
         at_s=entry.at,
-        lasts_s=entry.lasts,
+        lasts_s=max(duration_s - entry.at, 0.0) if to_the_end else entry.lasts,
         targets=targets,
         peers=selector(entry.peers) if entry.peers is not None else None,
-        parameters=_parameters(kind, entry, place, mistakes),
+        parameters=parameters,
+        to_the_end=to_the_end,
     )
 
 
@@ -253,8 +270,7 @@ def _meant_key(key: str, possible: Sequence[str], kind: FaultKind) -> str:
     """Return the end of a sentence about an unknown key of a fault."""
     if key in SelectorEntry.key_names():
         return f"it belongs in faults[].targets.{key}"
-    meant = {"for": "lasts", "duration": "lasts", "host": "targets", "vm": "targets"}.get(key, key)
-    return did_you_mean(meant, possible, f"possible for {kind}")
+    return did_you_mean(_USUAL_KEYS.get(key, key), possible, f"possible for {kind}")
 
 
 def _direction(written: object) -> Direction:

@@ -85,7 +85,6 @@ def _keys_of(kind: FaultKind, builder: Builder) -> Schema:
         },
         "required": [
             *own.required_keys(),
-            *(["lasts"] if spec.has_duration else []),
             *(["targets"] if spec.only_target is None else []),
         ],
         "additionalProperties": False,

@@ -25,9 +25,10 @@ from cluster.files.datacenter.schema.readers import Flaw, Unreadable
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.tools.chaos.file.checks import check
 from cluster.tools.chaos.file.expansion import checks_of, expand
-from cluster.tools.chaos.file.mistakes import EXAMPLES, ExperimentFileError
+from cluster.tools.chaos.file.mistakes import EXAMPLES, TO_THE_END, ExperimentFileError
 from cluster.tools.chaos.file.schema import ExperimentFile
 from cluster.tools.chaos.file.stand_ins import with_stand_ins
+from fusion.base.valid_names import usable
 from fusion.chaos.experiment.spec import Experiment
 from fusion.chaos.faults.kinds import FaultKind, FaultSort
 from fusion.errors import InvalidInput
@@ -234,7 +235,7 @@ def _validate(text: str, source: str, found: Mistakes) -> ExperimentFile:
             [f"{source} is a datacenter file; an experiment names it by datacenter: {source}"]
         )
     if isinstance(tree, dict):
-        tree = {"experiment": Path(source).stem, **tree}
+        tree = {"experiment": usable(Path(source).stem) or "experiment", **tree}
     found.sentences += mistakes
     try:
         return ExperimentFile.read(tree)
@@ -248,7 +249,10 @@ def _validate(text: str, source: str, found: Mistakes) -> ExperimentFile:
 
 
 def _with_place(flaw: Flaw) -> Flaw:
-    """Return ``flaw``, with a sentence of its own if it is a key of datacenter files only."""
+    """Return ``flaw``, with a sentence of its own where the general one would not help."""
+    if flaw.path[-1:] == ("lasts",) and flaw.kind == "sentence":
+        sentence = f"{flaw.details['sentence']}, or {TO_THE_END}"
+        return Flaw("sentence", flaw.value, {"sentence": sentence}, flaw.path)
     is_top = flaw.kind == "unknown" and len(flaw.path) == 1
     if not is_top or flaw.path[0] not in (*DatacenterFile.key_names(), *LATER_NAMES):
         return flaw

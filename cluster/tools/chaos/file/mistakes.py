@@ -20,6 +20,8 @@ EXAMPLES: Mapping[str, str] = {
     "orders": "[{at: 10s, migrate: web-01}]",
 }
 
+TO_THE_END = "leave lasts out for a fault that lasts to the end"
+
 
 class ExperimentFileError(DatacenterFileError):
     """An invalid experiment file; ``str`` gives one mistake per line."""

@@ -82,7 +82,7 @@ class FaultEntry(Entry, others=True):
     at: DurationOrZero = 0.0
     """Time since the first measurement at which the fault begins."""
     lasts: DurationOrZero = 0.0
-    """Duration of the fault. Default: required for the kinds that have a duration."""
+    """Time after which the fault is healed. Default: it lasts to the end of the experiment."""
     targets: Selected | None = None
     """Hosts, VMs or other components that the fault affects. Default: required, except for faults
     of the VRM and of the gateway."""

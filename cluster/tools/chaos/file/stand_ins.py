@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
+from cluster.files.datacenter.schema.unknown_keys import SYNONYMS
 from fusion.base.names import closest
 
 #: Values that cause no mistakes elsewhere. Nothing happens after the end of so long an experiment.
@@ -34,7 +35,7 @@ def with_stand_ins(tree: object, places: Iterable[tuple[int | str, ...]]) -> obj
         if key not in _ENTRIES:
             repaired.pop(key, None)
             repaired |= _VALUES.get(str(key), {})
-            meant = closest(str(key), _ENTRIES)
+            meant = closest(SYNONYMS.get(str(key), [str(key)])[0], _ENTRIES)
             if meant:  # a misspelt key is reported once, and not as missing too
                 repaired.setdefault(meant, [_ENTRIES[meant]])
         elif isinstance(entries, list) and rest:

@@ -16,7 +16,7 @@ def fault_entry(fault: PlannedFault) -> dict[str, Any]:
         "at": _seconds(fault.at_s),
         "targets": selector_entry(fault.targets),
     }
-    if fault.lasts_s:
+    if fault.lasts_s and not fault.to_the_end:
         entry["lasts"] = _seconds(fault.lasts_s)
     if fault.peers is not None:
         entry["peers"] = selector_entry(fault.peers)

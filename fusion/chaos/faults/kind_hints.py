@@ -1,0 +1,47 @@
+"""Hints on a kind of fault that does not exist.
+
+The closest spelling can be a different failure: ``host_failure`` is close to ``uplink_failure``. So
+a hint goes by what the words name, and by spelling only for a slip of the keyboard.
+"""
+
+from __future__ import annotations
+
+import re
+from difflib import get_close_matches
+
+from fusion.chaos.faults.kinds import FaultKind
+
+_PLACES = {"rack", "room", "zone"}
+
+#: Words for what fails, and the beginnings of the kinds for it. The first match counts.
+_SUBJECTS = (
+    ("partition isolation isolate isolated split", ("partition",)),
+    ("latency delay", ("slow_link",)),
+    ("packet", ("lossy_link",)),
+    ("switch", ("switch",)),
+    ("uplink nic cable", ("uplink", "slow_uplink")),
+    ("network net link", ("partition", "slow_link", "lossy_link", "bandwidth", "flapping")),
+    ("storage array san datastore disk", ("array_crash", "array_hang", "full_", "disk_loss")),
+    ("vrm vcenter manager", ("vrm_crash", "vrm_hang")),
+    ("site datacenter", ("site",)),
+    ("cpu memory stress", ("guest_memory", "load_burst")),
+    ("vm guest", ("guest_crash", "guest_hang")),
+    ("power", ("power_off",)),
+    ("hang freeze", ("host_hang",)),
+    ("host node server esx esxi crash kill", ("host_crash",)),
+)
+
+
+def kind_hint(written: str, of_rack: str) -> str:
+    """Return the end of a sentence about ``written``; ``of_rack`` is the way to select a rack."""
+    words = re.findall(r"[a-z]+", re.sub(r"(?<=[a-z])(?=[A-Z])", " ", written[:100]).lower())
+    if _PLACES.intersection(words):
+        return f"for a whole rack, write host_crash with {of_rack}"
+    kinds = [kind.value for kind in FaultKind]
+    meant = get_close_matches("_".join(words), kinds, n=1, cutoff=0.85)
+    for subjects, beginnings in _SUBJECTS:
+        if not meant and set(words).intersection(subjects.split()):
+            meant = [kind for kind in kinds if kind.startswith(beginnings)]
+    if meant:
+        return f"did you mean {' or '.join(meant)}?"
+    return f"write one of {', '.join(kinds)}"
