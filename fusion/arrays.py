@@ -72,9 +72,7 @@ def same(one: NDArray[Any], other: NDArray[Any]) -> bool:
 
 
 def percentiles(values: Floats, percents: Sequence[float]) -> list[float]:
-    """Return the same as ``np.percentile``, in a tenth of the time for few values. ``values`` must
-    not be empty.
-    """
+    """Return percentiles of ``values``, in a tenth of the time of ``np.percentile`` for few."""
     ordered = np.sort(values)
     last = len(ordered) - 1
     found = []

@@ -210,7 +210,7 @@ class SiteDirectory(ABC):
 
     @abstractmethod
     def names(self) -> list[str]:
-        """Return those to be asked, at least one. Raises ``NothingRuns``."""
+        """Return the names of the sites to ask, at least one. Raises ``NothingRuns``."""
 
     @abstractmethod
     def connect(self, site: str) -> AbstractAsyncContextManager[Connection]:

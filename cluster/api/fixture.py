@@ -27,6 +27,7 @@ def start_datacenter(
     """
     seed, speed = options.pop("seed", None), options.pop("speed", None)
     beginning = Beginning.of(**options)
+    # Locks on names are released after the datacenter has closed, and each is taken only once.
     names = held.enter_context(ExitStack())
     wait_for_name = cache(partial(_wait_for_name, locks, names))
     if world == "simulated":

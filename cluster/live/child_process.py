@@ -16,7 +16,7 @@ from cluster.runtime.children import python_command
 #: Time between two checks of a child for its parent.
 _CHECK_S = 1.0
 
-#: Those of the command line: one thread for a process, and no messages of gRPC about its copies.
+#: As on the command line: one thread for a process, and no messages of gRPC about its copies.
 _SETTINGS = {"GRPC_VERBOSITY": "ERROR", "OPENBLAS_NUM_THREADS": "1", "OMP_NUM_THREADS": "1"}
 
 

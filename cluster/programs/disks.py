@@ -1,4 +1,4 @@
-"""Part of the supervisor that has hosts carry out the writes for which syncs of programs wait."""
+"""Part of the supervisor that turns the syncs of programs into writes of the emulated hosts."""
 
 from __future__ import annotations
 
@@ -17,13 +17,17 @@ from cluster.programs.supervisor import Supervisor
 HEALTHY_WRITE_S = 0.02
 
 #: Delay before a write is repeated, if the host did not have the VM.
-_AGAIN_S = 0.01
+_RETRY_S = 0.01
 
 
 @dataclass(slots=True)
 class _Disk:
+    """Writes under way of one boot of a VM."""
+
     machine: Machine
-    place: tuple[str, str] = ("", "")  # the source and the host that have the VM
+    #: The agent's feed and the host that have the VM.
+    place: tuple[str, str] = ("", "")
+    #: Whether a fault affects the storage of that host.
     is_impaired: bool = False
     #: Writes of the machine that were sent to ``place``, by their numbers in the messages.
     sent: dict[int, int] = field(default_factory=dict)
@@ -36,6 +40,7 @@ class Disks:
         self._sources = supervisor.part(Sources)
         self._disks: dict[Guest, _Disk] = {}
         self._impaired: set[str | None] = set()
+        #: Numbers of writes in messages. They are never reused, so a late answer matches nothing.
         self._numbers = count(1)
         self._sources.received.follow(self._take)
         supervisor.guest_changed.follow(self._follow)
@@ -47,6 +52,7 @@ class Disks:
             self._follow(guest)
 
     def _follow(self, guest: Guest) -> None:
+        """Send the writes of ``guest`` that its present host has not received."""
         if (machine := guest.machine) is None:
             self._disks.pop(guest, None)
             return
@@ -72,7 +78,7 @@ class Disks:
             if (write := disk.sent.pop(number, None)) is None:
                 continue
             if took_s is None:
-                asyncio.get_running_loop().call_later(_AGAIN_S, self._follow, guest)
+                asyncio.get_running_loop().call_later(_RETRY_S, self._follow, guest)
             else:
                 is_healthy = took_s <= HEALTHY_WRITE_S and not disk.is_impaired
                 disk.machine.end_write(write, took_s, is_healthy=is_healthy)

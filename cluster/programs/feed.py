@@ -1,4 +1,8 @@
-"""Feed of the facts of one agent to the supervisor, beside the emulated network."""
+"""Connection over which an agent reports the states of its VMs to the supervisor of programs.
+
+The supervisor starts, pauses and kills real programs by these *facts*. They bypass the emulated
+network, since the programs of a host that is cut off must still follow their VMs.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +22,7 @@ if TYPE_CHECKING:
 
 
 class FactFeed:
-    """Sends changes over ``call``, a request ``facts``. Its end means that the hosts have died.
+    """Sends changes of ``facts`` over ``call``. Closing it reports the hosts as dead.
 
     ``due_wall_s`` returns the monotonic instant that belongs to the agent's present one. All
     methods belong to the thread of the agent.
@@ -26,16 +30,18 @@ class FactFeed:
 
     def __init__(self, call: Call, facts: GuestFacts, due_wall_s: Callable[[], float]) -> None:
         self.call = call
+        #: False once either side has closed the connection.
         self.is_open = True
         self._facts = facts
         self._due_wall_s = due_wall_s
+        #: Facts that the supervisor has, by host and number of the VM. A migrating VM has two.
         self._sent: dict[tuple[str, int], GuestFact] = {}
         self._switch = SwitchChanges(facts)
         facts.follow(self.publish)
         self.publish()
 
     def publish(self, *, everything: bool = False) -> None:
-        """Send the facts that have changed."""
+        """Send the facts that have changed, or with ``everything`` all of them."""
         if not self.is_open:
             return
         before = self._sent
@@ -48,11 +54,11 @@ class FactFeed:
             self._send({"facts": [asdict(fact) for fact in new], "gone": gone})
 
     def hang(self) -> None:
-        """Send that the hosts hang, until everything is published again."""
+        """Report that the hosts hang. ``publish(everything=True)`` reports the end of the hang."""
         self._send({"hangs": True})
 
     def receive(self) -> None:
-        """Carry out what the supervisor has sent, if anything."""
+        """Carry out the pending requests of the supervisor, without waiting for any."""
         try:
             items: list[ToHost] = self.call.read(wait=False) if self.is_open else []
         except SupervisorGone:
@@ -64,7 +70,7 @@ class FactFeed:
             elif "write" in item:
                 write, host, vm = item["write"]
                 self._facts.disks.write(host, vm, partial(self._send_written, write))
-            else:
+            else:  # "repeat"
                 self.publish(everything=True)
 
     def close(self) -> None:
@@ -75,5 +81,5 @@ class FactFeed:
         self._send({"written": (write, took_s)})
 
     def _send(self, message: FromHost) -> None:
-        with suppress(SupervisorGone):  # its owner reports that
+        with suppress(SupervisorGone):  # ``SupervisorProcess.check`` reports its end
             self.call.send({**message, "due_wall_s": self._due_wall_s()})

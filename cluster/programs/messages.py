@@ -24,7 +24,7 @@ class FromHost(TypedDict, total=False):
     due_wall_s: float  # monotonic instant of the change
     facts: list[Fields]  # of ``GuestFact``
     gone: list[tuple[str, int]]  # hosts with the numbers of VMs that they no longer have
-    hangs: bool
+    hangs: bool  # all hosts of the process hang
     switch: SwitchMessage
     written: tuple[int, float | None]  # a write and its duration; None: the VM has left
 
@@ -33,7 +33,7 @@ class GuestEvent(TypedDict):
     host: str
     number: int
     kind: str
-    predicate: str
+    predicate: str  # the text of the event, without its subject
     severe: bool
 
 
@@ -47,11 +47,11 @@ class ToHost(TypedDict, total=False):
 
 
 class TimeMessage(TypedDict):
-    at_s: float
-    wall_s: float
-    until_s: float
+    at_s: float  # emulated instant
+    wall_s: float  # the same instant on the monotonic clock
+    until_s: float  # emulated instant that the supervisor's clock must not pass
     paused: bool
-    waited_s: float
+    waited_s: float  # wall time for which emulated time has waited for the machine
 
 
 class FromOwner(TypedDict, total=False):
@@ -95,10 +95,10 @@ class SupervisorStatus(TypedDict):
 
 
 class VmSettings(TypedDict):
-    data: str
+    data: str  # the real folder that appears as ``DATA``
     mount_point: str  # an empty folder, for its root
     kept: list[str]  # folders below /run that programs need
-    is_root: bool
+    is_root: bool  # its program may configure its network
     delays_syncs: bool
 
 
@@ -108,7 +108,7 @@ class MachineSettings(TypedDict):
     user: int
     group: int
     files: list[tuple[str, str]]  # each with the file that it replaces
-    empty: list[str]
+    empty: list[str]  # folders that are replaced by empty ones
     vm: VmSettings | None  # None: it is the machine of the clients
 
 
@@ -144,6 +144,6 @@ class FromMachine(TypedDict, total=False):
     id: int  # of the order that it answers
     error: str
     pid: int
-    executes: bool
+    executes: bool  # a thread is neither stopped nor held in a sync
     ended: tuple[int, int]  # a process and its exit code
     write: int  # number of a write for which syncs wait

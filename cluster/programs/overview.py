@@ -53,7 +53,7 @@ def read_overview(run_folder: Path) -> Overview:
 
 
 def overview_or_unknown(run_folder: Path | None) -> Overview:
-    """Return the same, for views that go on without the supervisor."""
+    """Return the programs and probes of a run; ``is_known`` is false without a supervisor."""
     try:
         return Overview() if run_folder is None else read_overview(run_folder)
     except SupervisorGone:

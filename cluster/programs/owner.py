@@ -21,6 +21,7 @@ class Owner:
 
     def __init__(self, supervisor: Supervisor) -> None:
         self._supervisor = supervisor
+        #: Monotonic instant before which all faults have been received.
         self._faults_sent_s = -math.inf
 
     async def follow(self, request: Request) -> None:

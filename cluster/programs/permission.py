@@ -63,7 +63,7 @@ def check_published(
 
 
 def command_lines(programs: Programs) -> Iterator[str]:
-    """Yield all that would run, safe for terminals; VMs with equal programs share their lines."""
+    """Yield the commands that would run, safe for terminals; equal programs share their lines."""
     owners: dict[tuple[str, ...], list[str]] = {}
     for spec in programs.vms:
         variables = [f"{name}={value}" for name, value in spec.environment]

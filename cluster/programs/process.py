@@ -27,13 +27,21 @@ from fusion.spec import Datacenter, PresentDatacenter
 #: Time for which a launch waits until its programs are ready.
 READY_WITHIN_S = 60.0
 
-_END_S, _LOOK_S = 10.0, 0.25
+#: Time between SIGTERM and SIGKILL.
+_GRACE_S = 10.0
+
+#: Interval at which ``watch`` checks that the process lives.
+_POLL_S = 0.25
 
 
 class SupervisorProcess:
-    """Child process that ends with its parent, because its standard input then closes.
+    """Starts the supervisor of real programs, and sends it the time, the VMs and the faults.
 
-    Call ``check_programs`` first. ``variables`` replace those of this process.
+    The supervisor's standard input is a pipe to which nothing is written. The kernel closes that
+    pipe when this process dies, even by SIGKILL. The supervisor then ends, and leaves no program
+    behind. Its standard output has one line: ``ready``, or the reason why it cannot start.
+
+    Call ``check_programs`` first. ``variables`` replace the environment of this process.
 
     Raises ``Refused`` if it cannot start.
     """
@@ -51,7 +59,8 @@ class SupervisorProcess:
         places.datacenter.write_text(to_text(datacenter), encoding="utf-8")
         command = python_command("cluster.programs.main", str(places.run_folder))
         with places.errors.open("wb") as errors, ExitStack() as held:
-            # The supervisor has no access to the network of this machine.
+            # The supervisor has a network namespace of its own. So published ports are opened here,
+            # and it inherits their sockets.
             ports = {held.enter_context(listen_at(it)).fileno(): it.target for it in published}
             self._process = subprocess.Popen(
                 [*command, *(f"{descriptor}={target}" for descriptor, target in ports.items())],
@@ -61,7 +70,7 @@ class SupervisorProcess:
                 stderr=errors,
                 text=True,
                 env=variables,
-                process_group=0,  # Ctrl-C is for the owner
+                process_group=0,  # Ctrl-C reaches only this process, which shuts down in order
             )
         self.pid = self._process.pid
         try:
@@ -108,37 +117,38 @@ class SupervisorProcess:
         return str(self.client.ask("wait-until-ready", timeout_s=READY_WITHIN_S))
 
     async def watch(self) -> None:
-        """Raise ``SupervisorGone`` once it has ended."""
+        """Wait until the supervisor has ended, and then raise ``SupervisorGone``."""
         while True:
             self.check()
-            await asyncio.sleep(_LOOK_S)
+            await asyncio.sleep(_POLL_S)
 
     def _send(self, message: FromOwner) -> None:
         with suppress(SupervisorGone):  # ``check`` reports that
             self._feed.send(message)
 
     def check(self) -> None:
-        """Raise ``SupervisorGone`` if it has ended."""
+        """Raise ``SupervisorGone`` if the supervisor has ended."""
         if (code := self._process.poll()) is not None:
             how = f"signal {-code}" if code < 0 else self._last_error() or f"exit code {code}"
             raise SupervisorGone(f"the program supervisor has ended ({how}), and all programs too")
 
     def close(self) -> None:
-        """End it, and return once all programs are gone."""
+        """End the supervisor, and return once all programs are gone."""
         self._end()
         self._feed.close()
 
     def _end(self) -> None:
         if self._process.stdout is None or self._process.stdout.closed:
-            return
+            return  # an earlier call has ended it
         self._process.terminate()
         try:
-            self._process.communicate(timeout=_END_S)
+            self._process.communicate(timeout=_GRACE_S)
         except subprocess.TimeoutExpired:
             self._process.kill()
             self._process.communicate()
 
     def _last_error(self) -> str:
+        """Return the last line of the supervisor's standard error."""
         with suppress(OSError):
             return self.places.errors.read_text(errors="replace").strip().rpartition("\n")[2]
         return ""

@@ -44,15 +44,16 @@ def explain_unready(guest: GuestRow, places: ProgramPlaces) -> str:
     return f"the program of {guest['vm']} is not ready: {', '.join(facts)}"
 
 
-def _rests(guest: Guest) -> bool:
+def _is_not_expected(guest: Guest) -> bool:
     """Return whether its VM is off, or was paused before the program began, as in a saved state."""
     state = guest.status.state
     return state is GuestState.OFF or (state is GuestState.PAUSED and guest.machine is None)
 
 
 def _is_decided(guest: Guest) -> bool:
+    """Return whether further waiting cannot change the result for ``guest``."""
     return not _has_failed(guest) or guest.program.is_hopeless
 
 
 def _has_failed(guest: Guest) -> bool:
-    return not (_rests(guest) or guest.program.is_ready or guest.program.is_done)
+    return not (_is_not_expected(guest) or guest.program.is_ready or guest.program.is_done)

@@ -182,7 +182,7 @@ class Supervisor:
             self.log_event("late", guest.name, text, delay_s=round(delay_s, 4))
 
     def note_network_delay(self, due_wall_s: float) -> None:
-        """Note the same for a change of the network."""
+        """Note that a change of the network, due at a monotonic instant, is made now."""
         delay_s = time.monotonic() - due_wall_s
         self.longest_delay_s = max(self.longest_delay_s, delay_s)
         if delay_s > LATE_S:

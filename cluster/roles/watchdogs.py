@@ -29,7 +29,7 @@ class WatchedPower(Protocol):
     def has_power(self, host: str, incarnation: int) -> bool: ...
 
     async def reset_expired(self, hosts: Mapping[str, int], cut: Callable[[str], None]) -> None:
-        """Reset those of these incarnations of ``hosts``, all of one process, that have power.
+        """Reset the ``hosts`` of one process that still have power in the given incarnations.
 
         ``cut`` is called with each that loses it. Raises ``FusionError`` if the process does not
         answer, and has other hosts.
@@ -41,11 +41,14 @@ class _Watchdog:
     """The watchdog of one incarnation. It has a ``timer`` while it is armed."""
 
     incarnation: int
+    #: The last count of votes that its host has sent, and the instant of its arrival.
     last: pb.FeedRequest
     last_s: float = 0.0
     had_vms_s: float | None = None  # the last count without the quorum, and with HA VMs
     timer: Timer | None = None
+    #: Instant at which ``timer`` resets the host.
     due_s: float = 0.0
+    #: Whether the reset has begun. No later count can prevent it.
     has_expired: bool = False
 
 
@@ -64,6 +67,7 @@ class Watchdogs(WatchdogsServicer):
         self._spawn = spawn
         self._renewal_s = datacenter.renewal_s
         self._quorums = {it.name: it.quorum for it in datacenter.clusters if it.quorum is not None}
+        #: Hosts that have a vote, by cluster.
         self._voters = {
             cluster: [
                 it.name for it in datacenter.hosts if it.cluster == cluster and not it.joining
@@ -71,6 +75,7 @@ class Watchdogs(WatchdogsServicer):
             for cluster in self._quorums
         }
         self._hosts = datacenter.hosts
+        #: Watchdog of the latest incarnation of each host that has sent a count.
         self._watchdogs: dict[str, _Watchdog] = {}
         self._resets: dict[str, tuple[_Watchdog, float]] = {}  # the last one, with its instant
 

@@ -106,7 +106,7 @@ def unary(
 def unary_with_context(
     handler: Callable[[Servicer, Request, Any], Awaitable[Reply]],
 ) -> Callable[[Servicer, Request, Any], Awaitable[Reply]]:
-    """Do the same as ``unary`` for a handler that needs the context of the call."""
+    """Turn each ``FusionError`` of ``handler`` into a gRPC status; pass it the call's context."""
 
     @wraps(handler)
     async def answer(servicer: Servicer, request: Request, context: Any) -> Reply:

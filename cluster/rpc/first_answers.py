@@ -23,7 +23,7 @@ SILENT = "services without an answer: "
 #: The time limit is ``_WAIT_S`` plus ``_INTERVALS`` heartbeat intervals.
 _WAIT_S, _INTERVALS = 10.0, 5
 
-_LOOK_S = 0.25
+_POLL_S = 0.25
 _NAMED = 5
 _ANSWERING = (pb.SERVICE_STATE_UP, pb.SERVICE_STATE_DEGRADED)
 
@@ -41,7 +41,7 @@ async def wait_for_services(network: Network, clock: Clock, datacenter: Datacent
         with suppress(grpc.aio.AioRpcError):
             found = await stub.ListServices(pb.ListServicesRequest(), timeout=left_s)
         if found.awaits_answers:
-            await clock.sleep(_LOOK_S)
+            await clock.sleep(_POLL_S)
     return silent_services(found)
 
 

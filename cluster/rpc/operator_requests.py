@@ -38,7 +38,7 @@ class SentOrder:
     at_other_site: bool = False
 
     def answered_after(self, lasted_s: float) -> SentOrder:
-        """Return it with its end, unless it goes on after its answer."""
+        """Return this order with its end, unless it goes on after its answer."""
         if self.task or self.request.outcome is OrderOutcome.UNDER_WAY:
             return self
         return replace(self, request=replace(self.request, ended_s=self.request.at_s + lasted_s))

@@ -28,7 +28,7 @@ def changes_to_message(part: HistoryPart) -> pb.ServiceChanges:
 
 
 def changes_from_message(message: pb.ServiceChanges) -> HistoryPart:
-    """Raises ``InvalidInput``."""
+    """Return the part of a history in ``message``. Raises ``InvalidInput``."""
     changes: dict[str, list[ServiceState]] = {}
     if not math.isfinite(message.now_s):
         raise InvalidInput(f"now_s: {message.now_s} is no instant")

@@ -13,6 +13,7 @@ from fusion.units import format_duration, parse_duration
 #: Boot time of a guest whose file names none.
 GUEST_BOOT_S = 10.0
 
+#: A datacenter with the emulator's own defaults.
 _OWN = Datacenter("own", (ClusterSpec("own"),), ())
 
 
@@ -28,14 +29,14 @@ def timers_of(datacenter: Datacenter) -> str:
 
 
 def timers_and_storage(datacenter: Datacenter) -> str:
-    """Return that sentence, followed by what is assumed or not modelled of the datastores."""
+    """Return the sentence on timers, and what is assumed or not modelled of the datastores."""
     second = datacenter.second_site
     arrays = (*datacenter.arrays, *(second.datacenter.arrays if second else ()))
     return "; ".join((timers_of(datacenter), *pool_notes(arrays)))
 
 
 def default_timers(platform: str, changed: Sequence[str] = ()) -> str:
-    """Return that sentence for a file that names no boot times, and has ``changed`` these keys."""
+    """Return the sentence on timers for a file without boot times that has ``changed`` keys."""
     hosts_s = _defaults(platform).get("hosts.boot", 0.0)
     return _sentence(platform, changed, [hosts_s], [GUEST_BOOT_S])
 

@@ -72,8 +72,11 @@ class FleetFrames:
 
     def __init__(self, domains: Domains, hosts: Sequence[HostSpec]) -> None:
         self._domains = domains
+        #: Hosts ``[H]`` that overcommit memory by their settings, and so always take part.
         self._always = np.array([host.overcommitted for host in hosts], dtype=np.bool_)
+        #: Physical memory ``[H]`` that each host has for VMs.
         self._built_bytes = np.array([max(host.vm_frames_bytes, 0) for host in hosts], np.int64)
+        #: Whether failovers can overcommit a host that otherwise does not.
         self._overfills = any(host.restart_ratio > 1 and not host.overcommitted for host in hosts)
         self._used = bool(some(self._always))
         #: Whether any host overcommits memory, or can after failovers.
@@ -130,8 +133,8 @@ class FleetFrames:
             > memory.STARTS[memory.Mechanism.BALLOONING] * self._frames
         )
         fills = guests.works & (there.written + there.ballooned < guests.filled)
-        restless = sums(guests.host, fills + self._use.slowdown.wanted_s, hosts) > 0
-        return some(lacking & (self._always[self._host_row] | may_swap | restless))
+        changing = sums(guests.host, fills + self._use.slowdown.wanted_s, hosts) > 0
+        return some(lacking & (self._always[self._host_row] | may_swap | changing))
 
     def use(self) -> MemoryUse | None:
         """Return the places of pages now; None without overcommitted hosts."""

@@ -113,7 +113,7 @@ class Room:
             )
 
     def _holding(self, rows: Ints) -> Ints:
-        """Return those of ``rows`` whose VMs hold resources of their hosts."""
+        """Return the ``rows`` whose VMs hold resources of their hosts."""
         return rows[HOLDS[self._vms.state[rows]]]
 
     def _on_their_way(self, host_row: int, but: int) -> list[VmSpec]:

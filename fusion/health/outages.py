@@ -14,7 +14,7 @@ from fusion.chaos.faults.kinds import FaultKind, FaultSort
 BEFORE_S = 2.5
 #: A loss can begin this long after the end of a fault, for example when a lease ends.
 AFTER_S = 10.0
-#: The same for faults without a duration: a host detects a hung guest after 30 s.
+#: ``AFTER_S`` for faults without a duration: a host detects a hung guest after 30 s.
 AFTER_INSTANT_S = 35.0
 
 #: Faults that can cut users off by themselves. Others slow something down.

@@ -84,7 +84,7 @@ def _alone_s(transfer: Transfer) -> float:
 
 
 class _Running:
-    """Transfer in one piece of its course."""
+    """A transfer under way. It advances piece by piece, such as by rounds of pre-copy."""
 
     def __init__(self, transfer: Transfer) -> None:
         self.transfer = transfer
@@ -92,7 +92,9 @@ class _Running:
         #: Its path if nothing else runs.
         self.path = path_of(transfer.settings, link_bytes_s, transfer.source.cores)
         self.bottleneck: Bottleneck | None = None
+        #: None until the transfer has ended.
         self.result: Forecast | None = None
+        #: Generator that yields each piece, and is sent the duration and the path that it had.
         self._course = _course(transfer)
         self._begin(next(self._course))
 
@@ -117,7 +119,9 @@ class _Running:
 
     def _begin(self, piece: Piece) -> None:
         self.piece = piece
-        self._left_share, self._lasted_s, self._offered_bytes = 1.0, 0.0, 0.0
+        self._left_share = 1.0  # of this piece
+        self._lasted_s = 0.0  # since this piece began
+        self._offered_bytes = 0.0  # that its path could have carried in that time
 
 
 def _course(transfer: Transfer) -> Course:
@@ -138,7 +142,7 @@ def _has_slots(transfer: Transfer, running: Sequence[Transfer]) -> bool:
 
 
 def _run_until_one_ends(running: Sequence[_Running]) -> float:
-    """Return the time that it takes."""
+    """Advance all transfers until one of them ends, and return the time that has passed."""
     lasted_s = 0.0
     while not any(each.result for each in running):
         paths = {each: each.path for each in running}
@@ -180,6 +184,7 @@ def _shared_paths(sending: Sequence[_Running]) -> dict[_Running, Path]:
 
 
 def _bottleneck(transfer: Transfer, running: Sequence[_Running]) -> Bottleneck:
+    """Return the slowest stage of the first round, with equal shares for all ``running``."""
     settings, source, destination = transfer.settings, transfer.source, transfer.destination
     leaving = sum(it.transfer.source == source for it in running)
     arriving = sum(it.transfer.destination == destination for it in running)

@@ -12,6 +12,7 @@ from fusion.spec import HostSpec, Nic
 #: Work of Dom0 for pages on a card of VMs: each buffer is handed over once, without a switch.
 SENDING = Work(buffers=1, copies=1)
 
+#: Processor time of that work for each byte.
 _SENDING_S = 1 / (float(packets_per_s(SENDING, CoreSpeed())) * PACKET_BYTES * WIRE_EFFICIENCY)
 
 

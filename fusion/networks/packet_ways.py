@@ -54,8 +54,8 @@ def trace_packet(
 def connect_others(
     network: Network, ports: Iterable[Port], source: Port, target: Port | None, sender: str
 ) -> None:
-    """Add those of ``ports`` on which the way of a packet depends: all of a VLAN for a broadcast,
-    those that receive copies, and the one whose address the packet has as that of its ``sender``.
+    """Add the ``ports`` on which the way of a packet depends: all of a VLAN for a broadcast, those
+    that receive copies, and the one whose address the packet has as that of its ``sender``.
     """
     names: set[str] = set()
     addresses, vlans = {sender}, set[int | None]()

@@ -246,7 +246,7 @@ def distrust(node_state: NodeState) -> NodeState:
 # --- resume of a datacenter
 
 
-def choose_heir(present: Term, node_states: Mapping[str, NodeState]) -> str:
+def choose_successor(present: Term, node_states: Mapping[str, NodeState]) -> str:
     """Return the node whose store a pair continues with, after both nodes have ended.
 
     That is the holder of the last term, unless it has lost its store: then it is joining. The
@@ -263,12 +263,14 @@ def choose_heir(present: Term, node_states: Mapping[str, NodeState]) -> str:
 
 
 def resume(
-    present: Term, node_states: Mapping[str, NodeState], heir: str
+    present: Term, node_states: Mapping[str, NodeState], successor: str
 ) -> tuple[Term, dict[str, NodeState]]:
-    """Return the record and the states with which ``heir`` is alone, and the other node joins.
+    """Return the record and the states with which ``successor`` is alone, and the other node joins.
 
     Only the launcher may decide so, while no node runs. Each node would distrust its store.
     """
     number = max(present.number, *(each.term for each in node_states.values())) + 1
     after = {node: NodeState(term=number) for node in node_states}
-    return Term(number, heir, alone=True), after | {heir: NodeState(PairRole.ALONE, number)}
+    return Term(number, successor, alone=True), after | {
+        successor: NodeState(PairRole.ALONE, number)
+    }

@@ -36,7 +36,9 @@ class DiskRoom:
         # The last place has no room, and stands for a datastore that is missing or closed.
         self._place_of = {each.name: place for place, each in enumerate(stores)}
         free = [*(each.capacity_bytes - each.other_bytes for each in stores), 0]
+        #: Free bytes of each datastore, by whether thin volumes count as filled.
         self._free = {filled: np.array(free, dtype=np.float64) for filled in (True, False)}
+        #: For a datastore as volumes name it, its index in those arrays on each host.
         self._places: dict[str, Ints] = {}
 
     def take(self, vm: VmSpec) -> None:

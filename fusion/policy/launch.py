@@ -234,7 +234,7 @@ def _placed_together(
     now: HostsSnapshot,
     policy: PlacementPolicy,
 ) -> dict[int, Decision]:
-    """Return the same for the VMs of ``unit`` among ``requests``, which share a host.
+    """Return decisions for the VMs of ``unit`` among ``requests``, which share a host.
 
     It is one of their initial hosts only if that has room for all of them.
     """

@@ -69,7 +69,7 @@ class HostFacts:
     local_free: Mapping[str, int | None] = field(default_factory=dict)
 
     def with_space(self, taken: Mapping[str, int], times: int = 1) -> HostFacts:
-        """Return it with less space on its local datastores; ``times=-1`` gives that back."""
+        """Return this host with less free local space; ``times=-1`` gives the space back."""
         left = {
             name: None if free is None else free - times * taken.get(name, 0)
             for name, free in self.local_free.items()
@@ -81,7 +81,7 @@ class HostFacts:
         return local_space(moved_to(vm, self.spec.name, self.local_free), cluster, filled=True)
 
     def with_vm(self, vm: VmSpec, demand_mhz: float, times: int = 1) -> HostFacts:
-        """Return it with the commitments for another VM; ``times=-1`` removes these."""
+        """Return this host with the commitments for another VM; ``times=-1`` removes these."""
         return replace(
             self,
             memory_committed_bytes=self.memory_committed_bytes + times * vm.memory_bytes,

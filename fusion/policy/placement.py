@@ -131,9 +131,7 @@ class FilterAndWeigh:
     def place_all(
         self, requests: Sequence[PlacementRequest], hosts: HostsSnapshot
     ) -> list[Decision]:
-        """Return the same decisions as ``place`` for one request after the other, and commit them
-        to ``hosts``.
-        """
+        """Place ``requests`` in turn as ``place`` would, and commit each to ``hosts``."""
         decisions: list[Decision] = []
         while len(decisions) < len(requests):
             left = requests[len(decisions) : len(decisions) + ALIKE_AT_ONCE]

@@ -46,18 +46,22 @@ class Resident:
 class ExpectedTurn:
     """Figures of one host. VMs that are ``stuck`` there have their reasons, by name."""
 
+    #: Time for waking the host from standby, and for new standbys of protected VMs.
     wait_s: float = 0.0
     evacuation_s: float = 0.0
     return_s: float = 0.0
     migrations: int = 0
     longest_pause_s: float = 0.0
+    #: Highest share by which a guest is slowed down.
     throttle_share: float = 0.0
+    #: Time in which a protected VM has no standby.
     unprotected_s: float = 0.0
     #: Whether the cluster has room for a failure while the host is away, and once it is back.
     has_room_without: bool = True
     has_room_after: bool = True
     gave_up: int = 0  # migrations that are repeated singly
     stuck: dict[str, str] = field(default_factory=dict)
+    #: Number of migrations that each stage limits.
     bottlenecks: Counter[Bottleneck] = field(default_factory=Counter)
 
 
@@ -80,7 +84,10 @@ class RollForecast:
         self._cluster, self._vms, self._tenancy, self._policy = cluster, vms, tenancy, policy
         self._hosts = list(hosts)
         self._rows = {host.spec.name: row for row, host in enumerate(hosts)}
-        self._ends = {it.spec.name: Endpoint.of(it.spec, has_switch=has_switch) for it in hosts}
+        self._endpoints = {
+            it.spec.name: Endpoint.of(it.spec, has_switch=has_switch) for it in hosts
+        }
+        #: Host of each VM before the first turn.
         self._homes = {vm: vm.host for vm in vms}
         for vm in vms:
             self._count(vm, 1)
@@ -211,7 +218,7 @@ class RollForecast:
         return copies
 
     def _transfer(self, vm: Resident, to: str, settings: MigrationSettings) -> Transfer:
-        return Transfer(vm.guest, settings, self._ends[vm.host], self._ends[to])
+        return Transfer(vm.guest, settings, self._endpoints[vm.host], self._endpoints[to])
 
     def _wake(self, row: int) -> float:
         """Switch a host on if it is on standby; return the time that this takes."""
@@ -238,6 +245,7 @@ class RollForecast:
         self._hosts[row] = self._hosts[row].with_space(space, times)
 
     def _count(self, vm: Resident, times: int) -> None:
+        """Add ``vm`` and its standby to the load of their hosts; ``times=-1`` removes them."""
         for name, demand_mhz in ((vm.host, vm.demand_mhz), (vm.standby, 0.0)):
             if name:
                 row = self._rows[name]

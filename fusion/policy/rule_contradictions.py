@@ -196,7 +196,7 @@ def _crowded(
     groups: _Groups,
     members: Members,
 ) -> Iterator[Contradiction]:
-    """Yield that VMs which ``rule`` keeps apart by name have too few hosts, or racks."""
+    """Yield a contradiction if VMs that ``rule`` keeps apart by name lack hosts, or racks."""
     vms = [vm for vm in dict.fromkeys(rule.vms) if not is_pattern(vm)]
     place_of = members.racks if rule.spreads else {host: host for host in members.hosts}
     places = frozenset(place_of.values())

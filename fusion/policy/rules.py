@@ -70,7 +70,7 @@ class Tenancy:
         return replace(self, count=self.count.copy(), elsewhere=self.elsewhere.copy())
 
     def read_only(self) -> Tenancy:
-        """Return the same table with read-only views of the numbers, which show later changes."""
+        """Return this table with read-only views of the numbers, which show later changes."""
         count, elsewhere = self.count.view(), self.elsewhere.view()
         count.flags.writeable = elsewhere.flags.writeable = False
         return replace(self, count=count, elsewhere=elsewhere)
@@ -126,7 +126,7 @@ class Tenancy:
         return number
 
     def broken(self, rules: Sequence[int], row: int, own: int = NOWHERE) -> list[Rule]:
-        """Return those of ``rules`` that a VM breaks on the host ``row``, "must" rules first."""
+        """Return the ``rules`` that a VM breaks on the host ``row``, "must" rules first."""
         broken = [self.rules[rule] for rule in rules if self._broken(rule, own)[row]]
         return sorted(broken, key=lambda rule: not rule.strength.strict)
 
@@ -229,7 +229,7 @@ class RuleIndex:
         return self.of_vms(cluster, [name]).get(name, ())
 
     def of_vms(self, cluster: str, names: Sequence[str]) -> dict[str, tuple[int, ...]]:
-        """Return the same by VM, for those of ``names`` that have rules."""
+        """Return the places of the rules of each VM in ``names`` that has any."""
         found = {
             name: self._by_name[cluster, name] for name in names if (cluster, name) in self._by_name
         }

@@ -131,8 +131,8 @@ _EXAMINED = 32
 
 
 def companions(requests: Iterable[PlacementRequest], rules: Sequence[Rule]) -> Companions:
-    """Return those of ``requests`` that each of ``rules`` keeps together, directly or because they
-    share VMs with each other.
+    """Return the ``requests`` that each of ``rules`` keeps together, directly or because they share
+    VMs with each other.
     """
     group = list(range(len(rules)))  # another rule of the same group, or the rule itself
 
@@ -327,7 +327,7 @@ def fitting(request: PlacementRequest, hosts: HostsSnapshot) -> Mask:
 def _with_companions(
     request: PlacementRequest, hosts: HostsSnapshot, tenancy: Tenancy, fits: Mask
 ) -> Mask:
-    """Return those hosts that can also take the VMs that have to follow; if there are none, all
+    """Return the hosts that can also take the VMs that have to follow; if there are none, all
     that ``fits`` has.
     """
     awaited = next(
@@ -356,7 +356,7 @@ def possible(request: PlacementRequest, hosts: HostsSnapshot) -> Mask:
 
 
 def roomy(request: PlacementRequest, hosts: HostsSnapshot, fits: Mask) -> Mask:
-    """Return those hosts ``[H]`` of ``fits`` that have room for the VM."""
+    """Return the hosts ``[H]`` of ``fits`` that have room for the VM."""
     for amount in AMOUNTS:
         need = amount.need(request)
         if need and (left := amount.left(hosts)) is not None:

@@ -82,7 +82,7 @@ def programs_on(
 
 
 def with_programs(datacenter: Datacenter, vms: Sequence[RunningVm] | None) -> tuple[str, ...]:
-    """Return those of ``vms`` that may run a program; of all VMs, if ``vms`` are unknown."""
+    """Return the ``vms`` that may run a program; of all VMs, if ``vms`` are unknown."""
     programs, planned = datacenter.programs, dict.fromkeys(vm.spec.name for vm in datacenter.vms)
     if programs is None:
         return ()

@@ -50,7 +50,7 @@ class HeartbeatRegion:
         return list(map(StorageHeartbeat._make, self._last.values()))
 
     def columns(self) -> tuple[tuple[Any, ...], ...]:
-        """Return the same as one column for each field."""
+        """Return the heartbeats as one column for each field."""
         return tuple(zip(*self._last.values(), strict=True)) or ((),) * len(
             StorageHeartbeat._fields
         )

@@ -51,10 +51,10 @@ class Condition(StrEnum):
     """Availability of a volume, from the best to the worst. A datastore has that of its worst."""
 
     HEALTHY = "healthy"
-    DEGRADED = "degraded"
-    STALLED = "stalled"
-    BLOCKED = "blocked"
-    LOST = "lost"
+    DEGRADED = "degraded"  # served, although a holder is missing
+    STALLED = "stalled"  # I/O waits for a fixed time, as after a host has fallen silent
+    BLOCKED = "blocked"  # I/O waits for a quorum, or for enough current copies
+    LOST = "lost"  # no current copy is left, for good
 
     @property
     def served(self) -> bool:
@@ -73,8 +73,8 @@ class Departure(StrEnum):
     """Way in which a host has left its pool."""
 
     NONE = "none"  # it answers
-    SILENT = "silent"
-    ANNOUNCED = "announced"
+    SILENT = "silent"  # its renewals have stopped, which stalls the pool
+    ANNOUNCED = "announced"  # the VRM has taken it out, without a stall
     LATE = "late"  # it has not answered since the launch
 
 
@@ -91,8 +91,8 @@ class Absence:
     host: str
     departure: Departure = Departure.NONE
     disks: Disks = Disks.INTACT
-    stall_until_s: float = 0.0
-    rebuild_from_s: float = 0.0
+    stall_until_s: float = 0.0  # volumes with a copy on it wait until then
+    rebuild_from_s: float = 0.0  # earliest beginning of its rebuild
     progress: float = 0.0  # share of its data that is rebuilt
     out: bool = False  # its data is rebuilt on other hosts
     removed: bool = False  # from the pool, for good
@@ -120,7 +120,7 @@ class PoolState:
     paused: bool = False  # its role follows neither hosts nor time; only in forecasts
 
     def moved_to(self, at_s: float) -> PoolState:
-        """Return it at another instant, with the same times left."""
+        """Return this state at another instant, with the same times left."""
 
         def moved(instant_s: float) -> float:
             return at_s + max(0.0, instant_s - self.at_s)
@@ -135,7 +135,7 @@ class PoolState:
         return replace(self, at_s=at_s, absences=tuple(absences), copies=tuple(copies))
 
     def for_launch(self, keys: Mapping[str, str]) -> PoolState:
-        """Return it at instant 0, with other ``keys`` for its volumes, and without the rest."""
+        """Return this state at instant 0, with only the volumes in ``keys``, renamed by it."""
         copies = (
             replace(each, volumes=tuple(keys[key] for key in each.volumes if key in keys))
             for each in self.copies
@@ -154,9 +154,9 @@ class PoolSpec:
     minimum: int = 1  # of copies with which a volume is served
     racks: tuple[str, ...] = ()  # of each host, if copies are kept in different racks
     monitors: tuple[str, ...] = ()  # of a striped pool; a majority of them is its quorum
-    stall_s: float = 0.0
-    rebuild_after_s: float = 0.0
-    rebuild_rate: float = REBUILD_RATE
+    stall_s: float = 0.0  # for which I/O waits after a host has fallen silent
+    rebuild_after_s: float = 0.0  # for which a host may be absent before its rebuild
+    rebuild_rate: float = REBUILD_RATE  # bytes a second that each host adds
     state: PoolState = PoolState()  # at the launch; only exports have one
 
     @property

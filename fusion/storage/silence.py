@@ -22,6 +22,7 @@ class Silence:
     def __init__(self, hosts: Iterable[str], renewal_s: float, now_s: float) -> None:
         self._limit_s = silent_after_s(renewal_s)
         self._heard_s = dict.fromkeys(hosts, now_s)  # the oldest first
+        #: Hosts without any renewal so far. They leave as late ones, which stalls nothing.
         self._never_heard = set(self._heard_s)
 
     def is_heard(self, host: str) -> bool:
@@ -45,7 +46,7 @@ class Silence:
         return next(iter(self._heard_s.values()), math.inf) + self._limit_s
 
     def take_next(self) -> dict[Departure, list[str]]:
-        """Remove and return the hosts that fall silent at that instant."""
+        """Remove and return the hosts that fall silent at ``next_s``."""
         first_s, found = next(iter(self._heard_s.values())), dict[Departure, list[str]]()
         for host in [host for host, at_s in self._heard_s.items() if at_s == first_s]:
             del self._heard_s[host]

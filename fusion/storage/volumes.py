@@ -146,7 +146,7 @@ class Volumes:
         return [found[index] for index in sorted(found)]
 
     def attached_to(self, vm_number: int) -> dict[int, Volume]:
-        """Return the same with its shared volumes, by index."""
+        """Return the volumes that a VM has here by index, including shared ones."""
         return self._of_vm.get(vm_number, {}) | self.shares.get(vm_number, {})
 
     def first_datastore(self, vm_number: int) -> str:

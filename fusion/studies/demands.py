@@ -42,7 +42,7 @@ def demands(estate: Estate, until_s: float, loads_s: float = 0.0) -> dict[str, F
 
 
 def demand_of(estate: Estate, vms: Ints, until_s: float, loads_s: float = 0.0) -> Floats:
-    """Return the same for the rows ``vms`` alone, as ``[N, T]``."""
+    """Return the mean demand ``[N, T]`` of the rows ``vms`` in each period until ``until_s``."""
     count = periods(until_s, max(loads_s, estate.load.length_s))
     found = np.zeros((len(vms), count))
     length_s = min(until_s / count, PERIOD_S)

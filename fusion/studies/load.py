@@ -280,7 +280,7 @@ class Load:
         return self._expected * self.full_mhz
 
     def on(self, full_mhz: Floats) -> Load:
-        """Return the same loads of VMs with other processors."""
+        """Return a copy for VMs with the processors ``full_mhz``."""
         load = Load(full_mhz, self.parts)
         load._expected = self._expected
         return load

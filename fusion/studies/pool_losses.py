@@ -106,9 +106,11 @@ class _Trials:
     def __init__(self, name: str, pool: Pool, vm_of: Mapping[str, str]) -> None:
         self._name, self._pool, self._state = name, pool, pool.state()
         self.is_local = pool.spec.kind is PoolKind.LOCAL
+        #: Running VMs that use each entry of ``PoolState.copies``.
         self._vms = [
             [vm_of[key] for key in each.volumes if key in vm_of] for each in self._state.copies
         ]
+        #: Indexes of the entries of which each host is a holder.
         self._held: dict[str, list[int]] = {host: [] for host in pool.spec.hosts}
         for place, each in enumerate(self._state.copies):
             for host in each.holders:

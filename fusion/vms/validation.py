@@ -83,7 +83,7 @@ def _check_plausible(*amounts: tuple[str, Plausible, float]) -> None:
 
 
 def _possible_hosts(spec: VmSpec, hosts: Sequence[HostSpec]) -> Sequence[HostSpec]:
-    """Return those of ``hosts`` that the VM's pin, disks, GPU and networks allow.
+    """Return the ``hosts`` that the VM's pin, disks, GPU and networks allow.
 
     Raises ``InvalidInput`` where there is none.
     """

@@ -248,10 +248,10 @@ class VrmPair(Model):
             "resume",
         ),
         "resume-holder": Rule(
-            "that node is the holder of the last term", PURE + "choose_heir", "resume"
+            "that node is the holder of the last term", PURE + "choose_successor", "resume"
         ),
         "resume-with-store": Rule(
-            "unless the holder has lost its store", PURE + "choose_heir", "resume-machine"
+            "unless the holder has lost its store", PURE + "choose_successor", "resume-machine"
         ),
     }
 
@@ -685,16 +685,16 @@ class VrmPair(Model):
             name: rules.restart(node.node_state, 0.0, 0.0, has_store=bool(node.log))
             for name, node in zip(NAMES, s.nodes, strict=True)
         }
-        heir = rules.choose_heir(present, stored)
+        successor = rules.choose_successor(present, stored)
         if not self.has["resume-holder"]:
-            heir = NAMES[0]
+            successor = NAMES[0]
         if not self.has["resume-with-store"]:
-            heir = present.holder or heir
-        term, after = rules.resume(present, stored, heir)
+            successor = present.holder or successor
+        term, after = rules.resume(present, stored, successor)
         terms = (*s.terms, *[term] * (term.number - present.number))
         x, y = (
             self.begun(node._replace(node_state=after[name]), index)
-            if name == heir
+            if name == successor
             else Node(True, "", after[name])
             for index, (name, node) in enumerate(zip(NAMES, s.nodes, strict=True))
         )

@@ -108,7 +108,7 @@ class Cluster(ClusterFields, Handle):
         return Records(Host(self._driver, host_row(each)) for each in found)
 
     def details(self) -> ClusterDetails:
-        """Return it with its settings and the names of its hosts."""
+        """Return the cluster with its settings and the names of its hosts."""
         found = self._driver.read(lambda it: cluster_with_hosts(it, self._key))
         return ClusterDetails(cluster_details(*found))
 

@@ -61,7 +61,7 @@ class Datastore(Orderable):
     kind: str
     #: Hosts on whose disks it was at the launch.
     hosts: list[str]
-    #: That of its worst volume: ``healthy``, ``degraded``, ``stalled``, ``blocked`` or ``lost``.
+    #: By its worst volume: ``healthy``, ``degraded``, ``stalled``, ``blocked`` or ``lost``.
     #: ``None`` unless it is reachable.
     condition: str | None
     #: Hosts whose copies it lacks.

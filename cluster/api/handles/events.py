@@ -77,7 +77,7 @@ class Events(Driven):
         return self._read(last=values.whole(count, "count", 0, MOST_32))
 
     def matching(self, pattern: str) -> Records[Event]:
-        """Return those whose kinds match a pattern such as ``host.*``."""
+        """Return the events whose kinds match a pattern such as ``host.*``."""
         values.text(pattern, "pattern")
         return Records(each for each in self if fnmatchcase(each.kind, pattern))
 

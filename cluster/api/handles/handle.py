@@ -119,7 +119,7 @@ class Collection(Driven, Generic[H]):
         return any(each == wanted for each in self)
 
     def matching(self, pattern: str) -> Records[H]:
-        """Return those whose names match a pattern such as ``web-*``."""
+        """Return the parts whose names match a pattern such as ``web-*``."""
         values.text(pattern, "pattern")
         return Records(each for each in self if fnmatchcase(each.name, pattern))
 

@@ -147,7 +147,7 @@ class Host(HostFields, Handle):
         return host_row(only(await connection.hosts([self._key]), "host", self._name))
 
     def details(self) -> HostDetails:
-        """Return it with its hardware and its VMs."""
+        """Return the host with its hardware and its VMs."""
         found = self._driver.do(lambda it: operations.host_with_vms(it, self._key))
         return HostDetails(host_details(*found))
 
@@ -248,7 +248,7 @@ class Host(HostFields, Handle):
         )
 
     def exit_maintenance(self, *, bring_back: bool = False, wait: bool = True) -> Task:
-        """Return it to service; with ``bring_back``, also the VMs that were moved away for it."""
+        """Put the host back in service; with ``bring_back``, its evacuated VMs return."""
         return submitted(
             self._driver,
             lambda it: operations.exit_maintenance(it, self._key, bring_back=bring_back),

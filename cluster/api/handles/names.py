@@ -26,7 +26,7 @@ def name_in(driver: Driver, given: object, kind: type[Handle], place: str) -> st
 
 
 def optional_name(driver: Driver, given: object, kind: type[Handle], place: str) -> str:
-    """Return the same as ``name_in``, and an empty text for None."""
+    """Return a name or the identity of a handle, like ``name_in``; an empty text for None."""
     return "" if given is None else name_in(driver, given, kind, place)
 
 

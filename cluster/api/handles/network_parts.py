@@ -181,7 +181,7 @@ class PortGroup(Handle):
     arp_suppression_kbps: int | None
     ip_suppression_kbps: int | None
     ports: int
-    #: Those of VMs that are on.
+    #: Number of its ports whose VMs are on.
     ports_on: int
     sent_bps: float | None
     received_bps: float | None

@@ -101,7 +101,7 @@ class Net(Driven):
         return int(self._row()["revision"])
 
     def to_dict(self) -> dict[str, Json]:
-        """Return it as ``fusion net list --json`` prints it."""
+        """Return the network as ``fusion net list --json`` prints it."""
         return self._row()
 
     def trace(

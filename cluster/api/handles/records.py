@@ -34,10 +34,11 @@ class Fields:
         raise NotImplementedError
 
     def to_dict(self) -> dict[str, Json]:
-        """Return it as its command prints it with ``--json``."""
+        """Return the object as its command prints it with ``--json``."""
         return copy.deepcopy(self._row())
 
     def _field(self, name: str) -> object:
+        # A few rows have keys only where they apply. A test compares all rows with their classes.
         return _converted(self._row().get(name), fields_of(type(self))[name])
 
     if not TYPE_CHECKING:  # otherwise a type checker would accept every name

@@ -114,7 +114,7 @@ class ClientFields(Fields):
     guest_cluster: str | None
     #: Acknowledged entries that its VM no longer has; only ``Clients.verify`` counts them.
     lost: int | None
-    #: Those of them that were acknowledged as written to disk.
+    #: Lost entries that were acknowledged as written to disk.
     lost_durable: int | None
     #: Entries that an operator has given up.
     rolled_back: int | None

@@ -62,7 +62,7 @@ class LibvirtServer(Record):
 
     #: Connection URIs by host.
     uris: dict[str, str]
-    #: Those of their TCP ports, if they have any.
+    #: Connection URIs over TCP by host, if hosts have such ports.
     tcp_uris: dict[str, str]
 
 

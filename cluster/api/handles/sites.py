@@ -104,7 +104,7 @@ class SiteGroup(SiteGroupFields, Handle):
     @overload
     def fail_back(self, *, force: bool = False, wait: Literal[False]) -> Task: ...
     def fail_back(self, *, force: bool = False, wait: bool = True) -> Recovery | Task:
-        """Return it to the site at which it was protected; changes that only that has are lost."""
+        """Move the group back to its original site; changes that exist only there are lost."""
         return self._recover(
             lambda sites: site_recovery.fail_back(sites, self._key, force=force), wait
         )

@@ -36,7 +36,7 @@ class VmHandle(Orderable, VmFields):
         return vm_details(await self._find(connection))
 
     def to_dict(self) -> dict[str, Json]:
-        """Return it as ``fusion vm list --json`` has it; ``show()`` has its configuration too."""
+        """Return the VM as ``fusion vm list --json`` has it; ``show()`` adds its settings."""
         return operations.vm_row(self._driver.read(self._find))
 
     def show(self) -> VmDetails:

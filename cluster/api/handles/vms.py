@@ -173,7 +173,7 @@ class Vms(Collection[Vm]):
     def where(
         self, *, cluster: Cluster | str | None = None, host: Host | str | None = None
     ) -> Records[Vm]:
-        """Return those that are now in a cluster, or on a host."""
+        """Return the VMs that are now in a cluster, or on a host."""
         within = optional_name(self._driver, cluster, Cluster, "cluster")
         on = optional_name(self._driver, host, Host, "host")
         found = self._driver.read(lambda it: it.vms(cluster=within, host=on))

@@ -193,7 +193,7 @@ class Volumes(Collection[Volume]):
         return volume_row(await operations.find_volume(connection, name))
 
     def where(self, *, vm: Vm | str) -> Records[Volume]:
-        """Return those that a VM has now."""
+        """Return the volumes that a VM has now."""
         wanted = name_in(self._driver, vm, Vm, "vm")
         found = self._driver.read(lambda it: operations.list_volumes(it, wanted))
         return Records(Volume(self._driver, volume_row(volume)) for volume in found)

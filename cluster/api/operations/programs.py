@@ -38,7 +38,7 @@ def read_programs(deployment: Deployment) -> Overview:
 
 
 def programs_or_unknown(connection: Connection) -> Overview:
-    """Return the same for views of the VRM, which a silent supervisor must not spoil."""
+    """Return all programs and probes, or an unknown overview if the supervisor is silent."""
     return overview.overview_or_unknown(connection.deployment.programs_folder)
 
 

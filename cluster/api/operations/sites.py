@@ -1,4 +1,8 @@
-"""Two sites, of which one may be dead: their state and their pairing."""
+"""State and pairing of the two sites of disaster recovery.
+
+Operators need these operations most when one site is lost. So each site is asked separately, and
+the answer of one is enough.
+"""
 
 from __future__ import annotations
 
@@ -26,20 +30,22 @@ _ADDRESS = re.compile(r"[\w.-]+:(\d{1,5})")
 
 @dataclass(frozen=True, slots=True)
 class Sites:
-    """Datacenters that have answered, and the errors of the ``silent`` ones, by name."""
+    """Result of asking all sites for their state."""
 
     answers: Sequence[pb.SitesStatus]
+    #: Error of each site that has not answered, by its name.
     silent: dict[str, FusionError]
 
     @property
     def paired(self) -> list[pb.SitesStatus]:
+        """The answering sites that are paired with another one."""
         return [site for site in self.answers if site.other]
 
     def named(self, name: str) -> pb.SitesStatus | None:
         return next((site for site in self.answers if site.site == name), None)
 
     def groups(self) -> Iterator[list[GroupAt]]:
-        """Yield each group at those of its sites that have answered."""
+        """Yield each protection group, as each of its answering sites reports it."""
         return groups_of(self.answers)
 
     def group(self, name: str) -> list[GroupAt]:
@@ -59,6 +65,7 @@ class Sites:
 
     @property
     def silence(self) -> str:
+        """A clause that names the sites without an answer."""
         return f"{' and '.join(self.silent)} {'do' if len(self.silent) > 1 else 'does'} not answer"
 
 
@@ -69,14 +76,17 @@ async def sites_call(directory: SiteDirectory, site: str, method: str, request: 
 
 
 async def site_status(directory: SiteDirectory, site: str, *, ask: bool = False) -> pb.SitesStatus:
-    """Return the state of one site; with ``ask``, it calls the other one first."""
+    """Return the state of one site. With ``ask``, its VRM first calls the other site."""
     request = pb.GetSitesRequest(ask=ask)
     status: pb.SitesStatus = await sites_call(directory, site, "GetSites", request)
     return status
 
 
 async def ask_sites(directory: SiteDirectory, *, of_each_other: bool = False) -> Sites:
-    """Ask all sites of ``directory``. Raises the error of the first if none answers."""
+    """Ask all sites of ``directory``. Raises the error of the first if none answers.
+
+    With ``of_each_other``, each VRM first calls its peer, so that its view of the peer is fresh.
+    """
     answers, silent = list[pb.SitesStatus](), dict[str, FusionError]()
     for name in directory.names():
         try:
@@ -85,7 +95,8 @@ async def ask_sites(directory: SiteDirectory, *, of_each_other: bool = False) ->
             silent[name] = failure
     if not answers:
         raise next(iter(silent.values()))
-    # A VRM counts the other one as silent only after some heartbeats.
+    # A VRM misses its peer only after some heartbeats, but this call has just tried the peer. A
+    # peer with an address is outside the directory, so there the view of the VRM stands.
     living = {site.site for site in answers}
     for site in answers:
         site.answers &= bool(site.address) or site.other in living
@@ -100,7 +111,10 @@ async def pair(
     address: str = "",
     bandwidth: float | str = "1Gbit/s",
 ) -> Row:
-    """Make two datacenters each other's site; with an ``address``, only the first is changed."""
+    """Pair two datacenters for disaster recovery, and return the row of the first.
+
+    With an ``address``, the second runs elsewhere, and has to be paired by a command there.
+    """
     if first == second:
         raise InvalidInput(f"{first} cannot be paired with itself; name two datacenters")
     bandwidth_bps = values.parsed(parse_rate, bandwidth, "--bandwidth")
@@ -143,7 +157,7 @@ async def unpair(directory: SiteDirectory, named: str | None = None) -> list[str
     ours = [site for site in paired if {site.site, site.other} == {chosen.site, chosen.other}]
     if named is None and len(ours) < len(paired):
         raise Refused("there are several pairs of sites; choose one with --datacenter NAME")
-    # A site with groups refuses, before the other one has changed anything.
+    # A site that still has groups refuses. It is asked first, so that a refusal changes nothing.
     for site in sorted(ours, key=lambda site: not site.groups):
         await sites_call(directory, site.site, "UnpairSite", pb.UnpairSiteRequest())
         directory.record_pair(site.site, "")

@@ -41,7 +41,7 @@ class BoxFiles:
         self._due_s = began_s + max(_INTERVAL_S, _PAUSES * (time.monotonic() - began_s))
 
     def _journals(self) -> dict[str, bytes]:
-        """Return those of the processes of hosts, dead or alive, by the names of their files."""
+        """Return the journals of all processes of hosts, dead or alive, by file name."""
         supply, found = self._site.supply, dict[str, bytes]()
         for chassis, host in {supply.chassis(it).name: it for it in supply.powered}.items():
             series = {

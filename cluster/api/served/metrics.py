@@ -1,4 +1,8 @@
-"""Metrics of the parties of a simulated site, each at a port of its own, and their discovery."""
+"""Metrics of the parties of a simulated site, each at a port of its own, and their discovery.
+
+Prometheus is to see the same targets as in a live datacenter, although all parties are one process
+here. So the scrape of a party that hangs gets no answer either.
+"""
 
 from __future__ import annotations
 
@@ -26,37 +30,43 @@ from cluster.telemetry.metrics.failures import CollectorGuard, ScrapeDropped
 from cluster.telemetry.metrics.programs import ProgramMetrics
 
 #: Wall time after which a scrape of a party that hangs is dropped; its client has gone by then.
-_SILENT_S = 60.0
+_HUNG_SCRAPE_S = 60.0
 
 
 class SiteMetrics:
-    """Reads the world at each scrape, without any effect on it."""
+    """Reads the world at each scrape, without any effect on it.
+
+    Scrapes arrive in the threads of the exporters. ``numbers`` has the port numbers by party.
+    """
 
     def __init__(self, entrance: SiteEntrance, threads: Threads, numbers: dict[str, int]) -> None:
         self.ports = PartyPorts(partial(_MetricsPort, self, threads), numbers)
         self._entrance = entrance
         self._guard = CollectorGuard()
         #: Returns the name of an experiment that runs beside the datacenter, if any.
-        self.experiment: Callable[[], str] = str
+        self.experiment: Callable[[], str] = lambda: ""
         self._targets = SiteTargets(
-            entrance.site, 0.0, self._running, entrance.pacer.status, by_hand=True
+            entrance.site, 0.0, self._experiment_name, entrance.pacer.status, by_hand=True
         )
         self._targets.present()  # roles keep their views up to date from now on
 
     def read(self, party: str) -> list[Metric]:
-        with self._holding(party):
+        """Return the metrics of ``party``. Raises ``ScrapeDropped``."""
+        with self._world_locked(party):
             site = self._entrance.site
             if party in (VRM, *VRM_NODES) and site.vrm is not None and site.vrm_facts is not None:
                 site.vrm.update_view()
             found = list(self._guard.collect(each.collect for each in self._collectors(party)))
         simulation = self._entrance.simulation
-        if party == LAUNCHER and site is simulation.world:  # the world need not wait for this
+        # The supervisor of programs is another process, so it is asked without the lock.
+        if party == LAUNCHER and site is simulation.world:
             read = partial(rows_for_metrics, simulation.run_folder)
             found += self._guard.collect([ProgramMetrics(site.datacenter.name, read).collect])
         return found
 
     def discovery(self) -> str:
-        with self._holding(VRM):
+        """Return the present targets, as JSON for the HTTP service discovery of Prometheus."""
+        with self._world_locked(VRM):
             targets = [
                 Target(
                     it.role, it.process, metrics_url(self.ports.number(it.node or _party_of(it)))
@@ -65,10 +75,12 @@ class SiteMetrics:
             ]
         return json.dumps(discovery(targets))
 
-    def _running(self) -> str:
+    def _experiment_name(self) -> str:
+        """Call ``experiment``, which its owner may have replaced since the targets were made."""
         return self.experiment()
 
     def _collectors(self, party: str) -> Sequence[Collector]:
+        """Return the collectors of ``party``; for an array with a standby, of its active node."""
         pair = self._entrance.site.storage.pairs.get(party)
         if pair is not None and pair.active is not None:
             party = pair.active.name
@@ -76,9 +88,13 @@ class SiteMetrics:
         return next((it.collectors or () for it in found), ())
 
     @contextmanager
-    def _holding(self, party: str) -> Iterator[None]:
-        """Hold the world once ``party`` is awake. Raises ``ScrapeDropped``."""
-        simulation, give_up_s = self._entrance.simulation, wall_clock.monotonic() + _SILENT_S
+    def _world_locked(self, party: str) -> Iterator[None]:
+        """Stop the world within the block, once ``party`` does not hang.
+
+        The lock is released between attempts, or the hang could never end. Raises
+        ``ScrapeDropped``.
+        """
+        simulation, give_up_s = self._entrance.simulation, wall_clock.monotonic() + _HUNG_SCRAPE_S
         try:
             while wall_clock.monotonic() < give_up_s:
                 with simulation.turn():
@@ -92,10 +108,13 @@ class SiteMetrics:
 
 
 def _party_of(target: SimulatedTarget) -> str:
+    """Return the party at whose port ``target`` is scraped."""
     return target.chassis or target.process
 
 
 class _MetricsPort(Collector):
+    """HTTP exporter of one party. Those of the VRM also serve the service discovery."""
+
     def __init__(self, metrics: SiteMetrics, threads: Threads, party: str, port: int) -> None:
         self._metrics, self._threads, self._party = metrics, threads, party
         self._exporter = Exporter(

@@ -60,7 +60,7 @@ class Driver(ABC):
 
     @abstractmethod
     def run_skipping(self, duration_s: float) -> SkippedTime:
-        """Do the same, and skip quiet time. Raises ``Refused`` for a live datacenter."""
+        """Let ``duration_s`` pass, skipping quiet time. A live datacenter raises ``Refused``."""
 
     @abstractmethod
     def write_run(self, folder: Path) -> None:

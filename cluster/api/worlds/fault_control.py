@@ -8,7 +8,9 @@ from cluster.runtime.network import Network
 
 
 def fault_control(run: RunState, network: Network) -> FaultControl:
-    """Return that of ``run``, whose parties are on ``network``.
+    """Return the object that injects and heals faults in ``run``, over ``network``.
+
+    A simulated datacenter serves faults itself, so a gRPC client is enough.
 
     For a live datacenter the service runs in this process, since it signals processes of this
     machine. So it also works with datacenters of older versions, and on each machine of a cluster.

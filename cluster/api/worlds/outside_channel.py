@@ -108,6 +108,6 @@ class _Channel(DirectChannel):
 
 
 def _bytes(message: Any) -> bytes:
-    """Return the same bytes in every process, also where ``message`` has a map."""
+    """Serialise ``message`` deterministically: the order of a map differs between processes."""
     found: bytes = message.SerializeToString(deterministic=True)
     return found

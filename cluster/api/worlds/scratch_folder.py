@@ -9,7 +9,8 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-#: Its input closes when this process dies. Programs may write for a moment longer.
+#: Script that waits for the end of its input, which closes when this process dies. It removes the
+#: folder three times, since programs may write for a moment longer.
 _CLEANER = """
 trap '' TERM HUP; read -r _
 for pause in 0 1 1; do sleep $pause; chmod -R u+rwX "$1"; rm -rf "$1"; done

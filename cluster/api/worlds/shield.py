@@ -36,8 +36,11 @@ class Shield:
 
     def __init__(self, *, keeps_thread: bool = False) -> None:
         self._keeps_thread = keeps_thread
+        #: Work for the kept thread; None ends that thread.
         self._jobs: SimpleQueue[_Job[Any] | None] = SimpleQueue()
-        self._pid = 0  # of the process that has the thread
+        #: Process that has the kept thread, or 0. A fork inherits no threads, and starts its own.
+        self._pid = 0
+        #: The latest job of the kept thread.
         self._last: _Job[Any] | None = None
 
     def run(self, work: Callable[[Interrupted], T]) -> T:
@@ -87,8 +90,11 @@ def _serve(jobs: Iterable[_Job[Any]]) -> None:
 
 
 class _Job(Generic[T]):
+    """One piece of work, with its result or its exception for the waiting main thread."""
+
     def __init__(self, work: Callable[[Interrupted], T]) -> None:
-        self.is_interrupted = self.is_over = False
+        self.is_interrupted = False  # a signal handler has raised in the main thread
+        self.is_over = False  # the work has ended, or will never begin
         #: ``unfinished`` is held until the work ends; ``working`` only while it runs.
         self.unfinished, self.working = _thread.allocate_lock(), _thread.allocate_lock()
         self.unfinished.acquire()

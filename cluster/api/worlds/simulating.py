@@ -138,6 +138,7 @@ def _missing_quorums(site: SimulatedWorld) -> str:
 
 
 def _limit_s(site: SimulatedWorld) -> float:
+    """Return the time limit of one step of the launch."""
     return max(_DONE_WITHIN_S, 2 * launch_boots_s(site.datacenter))
 
 

@@ -45,7 +45,7 @@ T = TypeVar("T")
 
 #: Emulated time after which violations are raised, and other threads get their turn.
 _SLICE_S = 1.0
-#: The same with real programs, where it is wall time too.
+#: Length of a slice with real programs, where it is wall time too.
 _REAL_SLICE_S = 0.02
 
 #: Speed at real ports unless the file has one: a guest boots in a tenth of a second.
@@ -90,9 +90,12 @@ class Simulation(Driver):
         self.advanced_s = 0.0
         self._slice_s = _SLICE_S
         self._operations: list[asyncio.Task[object]] = []  # under way
+        #: Whether a command owns the process, so that no shield against signal handlers is needed.
         self._alone = alone
         self._shield = shield or Shield()
+        #: Whether the world is closed, and the ports that serve it are still open.
         self._must_close_ports = False
+        #: Failure that no caller has received yet; the next call raises it.
         self._unraised: SimulationFailed | None = None
         self._due: deque[CallStep] = deque()
         self._listeners: dict[int, Callable[[Answer], None]] = {}
@@ -349,6 +352,7 @@ class Simulation(Driver):
     # --- time
 
     def _follow_time(self) -> None:
+        """Bring the loop of the operations to the world's instant, and run what is due there."""
         self._loop.now_s = self.world.loop.now_s  # timers that are due by then fire now
         self._loop.finish_instant()
         self._operations = [task for task in self._operations if not task.done()]

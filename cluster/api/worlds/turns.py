@@ -13,7 +13,7 @@ from cluster.simulated.time.loop import VirtualLoop
 
 
 class _Turns:
-    """A reentrant lock that a thread which waits for it gets next.
+    """A fair reentrant lock: a waiting thread gets it next.
 
     A plain lock would go back to the thread that has just released it, slice after slice.
     """
@@ -26,6 +26,7 @@ class _Turns:
         )
 
     def _renew(self) -> None:
+        # A thread holds ``_queue`` while it waits, so that the last owner cannot overtake it.
         self._lock, self._queue = threading.RLock(), threading.Lock()
 
     @property

@@ -25,17 +25,19 @@ when where whether which while who why will with without won would you your
 STOP_WORDS = frozenset(_STOP_WORDS.split())
 
 #: Endings and their replacements, applied in this order. A stem need not be a word: "migrations",
-#: "migrated" and "migrating" only have to get the same one.
+#: "migrated" and "migrating" only have to get the same one. The dots in each lookbehind are the
+#: letters that must remain, so that short words stay apart.
 ENDINGS = (
-    (r"/", ""),
+    (r"/", ""),  # i/o: io
     (r"(?<=.[^s])(?<!^dr)s$", ""),  # DRS is no plural of DR
-    (r"(?<=...)(ing|(?<!e)ed)$", ""),
+    (r"(?<=...)(ing|(?<!e)ed)$", ""),  # booting, booted: boot; speed stays
+    # placement: place; failover keeps its "over"
     (r"(?<=....)(ability|able|ation|ate?|ion|ment|ure|ance|ant|(?<!ov)er|ly)$", ""),
-    (r"(?<=...)e$", ""),
-    (r"(?<=over)y$", ""),
-    (r"(?<=...)y$", "i"),
-    (r"(?<=...)iz$", "is"),
-    (r"(?<=..([bgmnpt]))\1$", ""),
+    (r"(?<=...)e$", ""),  # place: plac, like placing
+    (r"(?<=over)y$", ""),  # recovery: recover
+    (r"(?<=...)y$", "i"),  # policy: polici, like policies
+    (r"(?<=...)iz$", "is"),  # American and British spelling
+    (r"(?<=..([bgmnpt]))\1$", ""),  # stopp, from stopped: stop
 )
 
 _WORD = re.compile(WORD)
@@ -69,19 +71,22 @@ WEAK_TERMS = frozenset(
 
 
 def pairs(found: list[str]) -> list[str]:
-    """Return each two neighbours as one term; "roll back" thus finds "rollback" as well."""
+    """Join each two adjacent terms into one, so that "roll back" also finds "rollback"."""
     return [first + second for first, second in pairwise(found)]
 
 
 @cache
 def synonyms() -> Mapping[str, list[str]]:
-    """Return the terms of the manual that are searched for together with a reader's term."""
+    """Return the terms of the manual that are searched for together with a reader's term.
+
+    Each line of ``synonyms.txt`` has the form ``phrases of readers -> phrases of the manual``.
+    """
     found: dict[str, list[str]] = {}
     for line in Path(__file__).with_name("synonyms.txt").read_text("utf-8").splitlines():
         if line and not line.startswith("#"):
-            theirs, ours = (
+            of_readers, of_manual = (
                 ["".join(stems(phrase)) for phrase in side.split(",")] for side in line.split("->")
             )
-            for term in theirs:
-                found.setdefault(term, []).extend(each for each in ours if each != term)
+            for term in of_readers:
+                found.setdefault(term, []).extend(each for each in of_manual if each != term)
     return found

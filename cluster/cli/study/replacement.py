@@ -25,7 +25,7 @@ def replacement_text(
 def replacement_document(
     found: FewestHosts, replaced: Mapping[str, Replacement]
 ) -> Mapping[str, Any]:
-    """Return the same for both numbers of hosts, None where there is none."""
+    """Return the power draw for both numbers of hosts as JSON; None where there is no number."""
     power = replaced.get(found.cluster)
     if power is None:
         return {}

@@ -90,6 +90,7 @@ def on_platform(site: Datacenter, platform: str) -> Datacenter:
 def _cluster(
     site: Datacenter, cluster: ClusterSpec, platform: str, written: Collection[str]
 ) -> ClusterSpec:
+    """Return ``cluster`` with the defaults of ``platform`` for the keys that it has not set."""
     keys = _cluster_keys(cluster)
     named = {key for key in keys if key.replace(".", f".{cluster.name}.", 1) in written}
     found = cluster_of(_file(site, platform, _own_keys(site, keys, named)).clusters[0])
@@ -104,8 +105,9 @@ def _cluster(
 
 
 def _own_keys(site: Datacenter, keys: _Keys, written: Collection[str]) -> _Keys:
-    """Return those of ``keys`` that are ``written``, or that the platform of ``site`` does not
-    explain. One key can change the defaults of later ones.
+    """Return the ``keys`` that are ``written``, or differ from the defaults of ``site``.
+
+    They are compared one by one, since a key can change the defaults of later ones.
     """
     own = {key: value for key, value in keys.items() if key in written}
     for key, value in keys.items():
@@ -152,7 +154,10 @@ def _file_keys(file: DatacenterFile) -> _Keys:
 
 
 def _file(site: Datacenter, platform: str, keys: _Keys) -> DatacenterFile:
-    """Return a file of one host that has ``keys``, with the defaults of ``platform``."""
+    """Return a file of one host that has ``keys``, with the defaults of ``platform``.
+
+    The loader fills in that file, so that its rules for defaults exist only once.
+    """
     tree: dict[str, Any] = {
         "heartbeat": {"interval": site.heartbeat_interval_s},
         "clusters": {"name": "default"},

@@ -10,8 +10,10 @@ from fusion.storage.pool_spec import PoolKind
 
 class Product(NamedTuple):
     name: str
+    #: Kind of pool that models it.
     like: PoolKind
     copies: int
+    #: With fewer hosts in the export, its datastore is imported as an array.
     least_hosts: int
     has_raw_sizes: bool = False  # exports count each copy
 

@@ -33,7 +33,7 @@ MISSING = frozenset({"", "-", "n/a", "na", "nan", "null", "none"})
 def plain_numbers(
     path: Path, header: Header, columns: Sequence[int], most: int | None = None
 ) -> Floats | None:
-    """Return these columns ``[rows, columns]`` of a table of plain numbers, or None if it has
+    """Return ``columns`` as ``[rows, columns]`` of a table of plain numbers, or None if it has
     anything else. At most the first ``most`` rows are read.
 
     This takes a fifth of the time of ``rows``.

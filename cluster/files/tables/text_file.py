@@ -139,7 +139,7 @@ def _blocks(path: Path, most_bytes: int | None = None) -> Generator[bytes, None,
 
 
 def _whole_lines(texts: Iterator[str]) -> Iterator[str]:
-    """Yield the same text in parts that end where a line ends."""
+    """Yield the content of ``texts`` in parts that end where a line ends."""
     line_ends = io.IncrementalNewlineDecoder(None, translate=True)
     begun: list[str] = []
     for text in texts:

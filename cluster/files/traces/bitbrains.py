@@ -149,7 +149,7 @@ def _checked_readings(
     columns: Sequence[int],
     vm: int | None,
 ) -> dict[str, Floats]:
-    """Return the same for files with other forms of numbers and times, or name their mistakes.
+    """Return the readings of each VM, parsed row by row to allow any form and name mistakes.
 
     ``vm`` is the column with the names of VMs; without one, all rows are of one VM.
     """

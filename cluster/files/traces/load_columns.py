@@ -25,7 +25,7 @@ _OTHERS = {
     **dict.fromkeys(("cpu speed", "core speed", "speed"), CORE_MHZ),
     **dict.fromkeys(("ram", "memory size", "memory provisioned"), MEMORY),
 }
-#: The same where the column names a unit: without one, they can be loads or numbers.
+#: Titles that count only with a unit: without one, they can be loads or numbers.
 _WITH_UNIT = {"mem": MEMORY, "core": CORE_MHZ}
 
 #: Columns that tell VMs of the same name apart.

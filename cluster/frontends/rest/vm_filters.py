@@ -56,9 +56,9 @@ def _template_name(template: clones_pb2.Template) -> str:
 async def filtered(
     call: Call, rows: list[Row], ports: Ports, linked: Mapping[str, str]
 ) -> list[Row]:
-    """Return those of ``rows`` that the query selects.
+    """Return the ``rows`` that the query selects.
 
-    ``ports`` has those of all VMs, and ``linked`` the template of each linked clone.
+    ``ports`` has the ports of all VMs, and ``linked`` the template of each linked clone.
     """
     query = call.query
     for name, make in _FILTERS.items():

@@ -124,7 +124,7 @@ def by_vm(
 
 
 def own_ports(vm: vrm_pb2.Vm, ports: Ports) -> Sequence[network_pb2.PortStatus] | None:
-    """Return those of ``ports`` that belong to ``vm``."""
+    """Return the ``ports`` that belong to ``vm``."""
     return None if ports is None else ports.get(int(vm.id[2:]), ())
 
 

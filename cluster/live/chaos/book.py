@@ -1,4 +1,8 @@
-"""Changes of the recorded faults by a command, on one machine."""
+"""Changes of the recorded faults by a command, on one machine.
+
+The *book* is the registry of a run's faults. Roles read it, and apply the faults that concern them.
+``shared_book`` has the same operations for a run on several machines.
+"""
 
 from __future__ import annotations
 

@@ -76,7 +76,7 @@ class ProcessLookup:
         return process_table.parent(process, RAYLET)
 
     def silent_machines(self, names: Iterable[str] | None = None) -> list[str]:
-        """Return the machines of which nothing is known; with ``names``, only those of these."""
+        """Return the machines that do not answer: all, or only the machines of ``names``."""
         machines = machines_of(Path(self._first.folder))
         if machines is None:
             return []
@@ -102,6 +102,7 @@ class ProcessLookup:
         return self._far().get(process, ProcessFacts(ProcessState.DEAD))
 
     def _far(self) -> Mapping[RecordedProcess, ProcessFacts]:
+        """Return the processes of other machines, as their relays have last reported them."""
         machines = machines_of(Path(self._first.folder))
         return {} if machines is None else machines.processes
 

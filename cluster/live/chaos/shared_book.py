@@ -42,7 +42,7 @@ from fusion.errors import FusionError, NotFound, Refused
 #: Wall time limit for an answer of the supervisor, which may wait twice for a silent machine, or
 #: be restarted meanwhile.
 ANSWER_S = 20.0
-_AGAIN_S = 0.2
+_RETRY_S = 0.2
 
 
 class NotReached(FusionError):
@@ -120,11 +120,12 @@ class SharedBook(Book):
     async def _send(self, marks: Iterable[str]) -> bool:
         """Return whether the supervisor has taken ``marks``, with the others of this machine."""
         async with self._timed():
-            return await self._insist(
+            return await self._send_with_retries(
                 pb.MarkFaultsRequest(marks=sorted({*marks, *self.records.marks()}))
             )
 
-    async def _insist(self, request: pb.MarkFaultsRequest) -> bool:
+    async def _send_with_retries(self, request: pb.MarkFaultsRequest) -> bool:
+        """Return whether the supervisor has accepted ``request`` within ``ANSWER_S``."""
         until_s = self._clock.now() + ANSWER_S
         while not self._machines().is_cut_off and (left_s := until_s - self._clock.now()) > 0:
             try:
@@ -135,13 +136,14 @@ class SharedBook(Book):
             except grpc.aio.AioRpcError as failure:
                 if failure.code() not in NO_ANSWER:
                     raise error_of(failure) from failure
-                await self._clock.sleep(_AGAIN_S)
+                await self._clock.sleep(_RETRY_S)
             else:
                 return True
         return False
 
     @asynccontextmanager
     async def _timed(self) -> AsyncIterator[None]:
+        """Add the emulated duration of the block to ``delays``."""
         began_s = self._emulated.now()
         yield
         self.delays.append((self._emulated.now(), self._emulated.now() - began_s))

@@ -27,7 +27,7 @@ class Placement(Protocol):
     async def place_pinned(
         self, pinned: PinnedProcess, node: NodeLayout | None
     ) -> tuple[Node, ProcessSettings]:
-        """Return the same for a process with a store, or for a ``node`` of its pair."""
+        """Return the Ray node and settings of a process with a store, or of its ``node``."""
         ...
 
     def network(self) -> LiveNetwork:

@@ -47,7 +47,7 @@ class Tls:
         )
 
     def server_context(self) -> ssl.SSLContext:
-        """Return the same for servers of Python."""
+        """Return an SSL context for servers that requires a certificate of this authority."""
         return self._context(ssl.Purpose.CLIENT_AUTH)
 
     def client_context(self) -> ssl.SSLContext:

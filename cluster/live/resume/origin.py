@@ -29,11 +29,13 @@ from fusion.spec import Datacenter
 
 @dataclass(frozen=True, slots=True)
 class ResumeOrigin:
-    """The ``folder`` of a saved ``state``, or that of a run."""
+    """A saved state or an earlier run, which has been read and can be resumed."""
 
     folder: Path
     datacenter: Datacenter
+    #: Files and options of the first launch, by which a changed file is recognised.
     inputs: LaunchInputs
+    #: None if ``folder`` is the folder of a run.
     state: SavedState | None = None
 
     @property
@@ -41,7 +43,7 @@ class ResumeOrigin:
         return self.folder.name if self.state is None else f"state {self.folder.name}"
 
     def at_speed(self, speed: float | None) -> ResumeOrigin:
-        """Return the same at another speed, if given. Raises ``InvalidInput``."""
+        """Return this origin with another speed, if one is given. Raises ``InvalidInput``."""
         if speed is None:
             return self
         check_new_speed(speed)
@@ -58,6 +60,7 @@ def find_origin(source: str, state: str, datasets: Path | None = None) -> Resume
     origin = _read(Path(state).absolute()) if _is_folder(state) else None
     known = kept_datacenters() if origin is None else [origin.datacenter.name]
     is_file = bool(source) and source not in known and (is_path(source) or source in scenarios())
+    # The option defaults to this variable, which is no reason for a refusal.
     if datasets not in (None, Path(os.environ.get("FUSION_DATASETS", ""))) and not is_file:
         raise Refused("--datasets: a saved state already includes its traces; leave the option out")
     began = present_date()
@@ -70,7 +73,8 @@ def find_origin(source: str, state: str, datasets: Path | None = None) -> Resume
             f"{origin.folder} belongs to datacenter {origin.datacenter.name}, not to {name}"
         )
     if written is not None:
-        if began <= written.starts_at <= present_date():  # only ``now`` is in between
+        # A file that starts "now" gets a new date at each load. That is no change of the file.
+        if began <= written.starts_at <= present_date():
             written = replace(written, starts_at=origin.datacenter.starts_at)
         _check_unchanged(source, written, origin)
     preparation.check_single_site(origin.datacenter)
@@ -79,10 +83,12 @@ def find_origin(source: str, state: str, datasets: Path | None = None) -> Resume
 
 
 def _is_folder(state: str) -> bool:
+    """Return whether the value of ``--state`` is a path, and not the name of a state."""
     return "/" in state or state in (".", "..")
 
 
 def _only(names: list[str]) -> str:
+    """Return the only datacenter that can be resumed. Raises ``FusionError`` otherwise."""
     if not names:
         raise NotFound("no datacenter has run yet; launch one without --resume")
     if len(names) > 1:
@@ -106,10 +112,12 @@ def _folder_of(datacenter: str, state: str, known: list[str]) -> Path:
 
 
 def _is_newer(state: Path, run: Path) -> bool:
-    """Return whether a state has all that a run has."""
+    """Return whether ``state`` was saved at the end of ``run``, or later."""
     try:
         saved = read_manifest(state).moment
-    except Refused:  # it is refused in turn, unless the run was launched after it
+    except Refused:
+        # A damaged state is chosen, and then refused, unless the run was launched after it.
+        # Otherwise the resume would silently go back to older data.
         manifest = state / MANIFEST
         changed_s = (manifest if manifest.exists() else state).stat().st_mtime
         return changed_s >= file_of(run).stat().st_mtime
@@ -117,6 +125,7 @@ def _is_newer(state: Path, run: Path) -> bool:
 
 
 def _read(folder: Path) -> ResumeOrigin:
+    """Return the saved state or the run in ``folder``. Raises ``FusionError``."""
     if not folder.is_dir():
         raise NotFound(f"--state: there is no folder {folder}")
     if not is_run(folder) or (folder / MANIFEST).exists():
@@ -138,7 +147,8 @@ def _check_unchanged(source: str, written: Datacenter, origin: ResumeOrigin) -> 
     launched = as_launched(origin.datacenter)
     if written == replace(launched.with_hosts(launched.first_hosts), speed=written.speed):
         return
-    # Options of the launch, or another version, may have resolved the same file otherwise.
+    # The same bytes are enough: options of the launch, or another version, may have made a
+    # different datacenter from them.
     if set(digests_of([Path(source)]).values()) & set(origin.inputs.source.values()):
         return
     raise Refused(

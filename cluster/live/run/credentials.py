@@ -67,7 +67,7 @@ def secrets_of(folder: Path) -> list[str]:
 
 
 def fingerprints_of(folder: Path) -> list[Fingerprint]:
-    """Return those of the secrets that were removed from the run in ``folder``."""
+    """Return the fingerprints of the secrets that were removed from the run in ``folder``."""
     try:
         rows = json.loads((folder / _FINGERPRINTS).read_bytes())
         return [Fingerprint(int(a), int(b), str(c), str(d)) for a, b, c, d in rows]

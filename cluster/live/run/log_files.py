@@ -49,7 +49,7 @@ async def keep_outputs_short(logs: Path, ray_logs: Path | None) -> None:
 
 
 def shorten_outputs(logs: Path, ray_logs: Path | None) -> None:
-    """Do that once; a file that cannot be changed now is tried again next time."""
+    """Rotate the long outputs of other programs; a file that fails is left for the next call."""
     of_ray = list(ray_logs.glob("*")) if ray_logs is not None else []
     for file in (*logs.glob("*.log"), *of_ray):
         with suppress(OSError):

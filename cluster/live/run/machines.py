@@ -27,6 +27,7 @@ SILENT_S = 6.0
 
 _FILE = "machines.json"
 _CONTACT = "supervisor-contact"
+#: Separates the start time of a process from the ``process_space`` of its machine.
 _AT = "@"
 
 
@@ -63,6 +64,7 @@ class Machines:
     answering: tuple[str, ...] = ()
     silent: tuple[str, ...] = ()
     lost: tuple[str, ...] = ()
+    #: Past and present periods in which a machine did not answer.
     silences: tuple[Silence, ...] = ()
     processes: Mapping[RecordedProcess, ProcessFacts] = field(default_factory=dict)
     experiments: Mapping[RecordedProcess, str] = field(default_factory=dict)  # by their commands
@@ -152,17 +154,20 @@ def is_far(process: RecordedProcess) -> bool:
 
 
 def global_identity(process: RecordedProcess, space: str = "") -> RecordedProcess:
-    """Return the identity for all machines of a process of this one, or of that with ``space``."""
+    """Return the record of ``process`` in a form that is unique across machines.
+
+    ``space`` names its machine; the default is this one.
+    """
     if is_far(process):
         return process
     return replace(process, started=f"{process.started}{_AT}{space or process_space()}")
 
 
 def local_identity(process: RecordedProcess) -> RecordedProcess:
-    """Return the identity on this machine of a process of any."""
+    """Undo ``global_identity`` if ``process`` is on this machine."""
     return replace(process, started=process.started.removesuffix(f"{_AT}{process_space()}"))
 
 
 def space_of(process: RecordedProcess) -> str:
-    """Return the ``process_space`` in the identity of a process for all machines."""
+    """Return the ``process_space`` that ``global_identity`` has added to a record."""
     return process.started.partition(_AT)[2]

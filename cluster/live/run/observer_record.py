@@ -82,7 +82,7 @@ def record_observers(folder: Path, observers: Mapping[str, Observer]) -> None:
 
 
 def recorded_observers(folder: Path) -> dict[str, Observer]:
-    """Return those programs of the record in ``folder`` that still run."""
+    """Return the programs of the record in ``folder`` that still run."""
     try:
         found = {
             name: Observer(

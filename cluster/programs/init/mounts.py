@@ -17,7 +17,7 @@ _PLAIN = kernel.NO_SETUID | kernel.NO_DEVICES
 
 
 def mount_all(settings: MachineSettings) -> None:
-    """Raises ``OSError``."""
+    """Mount the files of a machine in its new mount namespace. Raises ``OSError``."""
     kernel.mount("none", "/", "", kernel.RECURSIVE | kernel.SLAVE)
     kernel.mount("proc", "/proc", "proc", _PLAIN | kernel.NO_EXECUTION)
     for source, target in settings["files"]:

@@ -20,14 +20,22 @@ from cluster.programs.init import DATA
 SyncCall = namedtuple("SyncCall", "id thread waits reaches_real_disk")
 
 _CALLS = ("fsync", "fdatasync", "syncfs", "sync", "msync", "sync_file_range")
+#: Files below these paths are on no disk, so their syncs do not wait.
 _IN_MEMORY = ("/run/", "/dev/", "/proc/", "/sys/", "/memfd:")
+#: Flags with which msync(2) and sync_file_range(2) wait for the disk.
 _MS_SYNC, _RANGE_WAITS = 4, 1 | 4
 
+#: Instructions of classic BPF.
 _LOAD, _JUMP_IF_EQUAL, _RETURN = 0x20, 0x15, 0x06
+#: Offsets in ``struct seccomp_data``.
 _NUMBER, _ARCHITECTURE = 0, 4
+#: SECCOMP_RET_ALLOW and SECCOMP_RET_USER_NOTIF.
 _ALLOW, _NOTIFY = 0x7FFF0000, 0x7FC00000
+#: SECCOMP_SET_MODE_FILTER, and three of the flags SECCOMP_FILTER_FLAG_*.
 _SET_FILTER, _ALLOW_SPECULATION, _NEW_LISTENER, _WAIT_KILLABLE = 1, 4, 8, 32
+#: SECCOMP_IOCTL_NOTIF_RECV, SECCOMP_IOCTL_NOTIF_SEND and SECCOMP_USER_NOTIF_FLAG_CONTINUE.
 _RECEIVE, _SEND, _CONTINUE = 0xC0502100, 0xC0182101, 1
+#: ``struct seccomp_notif`` and ``struct seccomp_notif_resp``.
 _CALL, _ANSWER = struct.Struct("QI4xi12x6Q"), struct.Struct("QqiI")
 
 
@@ -40,6 +48,7 @@ class SyncCalls:
         program = struct.pack("HP", len(code) // 8, ctypes.addressof(code))
         # Without the last flag, from Linux 5.19, each signal would interrupt or restart a sync.
         flags = _ALLOW_SPECULATION | _NEW_LISTENER | _WAIT_KILLABLE
+        #: File descriptor that is readable while a call waits to be received.
         self.listener = kernel.system_call("seccomp", _SET_FILTER, flags, program)
 
     def receive(self) -> SyncCall | None:

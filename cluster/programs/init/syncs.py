@@ -24,16 +24,23 @@ MOST_WRITES = 16
 
 
 class SyncQueue:
-    """All its instants are monotonic."""
+    """Decides when each held sync returns. All instants are those of the monotonic clock."""
 
     def __init__(self) -> None:
-        self._healthy_write_s: float | None = None  # None: the disk is not known to be healthy
+        #: Duration of the last write; None if the disk is not known to be healthy.
+        self._healthy_write_s: float | None = None
+        #: Whether a write is due, for waiting syncs or as a sample.
         self._wants_write = True
+        #: Number and beginning of the latest write.
         self._last_write, self._last_began_s = 0, -SAMPLE_S
+        #: Arrival of the latest sync. Samples stop ``IDLE_S`` after it.
         self._last_sync_s = -IDLE_S
-        self._waiting: list[SyncCall] = []  # for the next write
-        self._writes: dict[int, tuple[float, list[SyncCall]]] = {}  # with beginnings and syncs
-        self._timed: list[tuple[float, SyncCall]] = []  # with the instants of their ends
+        #: Syncs that wait for the next write to begin.
+        self._waiting: list[SyncCall] = []
+        #: Writes under way by number, each with its beginning and the syncs that wait for it.
+        self._writes: dict[int, tuple[float, list[SyncCall]]] = {}
+        #: Syncs that only wait for an instant, each after that instant.
+        self._timed: list[tuple[float, SyncCall]] = []
 
     @property
     def held(self) -> list[SyncCall]:

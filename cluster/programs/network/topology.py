@@ -22,7 +22,9 @@ class Topology:
         self.cards_bps: dict[Uplink, float] | None = {} if has_switch else None
         #: Ends of guests by their links. A guest between two hosts keeps its last one.
         self.ends: dict[str, End] = {}
+        #: State of the switch as each agent process has reported it, by the name of its feed.
         self._by_source: dict[str, HostsSwitch] = {}
+        #: The same objects, by the hosts of each process.
         self._by_host: dict[str, HostsSwitch] = {}
         self._views = WeakValueDictionary[object, SwitchView]()
 

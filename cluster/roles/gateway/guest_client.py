@@ -117,7 +117,7 @@ class GuestClient:
     def append_to_member(
         self, request: pb.AppendRequest, time_limit_s: float
     ) -> Awaitable[tuple[VmLocation, pb.AppendReply]]:
-        """Do the same for a member of a guest cluster, which is not woken: others serve."""
+        """Append an entry at a member of a guest cluster. It is not woken: others serve."""
         return self._answer(_APPEND, request, time_limit_s, refusal=grpc.StatusCode.ABORTED)
 
     async def append_together(

@@ -80,7 +80,7 @@ class GatewayInspection:
         yield from self.acknowledged(since, durable=True)
 
     def acknowledged(self, since: int = 0, *, durable: bool = False) -> Iterator[Acknowledged]:
-        """Do the same for all acknowledgements, or for ``durable`` ones only.
+        """Yield the acknowledgements after the first ``since`` attempts: all, or the ``durable``.
 
         Those of another site are left out.
         """

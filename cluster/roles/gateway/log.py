@@ -178,7 +178,7 @@ class ClientLog:
         return self.attempts[max(0, position - self.summed) :]
 
     def rows_since(self, position: int, *, durable: bool = False) -> list[Row]:
-        """Return the same as rows, or only the ``durable`` ones; fast where there are few."""
+        """Return the attempts after ``position``, or the ``durable`` ones; fast for few rows."""
         if position >= self._packed:
             fresh = self._fresh[position - self._packed :]
             return [row for row in fresh if row[-1]] if durable else fresh

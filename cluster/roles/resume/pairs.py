@@ -1,4 +1,8 @@
-"""Choice of the node that each pair continues with."""
+"""Choice of the active node of each active/standby pair, for a resume.
+
+A node that restarts distrusts its store, since its peer may have gone on without it. In a resume
+both nodes restart, so the launcher chooses one for them before either runs.
+"""
 
 from __future__ import annotations
 
@@ -17,40 +21,48 @@ from fusion.spec import Datacenter
 
 
 def resume_pair(stores: Stores, nodes: Sequence[NodeNames], boot: str) -> str:
-    """Make one of ``nodes`` alone in a new term, and return it. The other one joins it.
+    """Make the node with the latest data active in a new term, and return its name.
 
-    ``boot`` names the present start of the machine.
+    It runs without a standby until the other node has joined it.
+
+    ``boot`` names the present start of the machine. With an older one on record, a node would
+    assume a power failure.
     """
     pair = nodes[0].pair
     with ExitStack() as stack:
         terms = stack.enter_context(closing(TermStore.open(stores)))
-        seats, stored = {}, {}
+        state_stores, stored = {}, {}
         for names in nodes:
             own = NodeStores(stores, names.node)
-            seat = seats[names.node] = stack.enter_context(closing(NodeStateStore.open(own)))
+            state_store = state_stores[names.node] = stack.enter_context(
+                closing(NodeStateStore.open(own))
+            )
             has_store = bool(schema_of(own, names.store))
             stored[names.node] = active_standby.restart(
-                seat.node_state, 0.0, 0.0, has_store=has_store
+                state_store.node_state, 0.0, 0.0, has_store=has_store
             )
         present = terms.read().get(pair, Term())
-        heir = active_standby.choose_heir(present, stored)
-        term, node_states = active_standby.resume(present, stored, heir)
+        successor = active_standby.choose_successor(present, stored)
+        term, node_states = active_standby.resume(present, stored, successor)
         terms.write(pair, term)
-        for node, seat in seats.items():
-            seat.set(node_states[node])
-            seat.set_boot(boot)
-    return heir
+        for node, state_store in state_stores.items():
+            state_store.set(node_states[node])
+            state_store.set_boot(boot)
+    return successor
 
 
 def roles_without_data(datacenter: Datacenter, stores: Stores) -> list[str]:
-    """Return the VRM and the arrays whose stores are empty, or are those of joining nodes."""
+    """Return the names of the VRM and the arrays for which ``stores`` has no usable data.
+
+    The store of a node that is still joining its pair is incomplete, and does not count.
+    """
 
     def has_data(names: NodeNames) -> bool:
         own = NodeStores(stores, names.node)
         if not schema_of(own, names.store):
             return False
-        with closing(NodeStateStore.open(own)) as seat:
-            return seat.node_state.role is not PairRole.JOINING
+        with closing(NodeStateStore.open(own)) as state_store:
+            return state_store.node_state.role is not PairRole.JOINING
 
     pairs = pairs_of(datacenter)
     return [

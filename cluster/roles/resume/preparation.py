@@ -75,14 +75,14 @@ def prepare_resume(
         if complete and (empty := roles_without_data(datacenter, stores)):
             raise DamagedStore(f"the store of {', '.join(empty)} is missing or empty")
         pairs = pairs_of(datacenter)
-        heirs = {role: resume_pair(stores, nodes, boot) for role, nodes in pairs.items()}
+        successors = {role: resume_pair(stores, nodes, boot) for role, nodes in pairs.items()}
         with ExitStack() as stack:
-            of_vrm = NodeStores(stores, heirs[VRM]) if VRM in heirs else stores
+            of_vrm = NodeStores(stores, successors[VRM]) if VRM in successors else stores
             vrm = stack.enter_context(closing(VrmStore.open(of_vrm, _ignore)))
             if vrm.read("SELECT 1 FROM sites"):
                 raise _second_site(datacenter)
             arrays = {
-                each.name: stack.enter_context(closing(_open_array(stores, each.name, heirs)))
+                each.name: stack.enter_context(closing(_open_array(stores, each.name, successors)))
                 for each in datacenter.arrays
             }
             inventory = Inventory.open(vrm, datacenter)
@@ -155,11 +155,11 @@ def _migrate(datacenter: Datacenter, stores: Stores) -> None:
             raise DamagedStore(f"store {name}: {' '.join(str(cause).split())}") from error
 
 
-def _open_array(stores: Stores, array: str, heirs: Mapping[str, str]) -> ArrayStore:
-    if array not in heirs:
+def _open_array(stores: Stores, array: str, successors: Mapping[str, str]) -> ArrayStore:
+    if array not in successors:
         return ArrayStore.open(stores, array, _ignore)
     store = LoggedArrayStore.open(
-        NodeStores(stores, heirs[array]), array, _ignore, logged_store.NAME
+        NodeStores(stores, successors[array]), array, _ignore, logged_store.NAME
     )
     store.write_vrm_generation(0)  # no former VRM is left, and that of the VRM's store may be older
     return store

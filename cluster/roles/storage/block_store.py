@@ -123,7 +123,7 @@ class BlockStore:
         self._join_ranges(target)
 
     def move(self, source: Where, target: Where, *, replace: bool) -> None:
-        """Do the same, and delete the blocks of the source."""
+        """Copy all blocks as ``copy`` does, and delete them at the source."""
         self.copy(source, target, replace=replace)
         self.delete(source)
 
@@ -197,7 +197,7 @@ class BlockStore:
                 yield piece
 
     def pieces(self, layers: Sequence[Where], from_offset: int) -> Iterator[Piece]:
-        """Yield the same blocks, as ranges where they are folded."""
+        """Yield the blocks of ``layers`` by offset, as ranges where they are folded."""
         sources: list[Iterable[Piece]] = []
         for where in layers:
             sources.append(map(StoredBlock._make, self._singles(where, from_offset)))

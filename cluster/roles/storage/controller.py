@@ -160,7 +160,7 @@ class Controller:
         return outcome
 
     def write_in_order(self, write: Write, order: int) -> None:
-        """Do the same as ``write``, unless that would undo a later write."""
+        """Store ``write``, unless that would undo a write with a later ``order``."""
         if not (write.blocks or order):  # the sync of a real program
             self._volume(write.vm_number, write.volume, write.epoch, write.attachment)
             self._store.content.write_nothing(write.vm_number)
@@ -238,7 +238,7 @@ class Controller:
         return self.history.read(volume, min(from_offset, MAX_SIZE_BYTES), at_most)
 
     def read_folded(self, reader: Sender, from_offset: int, at_most: int) -> list[Piece]:
-        """Do the same with a range in place of its blocks, so that old ledgers take no longer."""
+        """Return blocks by offset, folded ones as ranges, so that old ledgers take no longer."""
         volume = self._readable(*reader[:4])
         return list(islice(self.pieces(volume, min(from_offset, MAX_SIZE_BYTES)), at_most))
 

@@ -24,15 +24,21 @@ from fusion.units import distinct_sizes
 class _Move:
     """The latest move of a VM. It is open while it has ``reserved`` bytes, by datastore."""
 
+    #: Epoch that the VM has at its destination. It orders the requests of several migrations.
     epoch: int
+    #: Destination datastore of each volume.
     targets: Mapping[Volume, str] = field(default_factory=dict)
     reserved: Mapping[str, int] = field(default_factory=dict)
+    #: Reason why the volumes cannot move; empty if there is none.
     failure: str = ""
 
 
 @dataclass(eq=False)
 class DiskMoves(ArrayDiskMovesServicer):
-    """Reservations are in memory only: after a restart, the volumes stay where they are."""
+    """Reserves space for the local volumes of a migrating VM, and moves them at its hand-over.
+
+    Reservations are in memory only: after a restart, the volumes stay where they are.
+    """
 
     controller: Controller
     contents: VolumeContents
@@ -90,7 +96,10 @@ class DiskMoves(ArrayDiskMovesServicer):
                 self._reserve(move, {})
 
     def follow(self, vm: int, host: str, epochs: tuple[int, int], now_s: float) -> bool:
-        """Hand a VM over with its volumes if ``host`` lacks them; return whether it has them."""
+        """Hand a VM over with its volumes if ``host`` lacks them; return whether it has them.
+
+        ``epochs`` are those of the VM before and after the hand-over.
+        """
         if not host or self._host_of_vm(vm) in ("", host):
             return True
         move = self._moves.get(vm)
@@ -112,6 +121,7 @@ class DiskMoves(ArrayDiskMovesServicer):
         return True
 
     def _supersede(self, vm: int, epoch: int) -> _Move:
+        """Begin a new move of ``vm``, and release the space of its last one."""
         if vm in self._moves:
             self._reserve(self._moves[vm], {})
         move = self._moves[vm] = _Move(epoch)

@@ -150,7 +150,7 @@ class ArrayInspection:
         return b"" if node is None else _content(list(self._controller.pieces(node))).digest()
 
     def single_blocks(self, index: int) -> list[tuple[int, bytes]]:
-        """Return those ``entries`` that are not folded, among them all that overwrite others."""
+        """Return the ``entries`` that are not folded, among them all that overwrite others."""
         return [
             (volume.owner, piece.data)
             for volume in self._attached_at(index)

@@ -44,7 +44,7 @@ class _LoggedBatch(WriteBatch):
 
 
 class LoggedArrayStore(ArrayStore):
-    """The same database; ``committed`` gets each transaction after its commit.
+    """Database of an array with a standby; ``committed`` gets each transaction after its commit.
 
     It also has the generations of the array and of the VRM, so that these reach the standby.
     """

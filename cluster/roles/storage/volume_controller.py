@@ -92,7 +92,7 @@ class VolumeController:
             self._store.attachments.write(volume)
 
     def join(self, wanted: Attachment, epoch: int, now_s: float) -> None:
-        """Do the same as ``attach`` for a volume that other VMs may have too."""
+        """Attach a shared volume to a VM at its current epoch; other VMs keep it."""
         vm_number = wanted.vm_number
         if epoch < self._locks.epoch(vm_number):
             self._locks.check(vm_number, epoch)

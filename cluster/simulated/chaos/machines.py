@@ -191,7 +191,7 @@ class SimulatedHangs:
 
     @contextmanager
     def suspended(self, found: Iterable[SimulatedProcess | None]) -> Iterator[None]:
-        """Suspend those of the processes ``found`` that live within the block."""
+        """Suspend the living processes among ``found`` within the block."""
         living = (process for process in found if process is not None and process.alive)
         processes = list(dict.fromkeys(living))
         for process in processes:

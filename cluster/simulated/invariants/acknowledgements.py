@@ -35,7 +35,7 @@ class Acknowledgements:
             self._folded = self._folded.extended(np.array(rows, ATTEMPT))
 
     def missing_in(self, there: EntrySet | None) -> Iterator[Acknowledged]:
-        """Yield those whose entries are not ``there``, the oldest first.
+        """Yield the acknowledgements whose entries are not ``there``, the oldest first.
 
         Old ones have the latest instant and the lowest epoch that they may have had.
         """

@@ -25,6 +25,7 @@ class ServedWrites(Invariant):
     name = "2 (served writes)"
 
     def __init__(self) -> None:
+        #: Last instance of each role; another instance shows a restart.
         self._roles: dict[str, StorageArray] = {}
         self._found: list[tuple[str, str]] = []  # entity and text
 
@@ -72,7 +73,8 @@ class LossesNeedLostDisks(Invariant):
     name = "2 (lost volumes)"
 
     def __init__(self) -> None:
-        self._damaged: dict[str, bool] = {}  # before this run, by datastore
+        #: Whether each datastore had lost volumes before this run, as after a resume.
+        self._damaged: dict[str, bool] = {}
 
     def applies(self, datacenter: Datacenter) -> bool:
         return bool(datacenter.pools)

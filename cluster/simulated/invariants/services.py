@@ -36,7 +36,9 @@ class ServiceMeasurements(Invariant):
         self._missing_s: dict[str, float] = {}  # since when guests do not execute
         self._starved_s: dict[str, float] = {}  # since when services lack guests
         self._accounts: dict[str, _Account] = {}
+        #: The guests of all sites at the last search; None forces the next search.
         self._seen: object = None
+        #: Instant of the last measurement that was checked.
         self._measured_s = -math.inf
 
     def applies(self, datacenter: Datacenter) -> bool:

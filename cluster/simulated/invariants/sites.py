@@ -172,7 +172,7 @@ def _instances(site: Scene, group: SiteGroup, states: Collection[int] = ()) -> l
 
 
 def _numbers(site: Scene, numbers: Collection[int], states: Collection[int]) -> list[int]:
-    """Return those of the VMs with ``numbers`` that hosts have, as ``_instances`` does."""
+    """Return the ``numbers`` of VMs that hosts have; with ``states``, of VMs that act in one."""
     held = site.instances
     ours = np.isin(held.number, [*numbers])
     if states:

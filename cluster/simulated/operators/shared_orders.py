@@ -19,7 +19,7 @@ from fusion.storage.reservations import Action, ReservationCommand, ReservationT
 #: Kinds for runs that ask for them, with their weights there.
 SHARING = {"share": 14, "unshare": 6, "reservation": 40}
 
-#: The same, with others that disturb them.
+#: Orders on shared volumes, with other orders that disturb them.
 WITH_SHARING = SHARING | {
     "resize-volume": 3,
     "snapshot-volume": 2,

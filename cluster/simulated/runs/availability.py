@@ -70,7 +70,7 @@ class FailoverTimes:
         self._spent_s: dict[int, float] = {}  # by number
 
     def read(self) -> tuple[float, ...]:
-        """Add those in the VRM's records, and return all."""
+        """Add the new failovers in the VRM's records, and return the durations of all."""
         facts = self._world.vrm_facts
         for each in facts.failovers() if facts is not None else ():
             if each.outcome == RUNNING and each.number not in self._spent_s:

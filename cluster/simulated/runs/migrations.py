@@ -32,7 +32,7 @@ class MigrationCounter:
         self._counts = {cluster.name: MigrationCounts() for cluster in world.datacenter.clusters}
 
     def count(self) -> dict[str, MigrationCounts]:
-        """Add those that have ended since the last call, and return the counts of the run."""
+        """Add the migrations that have ended since the last call; return the run's counts."""
         facts = self._world.vrm_facts
         if facts is None:
             return self._counts

@@ -21,7 +21,7 @@ class NewRecords:
         self._known: set[int] = set()
 
     def among(self, records: Iterable[Record]) -> list[Record]:
-        """Return those of ``records`` that were not among them the last time."""
+        """Return the ``records`` that the last call did not have."""
         by_number = {record.number: record for record in records}
         known, self._known = self._known, set(by_number)
         return [record for number, record in by_number.items() if number not in known]

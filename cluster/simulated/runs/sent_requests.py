@@ -112,5 +112,5 @@ def _tasks(world: SimulatedWorld) -> dict[str, vrm_pb2.Task]:
 
 
 def _serialised(message: Message) -> bytes:
-    """Return the same bytes in every process, also where ``message`` has a map."""
+    """Serialise ``message`` deterministically: the order of a map differs between processes."""
     return message.SerializeToString(deterministic=True)

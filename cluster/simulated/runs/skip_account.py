@@ -9,6 +9,8 @@ from fusion.base.skipped_time import Obstacle, SkippedTime
 
 
 class SkipAccount:
+    """Divides the time since ``from_s`` into skipped time, and exact time by cause."""
+
     def __init__(self, from_s: float, cause: str) -> None:
         #: Why the time that passes now is not skipped.
         self.cause = cause

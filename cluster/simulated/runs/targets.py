@@ -104,7 +104,7 @@ class SiteTargets:
             yield SimulatedTarget(GATEWAY, GATEWAY, served if answers else None)
 
     def _of_agents(self) -> Iterator[SimulatedTarget]:
-        """Yield those that have run and are not switched off, as in service discovery."""
+        """Yield the agents that have run and are not switched off, as in service discovery."""
         supply, facts = self._world.supply, self._world.vrm_facts
         if facts is not None:
             self._off = {it.name for it in facts.hosts() if it.state is HostState.POWERED_OFF}

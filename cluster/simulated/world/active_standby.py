@@ -113,7 +113,7 @@ class SimulatedPair(Generic[R]):
         await process.start(self._make_node)
 
     async def start_all(self) -> None:
-        """Start those nodes that are down. Raises ``FusionError`` if one is killed meanwhile."""
+        """Start the nodes that are down. Raises ``FusionError`` if one is killed meanwhile."""
         for name in self.names:
             if not self.is_up(name):
                 await self.start(name)

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class SimulatedPools:
-    """It knows the VMs that exist when it is made, since the VRM may be down later."""
+    """The pools of ``world``. VMs are read once at the start, since the VRM may be down later."""
 
     def __init__(self, world: SimulatedWorld) -> None:
         self._world = world
@@ -77,6 +77,7 @@ class SimulatedPools:
         self._later(after_s, advance)
 
     def _later(self, after_s: float, change: Callable[[PoolKeeper], None]) -> None:
+        """Apply ``change`` as work of each pool's role, so that it hangs and dies with it."""
         for name, role in self._world.arrays.items():
             if role.pools is not None and (process := self._world.array_process(name)):
                 context = Context()

@@ -97,7 +97,7 @@ class SimulatedPowerSupply:
         self._present = {host.name for host in datacenter.hosts}
 
     async def change_hosts(self, changes: Sequence[HostChange]) -> None:
-        """Take those of all ``changes`` since the launch that are new."""
+        """Apply the new entries of ``changes``, which has all changes since the launch."""
         for count in range(len(changes_of(self._datacenter)), len(changes)):
             name = changes[count].name
             datacenter = self._datacenter = with_changes(self._datacenter, changes[: count + 1])

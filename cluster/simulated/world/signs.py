@@ -25,5 +25,5 @@ def signs_of_records(world: SimulatedWorld) -> object:
 
 
 def signs_of_states(world: SimulatedWorld) -> object:
-    """Return something that differs after each change of those records, or of a VM on a host."""
+    """Return something that differs after each change of the VRM's records, or of a VM."""
     return signs_of_records(world), [agent.changes for agent in world.supply.living_agents()]

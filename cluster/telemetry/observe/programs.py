@@ -74,7 +74,7 @@ class Program:
 
 
 def programs(folder: Path, ports: Mapping[str, int]) -> list[Program]:
-    """Return those of Prometheus and Grafana that are installed, with commands to start them.
+    """Return Prometheus and Grafana, as far as they are installed, with commands to start them.
 
     They use the files that ``cluster.telemetry.observe.folder`` wrote into ``folder``, and store
     data there.

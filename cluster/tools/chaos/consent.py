@@ -48,7 +48,7 @@ def _check_links(loaded: Loaded) -> None:
 
 
 def command_lines(loaded: Loaded) -> Iterator[str]:
-    """Yield all that ``loaded`` would run, safe for terminals."""
+    """Yield the commands that ``loaded`` would run, safe for terminals."""
     if loaded.datacenter.programs is not None:
         yield from permission.command_lines(loaded.datacenter.programs)
     yield from (f"check {it.name}: {permission.quoted(it.run)}" for it in loaded.checks)

@@ -17,20 +17,24 @@ _STOPPING = frozenset(kind for kind in FaultKind if kind.spec.stops_vms)
 
 
 class LostVms:
-    """Follows such VMs during a run: a failover begins only after a lease or a delay."""
+    """Follows the VMs that are down before their failover, which waits for a lease or a delay."""
 
     def __init__(self, datacenter: Datacenter) -> None:
+        #: Time for which a fault can go unnoticed by the VRM.
         self._stale_s = STALE_INTERVALS * datacenter.heartbeat_interval_s
         clusters = {each.name for each in datacenter.clusters if each.ha}
         specs = [it.spec for it in datacenter.vms if it.spec.ha and it.spec.cluster in clusters]
         self._with_ha = {vm.name for vm in specs}
+        #: VMs that HA also restarts after a crash or a hang of their guest.
         self._monitored = {
             vm.name for vm in specs if vm.on_guest_fault is GuestFaultResponse.FAILOVER
         }
         self._down_s: dict[str, float] = {}  # first measurement of each outage
         self._lease_s = datacenter.lease_s
-        self._blocked_s: dict[str, float] = {}  # the same, of VMs without storage
+        #: First measurement of each present outage of a VM without storage.
+        self._blocked_s: dict[str, float] = {}
         self._blockages: list[tuple[str, float, float]] = []  # that have ended: VM, from, to
+        #: VMs that may be down, by the last measurement.
         self._unknown: set[str] = set()
         self._seen_s = 0.0  # last measurement with an answer of the VRM
 
@@ -69,7 +73,10 @@ class LostVms:
         faults: Sequence[ObservedFault],
         zero_s: float,
     ) -> tuple[LostVm, ...]:
-        """Return those at the end of the run, which began at ``zero_s`` by the VRM's clock."""
+        """Return the VMs that are or may be down at the end of the run, and have no failover.
+
+        The run began at ``zero_s`` by the clock of the VRM.
+        """
         seen_s = zero_s + self._seen_s
         handled = {each.vm_name for each in failovers if not 0 <= each.ended_s < seen_s}
         unknown = self._unknown | set(self._unnoticed(failovers, faults, zero_s))

@@ -35,9 +35,13 @@ class ObservedServices:
         self._reader = (
             HistoryReader(network.channel(GATEWAY, Plane.SERVICE)) if has_gateway else None
         )
+        #: History of each service: the copy of the gateway's, or that of the meter here.
         self._histories: dict[str, ServiceHistory] = {}
+        #: Meter for the services that the gateway lacks, and its source of requests between VMs.
         self._own: tuple[ServiceMeter, SenderRequests] | None = None
-        self._ahead_s = 0.0  # of the clock of the gateway
+        #: Time by which the gateway's clock is ahead of ``clock``.
+        self._ahead_s = 0.0
+        #: Whether the last reading of requests has failed, so that the meter has to begin anew.
         self._lacks_requests = False
 
     @property

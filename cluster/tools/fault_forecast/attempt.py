@@ -140,10 +140,10 @@ class Attempt:
         experiment = Experiment(
             NAME, "", datacenter.name, course.end_s, tuple(planned), orders=steps
         )
-        calm_s = datacenter.lease_s + datacenter.renewal_s
-        calm_s += delay_s(datacenter, together) + boots_s + autostart_s(datacenter)
-        calm_s += management_delay_s(datacenter) if orders else 0.0
-        calm_s += course.healed_s + returns_s if fault.lasts_s else course.began_s
+        earliest_end_s = datacenter.lease_s + datacenter.renewal_s
+        earliest_end_s += delay_s(datacenter, together) + boots_s + autostart_s(datacenter)
+        earliest_end_s += management_delay_s(datacenter) if orders else 0.0
+        earliest_end_s += course.healed_s + returns_s if fault.lasts_s else course.began_s
         restarting_s = 0.0
 
         def finished(looks: Sequence[Measurement]) -> bool:
@@ -156,7 +156,7 @@ class Attempt:
             if looks and looks[-1].values.get(SERVICE_GAUGE, 1.0) < 1.0:
                 return False
             # Until its first answer, a restarted VM would look as if it stayed down.
-            return all_answered(looks, calm_s) and looks[-1].at_s > restarting_s + _ANSWER_S
+            return all_answered(looks, earliest_end_s) and looks[-1].at_s > restarting_s + _ANSWER_S
 
         run = settled.run(experiment, disturbed=True, finished=finished).run
         if run.aborted:

@@ -31,7 +31,7 @@ class EarlierOrder:
     arguments: tuple[str, ...] = ()
 
     def before(self, now_s: float) -> ExperimentStep:
-        """Return it as a step of an experiment in which the present is ``now_s``."""
+        """Return this order as a step of an experiment in which the present is ``now_s``."""
         step = ExperimentStep(max(now_s - self.age_s, 0.0), self.command, arguments=self.arguments)
         targets = Selector(names=(self.target,))
         return step.about(PartyRole(self.command.split()[0]), targets)

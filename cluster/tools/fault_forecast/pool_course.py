@@ -65,6 +65,8 @@ class PoolCourse:
         self._has_begun = False
         #: VMs that are blocked at the end of the fault, each with the datastore.
         self.blocked: dict[str, str] = {}
+        #: Instant at which each blocked VM is served again, perhaps infinite; None before
+        #: ``finish``.
         self._served_s: dict[str, float] | None = None
 
     def follow(self, at_s: float) -> None:
@@ -82,7 +84,7 @@ class PoolCourse:
             self.finish(at_s)
 
     def finish(self, at_s: float) -> None:
-        """Ask the model once when the blocks end that outlast the fault, as by empty disks."""
+        """Compute, once, when the blocks end that outlast the fault, as after a loss of disks."""
         course = self._course
         if self._served_s is None and course.healed_s < course.end_s:
             self._served_s = {vm: at_s + it for vm, it in self.pools.blocks_left_s().items()}

@@ -120,6 +120,7 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
         del booting[host]
         silent.add(host)
     down = silent | stopped | booting.keys()
+    # A VM in a failover counts as on the host that it has lost, whose death is then replayed.
     lost = {it.vm_name: it.from_host for it in reading.failovers if it.from_host in down}
     host_of = {vm.spec.name: lost.get(vm.spec.name) or vm.host for vm in status.vms}
     dying = down & set(host_of.values())
@@ -127,9 +128,11 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
     joining = down.intersection(reading.watchdogs.without_vote)
     lacking = _hosts_without_quorum(running, down, joining)
     outvoted = lacking & {each.host for each in reading.watchdogs.without_quorum} - stopped
+    # These hosts are on at the launch, and faults take them down again. All others begin as off.
     replayed = dying | booting.keys() - joining | down & lacking | _returning(running, active)
     faults = [each for each in (_still_acting(each, replayed) for each in active) if each]
     struck = {target for each in faults for target in each.fault.targets}
+    # No active fault accounts for these hosts, so each gets a presumed death.
     unexplained = replayed - struck - outvoted - booting.keys()
     deaths = {it.spec.name: _death(it, reading) for it in status.hosts if it.spec.name in replayed}
     faults += [death for host, death in deaths.items() if host in unexplained]

@@ -15,9 +15,11 @@ class Absences:
 
     def __init__(self, outlook: Outlook, placement: Mapping[str, str], restart_s: float) -> None:
         self._outlook, self._room = outlook, Room(outlook, placement)
+        #: Time after a repair until an operator has started a VM that nothing else starts.
         self._operator_s = restart_s + OPERATOR_S
         self._boots_s = {host.name: host.boot_s for host in outlook.datacenter.hosts}
         self._with_ha = {each.name for each in outlook.datacenter.clusters if each.ha}
+        #: Cache of ``_returns_s``.
         self._known: dict[Failure, dict[str, float]] = {}
 
     def after_repair_s(self, death: Failure, service: str | None = None) -> float:

@@ -1,7 +1,8 @@
 """Confirmation: each weak spot that a shortcut has found is tried again without any.
 
-A trial that is refuted shows that its method does not suit the datacenter, and may have missed
-other weak spots. So all of its trials are repeated with fewer shortcuts.
+A ``Method`` names the shortcuts of a trial; a higher one is faster and less exact. If a repetition
+disagrees with its trial, that method does not suit the datacenter, and may have missed other weak
+spots. So all trials of that method are repeated with the next lower one.
 """
 
 from __future__ import annotations
@@ -21,7 +22,10 @@ _SAME_SHARE = 0.01
 def confirmed_weak_spots(
     survey: Survey, interrupted: Callable[[], bool] = never_interrupted
 ) -> list[Finding]:
-    """Return the findings of each weak spot, from exact trials as far as the time suffices."""
+    """Return the findings of each weak spot, from exact trials as far as the time suffices.
+
+    Repetitions can reveal new weak spots, so this goes on until none is left to confirm.
+    """
     run = survey.run
     while True:
         findings = weak_spots(survey, interrupted)
@@ -36,12 +40,20 @@ def confirmed_weak_spots(
 
 
 def _repetitions(survey: Survey, findings: list[Finding]) -> Mapping[Case, Method]:
-    """Return the cases to try again, each with its method."""
+    """Return the cases to try again, each with its method.
+
+    Trials of a refuted method come first, since they can change which weak spots there are. Then
+    come the weak spots themselves, and last the cases that are close to a threshold.
+    """
     run = survey.run
-    doubted = {case: run.quickest for case, each in run.known.items() if each.method > run.quickest}
+    of_refuted_methods = {
+        case: run.quickest for case, each in run.known.items() if each.method > run.quickest
+    }
     close = dict.fromkeys(close_calls(survey), Method.SPARED)
-    spots = {each.result.case: Method.EXACT for each in findings if each.result.method}
-    return doubted or spots or close
+    spots = {
+        each.result.case: Method.EXACT for each in findings if each.result.method > Method.EXACT
+    }
+    return of_refuted_methods or spots or close
 
 
 def agree(quick: Result, exact: Result, within_s: float) -> bool:

@@ -1,4 +1,9 @@
-"""Downtime that the forecast of a service leaves out, so that it is only a lower bound."""
+"""Downtime that the yearly forecast of a service leaves out.
+
+The forecast adds up trials of one or two failures, and assumes that each outage ends soon after the
+repair. This module finds the services for which that is too hopeful, so that reports can call their
+forecast a lower bound. It also bounds the cost of the pairs of failures that were not tried.
+"""
 
 from __future__ import annotations
 
@@ -25,8 +30,11 @@ _NAMED = 3
 def staying_down(survey: Survey) -> dict[str, str]:
     """Return the services that can stay down after all repairs, each with the reason.
 
-    VMs without high availability stay off, so their failures add up without ever meeting. No run
-    shows that for three of them, nor for hosts that return one after the other.
+    A VM without HA stays off after its host's death. Deaths that are months apart can thus take all
+    VMs of a service, which no trial of two failures shows. So the settings of VMs count as well.
+
+    A service gets its gravest reason: lost volumes, then VMs that nothing restarts, then an outage
+    that a trial has shown, then an autostart without room.
     """
     found: dict[str, str] = {}
     for measured in survey.measured:
@@ -37,16 +45,16 @@ def staying_down(survey: Survey) -> dict[str, str]:
     specs = survey.outlook.specs
     unprotected = {vm for vm, spec in specs.items() if not (spec.ha and spec.cluster in with_ha)}
     off = {vm for vm in unprotected if not specs[vm].autostart}
-    crowded = _crowded_out(survey, unprotected)
+    without_room = _without_room_for_autostart(survey, unprotected)
 
     def names(service: str, among: Set[str]) -> str:
         needed = vms_of(with_needed(service, survey.run.services))
         return format_names([vm for vm in needed if vm in among], _NAMED)
 
-    for name in survey.outlook.broken(off | crowded) if crowded else ():
+    for name in survey.outlook.broken(off | without_room) if without_room else ():
         found.setdefault(
             name,
-            f"failovers can take the room of {names(name, crowded)} while the host boots, and "
+            f"failovers can take the room of {names(name, without_room)} while the host boots, and "
             "autostart then fails",
         )
     for name in survey.outlook.broken(off):
@@ -61,9 +69,12 @@ def staying_down(survey: Survey) -> dict[str, str]:
     return found
 
 
-def _crowded_out(survey: Survey, unprotected: Set[str]) -> set[str]:
-    """Return the VMs with autostart whose host is too small for them and for the VMs that may wait
-    for it: if it returns first after the loss of its rack, or with the fullest other host or rack.
+def _without_room_for_autostart(survey: Survey, unprotected: Set[str]) -> set[str]:
+    """Return the ``unprotected`` VMs whose autostart can fail because failovers fill their host.
+
+    VMs with HA that fit nowhere else take the first host that returns, before its own VMs start.
+    Each host is checked for the loss of its rack, and for its death together with the fullest other
+    host or rack.
     """
     outlook, placement, found = survey.outlook, survey.run.placement, set[str]()
     room, specs, hosts = Room(outlook, placement), outlook.specs, outlook.datacenter.hosts
@@ -75,6 +86,8 @@ def _crowded_out(survey: Survey, unprotected: Set[str]) -> set[str]:
         if not own:
             continue
         peers = {each.name for each in hosts if each.cluster == host.cluster} - {host.name}
+        # Dead hosts, by the kind of part and by whether this host is among them. ``deaths`` is
+        # sorted, so the first of each kind has most memory to restart.
         worst: dict[tuple[str, bool], frozenset[str]] = {}
         for each in deaths:
             if (dead := outlook.hosts_of(each)) & peers:
@@ -121,14 +134,15 @@ def _can_shrink(datacenter: Datacenter, cluster: ClusterSpec) -> bool:
 
 
 def untried_pairs_s(survey: Survey) -> dict[str, ByRates] | None:
-    """Return the most that untried pairs add to the year of each service.
+    """Return an upper bound on the yearly downtime that untried pairs add to each service.
 
     There is no bound before all single failures are known, nor while a pair could lose volumes.
     """
     pairs = survey.untried_pairs()
     if not survey.complete or any(each.role == DISKS for pair in pairs for each in pair):
         return None
-    # Thousands of services are in few sets of clusters.
+    # Services that the same failures can harm have the same bound. It is computed once for each
+    # such group, since there can be thousands of services.
     sets = {each.services for pair in pairs for each in pair}
     alike = defaultdict[tuple[bool, ...], list[str]](list)
     for service in survey.run.services:

@@ -58,7 +58,7 @@ class Room:
 
 
 class Outlook:
-    """Rough forecasts for one datacenter."""
+    """Estimates the impact of failures from the datacenter file alone, without a simulation."""
 
     def __init__(self, datacenter: Datacenter) -> None:
         self.datacenter = datacenter

@@ -33,6 +33,7 @@ def pair_terms(
     if meet:
         # A rebuild has the effect of a repair.
         x, y = np.minimum(a, harm.rebuilt_s), np.minimum(b, harm.rebuilt_s)
+        # Expected overlap of absences of lengths x and y, if y begins at a uniform instant of x.
         both_s = np.where(y < x, x * y - y * y / 2, x * x / 2) / a.mean()
         yield meet, harm.lost_s * x / a.mean() + harm.stuck * both_s, (one, other)
     if neighbours and one == other:
@@ -61,6 +62,7 @@ class PairBounds:
         self._outlook, self._absences = outlook, absences
         # A trial has three periods: until the second failure, until the repair, and after it.
         self.extra_s = 3 * lasts_s + OPERATOR_S
+        #: Number of hosts that can die together with a given one.
         self._neighbours = max(len(outlook.usable_hosts()) - 1, 0)
         self._all = frozenset(each.name for each in outlook.datacenter.services)
         self._of_hosts = self._services_by_host()

@@ -20,11 +20,14 @@ class Pools:
 
     def __init__(self, datacenter: Datacenter) -> None:
         self._datacenter = datacenter
+        #: Models of all pools and local datastores. Failures are tried on copies.
         self._all = pools_at_launch(datacenter)
         add_shared_volumes(self._all, datacenter)
+        #: The models without those of local datastores.
         self._shared = {n: it for n, it in self._all.items() if it.spec.kind is not PoolKind.LOCAL}
         #: Hosts whose failure the VMs of other hosts can feel.
         self.hosts = {host for pool in self._shared.values() for host in pool.spec.hosts}
+        #: Cache of ``without``.
         self._without: dict[frozenset[str], dict[str, PoolOutage]] = {}
 
     def after(self, failures: Iterable[tuple[float, Failure]]) -> dict[str, Pool]:
@@ -66,7 +69,10 @@ class Pools:
         return found
 
     def duties_of(self, host: str) -> list[object]:
-        """Return what a host is for each of its pools. Those of a vSAN all have other volumes."""
+        """Return a key that is equal for hosts whose loss has the same effect on pools.
+
+        No two hosts of a vSAN are equal, since they hold different volumes.
+        """
         return [
             (name, host in pool.monitors, pool.spec.racks and pool.spec.domain_of[host])
             if pool.spec.striped and host not in pool.absences

@@ -1,4 +1,4 @@
-"""Still time of a trial, in which the requests to the VMs that it concerns have sure outcomes too.
+"""Steady periods of a trial, in which the outcomes of requests are known without sending them.
 
 Most of a trial is a wait for a lease, a boot or a repair. Hosts, arrays and the VRM run through it
 as ever. A client rests only while the world shows why its next request would end like its last one:
@@ -44,12 +44,15 @@ class Stillness:
             for vm in (planned.spec for planned in world.datacenter.vms)
             if vm.volumes and vm.fault_tolerance is None and vm.boot_s >= AWAKE_S
         }
+        #: Whether no fault or pool has changed within ``AWAKE_S``, or is about to.
         self._is_still = False
-        self._faults: object = None  # signs, for which the next three fields hold
+        #: Last result of ``signs_of_faults``. The next three fields were set when it changed.
+        self._faults: object = None
         self._changed_s = -math.inf
         self._badly_linked: set[str] = set()  # ends of faulty links that requests use
         self._unserved: set[int] = set()  # VMs of which a pool does not serve a volume
-        self._records: object = None  # signs, for which the next field holds
+        #: Last result of ``signs_of_records``, for which ``_recorded`` holds.
+        self._records: object = None
         self._recorded: dict[int, tuple[str, int]] = {}  # host and epoch of each VM
 
     def read_signs(self, host: str) -> object:

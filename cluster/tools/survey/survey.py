@@ -121,6 +121,7 @@ class Survey:
         self._of_firsts = Equality(self.outlook, run.placement, spread=self._small)
         self._absences = Absences(self.outlook, run.placement, run.lasts_s)
         self.bounds = PairBounds(self.outlook, self._absences, run.lasts_s)
+        #: All pairs that are to be tried; None before they are planned.
         self._planned: dict[Case, _Pair] | None = None
         self._clear()
 

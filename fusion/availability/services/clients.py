@@ -33,7 +33,7 @@ N = TypeVar("N", bound=Named)
 
 
 def own_clients(clients: Sequence[N]) -> Sequence[N]:
-    """Return those of ``clients`` that the datacenter file has, or all if there are none.
+    """Return the ``clients`` that the datacenter file has, or all if there are none.
 
     So the figures of clients stay the same when a file gets services.
     """

@@ -28,8 +28,12 @@ class ServiceHistory:
     """States of services up to ``now_s``. Nothing is known of later times."""
 
     def __init__(self) -> None:
-        self.settled_s = self.now_s = -math.inf
+        #: States before this instant are final; later ones may still be replaced.
+        self.settled_s = -math.inf
+        self.now_s = -math.inf
+        #: Changes of each service, in the order of time.
         self.states: dict[str, list[ServiceState]] = {}
+        #: Beginning of the earliest part that was added.
         self._began_s = math.inf
 
     def add(self, part: HistoryPart) -> list[str]:

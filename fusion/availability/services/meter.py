@@ -49,6 +49,9 @@ class ServiceMeter:
     """Measures ``services``. Call ``begin``, and then ``advance`` after noting new requests.
 
     Requests between VMs may be noted up to ``late_s`` after their ends.
+
+    A failed request shows only at its time limit that a VM was silent. So each ``advance`` computes
+    the last ``delay_s`` anew, from the last final state of each service.
     """
 
     def __init__(
@@ -68,6 +71,7 @@ class ServiceMeter:
         self._vms = vms_of(services)
         vms = {*self._vms, *(each.sender for each in self.pairs.values())}
         often = {each.name for each in frequent(clients) if each.vm in vms}
+        #: Clients that ask often enough for a measurement, by their rows.
         self._clients = {row: each for row, each in enumerate(clients) if each.name in often}
         limits_s = [each.time_limit_s for each in self._clients.values()]
         delay_s = min(max(limits_s, default=0.0), LONGEST_WAIT_S)
@@ -80,9 +84,12 @@ class ServiceMeter:
         #: Time within which all clients have asked, but for very slow ones.
         self.warm_up_s = WARM_UP_S + min(every_s, LONGEST_WAIT_S)
         self._tracker = ServiceTracker(services)
+        #: Last final state of each service.
         self._settled: dict[str, ServiceState] = {}
+        #: Silences of each VM towards its clients, and towards the other VMs of each traffic.
         self._by_clients: dict[str, ClientSilences] = {}
         self._by_traffic: dict[Asked, TrafficSilences] = {}
+        #: Beginning of each silence that lasted at the last ``advance``.
         self._silent_s: dict[Asked, float] = {}
 
     def begin(self, before: Checkpoint, now_s: float) -> None:

@@ -33,8 +33,11 @@ class ClientSilences:
     def __init__(self, every_s: float, limit_s: float, since_s: float) -> None:
         self.every_s = every_s
         self.limit_s = min(limit_s, LONGEST_WAIT_S)
-        self._due_s = since_s  # of the request after the last answer
+        #: Instant at which the request after the last answer is due. A silence would begin there.
+        self._due_s = since_s
+        #: Whether the silence is certain: a later request has failed too, or none was answered yet.
         self._fails = True
+        #: Silences that an answer has ended.
         self._ended: list[tuple[float, float]] = []
 
     def note(self, sent_s: float, ended_s: float, answered: bool) -> None:

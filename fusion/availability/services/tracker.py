@@ -21,6 +21,7 @@ class _Answers(NamedTuple):
 
     share: float
     lasts: bool
+    #: VMs of the group that do not answer.
     silent: tuple[str, ...]
     leader: str = ""
 
@@ -36,6 +37,7 @@ class ServiceTracker:
         self.measured_from_s: Mapping[str, float] = {}
         #: Active member of the guest cluster of a VM, each from an instant on. It is the leader.
         self.active_members: dict[str, list[tuple[float, str]]] = {}
+        #: Each service with the VMs and the services that it uses; it comes after these services.
         self._services = [
             (service, frozenset(service.asked), {each.service for each in service.groups} - {""})
             for service in in_order(services)

@@ -43,6 +43,7 @@ class TrafficSilences:
         self._answers_s = [NEVER]  # in order, from the last one before the settled instant
         self._failures: list[_Failure] = []  # sent after the settled instant
         self._failing: Periods = ()  # result of earlier failures
+        #: The settled instant: results before it are final, and their requests are dropped.
         self._settled_s = -math.inf
         self._settled: Periods = ()  # silence that lasted at that instant, up to it
 

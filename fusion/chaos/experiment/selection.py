@@ -126,7 +126,7 @@ class Parties:
         return NO_SWITCH.format(kind=kind) if kind.spec.of_network and not self.switched else ""
 
     def with_named(self, role: PartyRole, selector: Selector) -> Parties:
-        """Return them with the parties that ``selector`` names without wildcards."""
+        """Return a copy with the parties that ``selector`` names without wildcards."""
         named = (name for name in selector.names if not set(name) & set("*?["))
         names = tuple(dict.fromkeys((*self.names[role], *named)))
         return replace(self, names={**self.names, role: names})

@@ -149,7 +149,7 @@ class ExperimentStep:
     arguments: tuple[str, ...] = ()  # words of a command after its target
 
     def about(self, role: PartyRole, targets: Selector) -> ExperimentStep:
-        """Return it with ``targets`` of the kind ``role``."""
+        """Return this step with ``targets`` of the kind ``role``."""
         match role:
             case PartyRole.HOST:
                 return replace(self, hosts=targets)
@@ -219,7 +219,7 @@ class Experiment:
         return self.random_faults or bool(self.faults)
 
     def for_live_world(self) -> Experiment:
-        """Return it with its live expectations, in place of those on the same figures and VMs."""
+        """Return a copy in which live expectations replace others on their figures and VMs."""
         live = self.live_expectations
         replaced = {(each.figure, each.pattern) for each in live}
         kept = (each for each in self.expectations if (each.figure, each.pattern) not in replaced)

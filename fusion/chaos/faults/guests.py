@@ -71,8 +71,7 @@ class GuestFaults:
         self._loaded: set[str] = set()  # VMs that have had any additional load
 
     def apply(self, active: Mapping[str, Fault]) -> list[str]:
-        """Apply those of the ``active`` faults that affect guests of this process; return their
-        names.
+        """Apply the ``active`` faults that affect guests of this process; return their names.
 
         A crash or a hang counts once it has struck a guest.
         """

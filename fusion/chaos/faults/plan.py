@@ -58,7 +58,7 @@ class Recurrence:
     between: tuple[Between, ...] = tuple(Between)
 
     def ends(self, possible: Collection[Between]) -> tuple[Between, ...]:
-        """Return those of ``between`` that are ``possible``."""
+        """Return the pairs of ends in ``between`` that are ``possible``."""
         return tuple(each for each in self.between if each in possible)
 
 

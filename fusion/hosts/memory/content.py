@@ -42,7 +42,7 @@ def pages(seed: int, group: int, version: int, content: Content, count: int) -> 
 
 
 def runs(seed: int, group: int, version: int, content: Content, count: int) -> list[memoryview]:
-    """Return the same bytes as read-only pieces of whole pages."""
+    """Return the first ``count`` pages of a group as read-only pieces of whole pages."""
     match content:
         case Content.ZERO:
             return [memoryview(bytes(count * PAGE_BYTES))]

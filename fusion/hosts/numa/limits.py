@@ -18,7 +18,7 @@ class Wanted(NamedTuple):
     shares: Floats
 
     def of(self, rows: Ints) -> Wanted:
-        """Return those of the VMs in ``rows``."""
+        """Return the demand and claims of the VMs in ``rows``."""
         return Wanted(*(column[rows] for column in self))
 
 

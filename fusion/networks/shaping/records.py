@@ -46,7 +46,7 @@ class Records:
 
     @property
     def listed(self) -> list[int]:
-        """The same as a list."""
+        """Numbers of all records as a list, in the order of their addition."""
         return list(self._row_of)
 
     @property

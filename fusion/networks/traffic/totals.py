@@ -89,9 +89,6 @@ class TrafficTotals:
             gaps.append(Gap(float(self._now_s[pair]) - silent_s, np.inf))
         return gaps
 
-    def has_answers(self, pair: int) -> bool:
-        return bool(self._earlier.counts[pair, 1] or self._last.counts[pair, 1])
-
     def _end_sessions(self, pair: Ints) -> None:
         """Add the last results of pairs to the earlier ones."""
         earlier, last = self._earlier, self._last

@@ -54,7 +54,7 @@ def isolation_delay_s(datacenter: Datacenter) -> float:
 
 
 def storage_delay_s(datacenter: Datacenter) -> float:
-    """Return the same for a host that has lost its storage."""
+    """Return the longest delay before the failover of a host that has lost its storage."""
     restarting = (it for it in datacenter.clusters if it.storage_fault is StorageFault.RESTART)
     return max((each.storage_fault_delay_s for each in restarting), default=0.0)
 

@@ -286,7 +286,7 @@ class Draft:
         return gained / core_mhz, lost / core_mhz
 
     def move(self, unit: Unit, target: int, reason: Reason, rule: str = "") -> None:
-        """Move those of ``unit`` that are not on the host ``target`` there."""
+        """Move the VMs in ``unit`` that are not on the host ``target`` there."""
         self._groups += 1
         for vm in unit:
             source = int(self.host[vm])

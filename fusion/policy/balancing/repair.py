@@ -66,7 +66,7 @@ def _repair(draft: Draft, choice: Choice, rule: int, vms: list[int]) -> None:
 
 
 def _breaking(draft: Draft, rule: int, vms: list[int], members: list[int]) -> list[int]:
-    """Return those of ``vms`` that break ``rule``, which applies to all ``members``."""
+    """Return the ``vms`` that break ``rule``, which applies to all ``members``."""
     tenancy, hosts = draft.tenancy, draft.host[vms]
     match tenancy.rules[rule].kind:
         case RuleKind.TOGETHER:
@@ -128,7 +128,7 @@ def _better(draft: Draft, unit: Unit, forbidden: Bools, concessions: Ints) -> Bo
 
 
 def _reachable(draft: Draft, unit: Unit, takers: Bools, strict: bool) -> Bools:
-    """Return those of ``takers`` to which all VMs of ``unit`` can move that are not there."""
+    """Return the hosts in ``takers`` to which all VMs of ``unit`` can move that are not there."""
     fixed = [vm for vm in unit if not draft.can_leave((vm,), for_rule=strict)]
     found = takers.copy()
     for vm in fixed:

@@ -27,6 +27,7 @@ class ClusterSearch:
     ) -> None:
         self.names, self._spec, self._known = names, spec, known
         self._reserves, self._managers = reserves, managers
+        #: Whether admission control has refused a set of hosts in any search.
         self._refused = False
         self._search = self._searching(())
 

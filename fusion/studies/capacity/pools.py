@@ -159,17 +159,21 @@ class SizedPool:
         return self.used_bytes / outcome.room_bytes if outcome.room_bytes else inf
 
     def bears(self, outcome: Outcome) -> bool:
+        """Return whether the pool serves all volumes after ``outcome``, and its data fits."""
         return outcome.room_bytes > 0 and self.free_bytes(outcome) >= 0
 
     def suffices(self, losses: int) -> bool:
-        """Return whether it bears so many failures, and rebuilds after one if the present can."""
+        """Return whether the pool tolerates the loss of so many hosts.
+
+        If the pool of the file can rebuild after one loss, this one must be able to as well.
+        """
         if self.used_bytes > self.spec.capacity_bytes or not self.bears(self.worst(losses)):
             return False
         degraded = losses > 0 and self.worst(1).degraded
         return not degraded or replace(self, spec=self.present).worst(1).degraded
 
     def trouble(self, outcome: Outcome) -> str:
-        """Return a clause on what it lacks then; empty if it becomes healthy."""
+        """Return a clause on what the pool lacks after ``outcome``; empty if it becomes healthy."""
         domain = "rack" if self.present.racks else "host"
         if len(set(self.spec.domain_of.values())) < self._least_domains:
             votes = "" if self._least_domains == self.spec.copies else " and votes"

@@ -39,14 +39,14 @@ class Units:
         return len(self.needs)
 
     def on(self, rows: Ints) -> Units:
-        """Return the same units with the hosts ``rows`` alone."""
+        """Return a copy of the units with the hosts ``rows`` alone."""
         return replace(
             self, masks=self.masks[:, rows], spare=self.spare[rows], rack=self.rack[rows]
         )
 
     @property
     def at_launch(self) -> Units:
-        """The same units, which may not run on spare hosts."""
+        """The units as a launch places them: not on spare hosts."""
         return replace(self, masks=self.masks & ~self.spare) if some(self.spare) else self
 
     def only(self, places: Ints) -> Units:

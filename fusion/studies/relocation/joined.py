@@ -129,7 +129,7 @@ class _Networks:
         self._has: dict[tuple[str, str], bool] = {}
 
     def missing(self, cluster: str, networks: Sequence[str]) -> list[str]:
-        """Return those of ``networks`` that no host of ``cluster`` has."""
+        """Return the ``networks`` that no host of ``cluster`` has."""
         for each in networks:
             if (cluster, each) not in self._has:
                 self._has[cluster, each] = any(

@@ -197,7 +197,7 @@ def fold(
 
 
 def join(ranges: Iterable[BlockRange]) -> list[BlockRange]:
-    """Return the same blocks in fewer ranges, where some continue the one before them."""
+    """Return ``ranges``, with each merged into the one before it if it continues that."""
     joined: list[BlockRange] = []
     for each in ranges:
         both = _joined(joined[-1], each) if joined and joined[-1].end == each.offset else None

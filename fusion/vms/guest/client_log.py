@@ -155,7 +155,7 @@ def by_outcome(attempts: Attempts) -> dict[Outcome, int]:
 
 
 def missing(numbers: Ints, first: ArrayLike, last: ArrayLike) -> Ints:
-    """Return those of ``numbers`` that are in no run from ``first`` to ``last``, both inclusive.
+    """Return the ``numbers`` that are in no run from ``first`` to ``last``, both inclusive.
 
     Runs may be in any order and may overlap.
     """

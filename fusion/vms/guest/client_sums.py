@@ -147,7 +147,7 @@ class ClientSums:
     def lost(
         self, later: Attempts, first: ArrayLike, last: ArrayLike, restores: Sequence[Restore] = ()
     ) -> Lost:
-        """Do the same as ``client_log.lost``, for the summed requests and the ``later`` ones."""
+        """Return the lost entries of summed and ``later`` requests; see ``client_log.lost``."""
         earlier = self.acknowledged.around_missing(first, last)
         return client_log.lost(np.concatenate((earlier, later)), first, last, restores)
 

@@ -270,7 +270,7 @@ class Ledger:
         self.next_offset = max(self.next_offset, self.read_to)
 
     def restore_range(self, folded: BlockRange) -> None:
-        """Do the same for a range of blocks."""
+        """Add a range of blocks that was read back."""
         for client, _, first, blocks in folded.series:
             self._known[client.decode(errors="replace")].add_run(first, first + blocks - 1)
         self.read_to = folded.end

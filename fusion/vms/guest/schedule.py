@@ -19,7 +19,7 @@ WINDOW = 16
 #: Windows of bursts that are drawn at once, at most.
 _MOST_WINDOWS = 32
 
-#: The same on the way to an instant that is far ahead.
+#: Replaces ``_MOST_WINDOWS`` on the way to an instant that is far ahead.
 _FAR_WINDOWS = 1024
 
 

@@ -155,7 +155,7 @@ def test_a_pair_resumes_with_the_last_holder_in_a_new_term(
     present: Term, other: NodeState, heir: NodeState
 ) -> None:
     nodes = {"other": other, "heir": heir}
-    assert rules.choose_heir(present, nodes) == "heir"
+    assert rules.choose_successor(present, nodes) == "heir"
     term, after = rules.resume(present, nodes, "heir")
     assert term == Term(6, "heir", alone=True)
     assert after == {"other": NodeState(JOINING, 6), "heir": NodeState(ALONE, 6)}

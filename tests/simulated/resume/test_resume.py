@@ -306,7 +306,7 @@ def test_pairs_continue_with_their_active_nodes_after_a_restart_of_the_machine()
 @pytest.mark.planted
 def test_the_store_of_the_other_node_would_lack_orders() -> None:
     with (
-        replaced(pairs.active_standby, "choose_heir", lambda _: lambda _, nodes: min(nodes)),
+        replaced(pairs.active_standby, "choose_successor", lambda _: lambda _, nodes: min(nodes)),
         resumed(after_takeovers()) as there,
     ):
         assert "mine" not in there.vms()
@@ -354,7 +354,7 @@ def test_nodes_that_decide_for_themselves_would_both_distrust_their_stores() -> 
 
 @pytest.mark.planted
 def test_a_holder_without_its_store_would_lack_orders() -> None:
-    with replaced(pairs.active_standby, "choose_heir", lambda _: lambda term, _: term.holder):
+    with replaced(pairs.active_standby, "choose_successor", lambda _: lambda term, _: term.holder):
         assert "mine" not in resume_after_a_restart_of_the_machine(without_the_active_store())
 
 

@@ -41,7 +41,7 @@ def check_used(datastore: DatastoreSpec, place: str, mistakes: Mistakes) -> None
 
 
 def _check_names(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mistakes) -> None:
-    """A pool is a datastore, and also a party on the network."""
+    """Check that names are unique. A pool is both a datastore and a party on the network."""
     parties = {name: plan.place for plan in hosts for name in plan.names}
     parties |= dict.fromkeys(("vrm-1", "vrm-2") * file.vrm.standby, "a node of the VRM")
     stores: dict[str, str] = {}

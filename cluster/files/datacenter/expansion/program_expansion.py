@@ -14,7 +14,7 @@ from fusion.spec import Datacenter
 
 
 def programs(probes: Sequence[Probe], vms: Sequence[VmPlan], folder: Path) -> Programs:
-    """Return all that a file in ``folder`` would run."""
+    """Return the programs and probes that a file in ``folder`` would run."""
     return Programs(
         tuple(
             _program(name, plan.group.program, plan.group.shutdown)

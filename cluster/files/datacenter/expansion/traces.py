@@ -145,7 +145,7 @@ class TraceFinder:
 
 
 def _trace_of(samples: Sequence[float]) -> Trace:
-    """Return the same samples as ``Trace.of``, in a third of its time."""
+    """Return a trace of ``samples``, in a third of the time of ``Trace.of``."""
     if isinstance(samples, bytes):
         return Trace(samples, 0.0)
     exact = struct.pack(f"<{len(samples)}d", *samples)

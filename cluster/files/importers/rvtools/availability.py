@@ -122,7 +122,7 @@ def _read_autonomy(clusters: Mapping[Cluster, Row], inventory: Inventory) -> Non
 
 
 def _settings(row: Row, entry: Cluster | Vm, inventory: Inventory) -> dict[str, str]:
-    """Return those settings in ``_VALUES`` that ``row`` has itself."""
+    """Return the settings in ``_VALUES`` that ``row`` has itself."""
     found = {}
     for key, values in _VALUES.items():
         written = plain(row.value(key))

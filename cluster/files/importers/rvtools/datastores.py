@@ -24,10 +24,15 @@ class Datastores:
 
     def __init__(self, table: Table | None, inventory: Inventory) -> None:
         self._inventory = inventory
+        #: Datastores by vCenter and name, both in lower case. Local ones often share a name.
         self._named: dict[tuple[str, str], list[Datastore]] = {}
+        #: First row of each datastore that the export lists.
         self._rows: dict[Datastore, Row] = {}
-        self._owners: dict[Datastore, Host | Cluster | None] = {}  # where hosts are not named
+        #: Host or cluster to which a datastore is assumed to belong, where the export names none.
+        self._owners: dict[Datastore, Host | Cluster | None] = {}
+        #: Number of hosts of each cluster.
         self._sizes = Counter(host.cluster for host in inventory.hosts)
+        #: Hosts by their short names.
         self._hosts: dict[str, list[Host]] = {}
         for host in inventory.hosts:
             self._hosts.setdefault(short(host.name), []).append(host)
@@ -118,6 +123,7 @@ class Datastores:
         return found
 
     def _choose(self, namesakes: Sequence[Datastore], vm: Vm, identity: str) -> Datastore:
+        """Return the one of several datastores of a name that ``vm`` most likely uses."""
         found = (
             [it for it in namesakes if identity and self._rows[it].text("id") == identity]
             or [it for it in namesakes if vm.host in it.hosts]

@@ -10,7 +10,7 @@ from fusion.base.names import format_names
 
 
 def assume_hosts(inventory: Inventory) -> None:
-    """Take the hosts of pools and of datastores of one host from VMs, where none are named."""
+    """Infer the hosts of pools and local datastores from their VMs, if the export names none."""
     for datastore, vms in inventory.vms_by_datastore().items():
         if datastore.names_hosts:
             continue

@@ -27,7 +27,7 @@ class Found:
         return self._host.machines().values()
 
     def present(self, domains: Iterable[Domain]) -> Collection[Machine]:
-        """Return those that are still here, since VMs migrate while a client asks for many."""
+        """Return the ``domains`` that are still here: VMs migrate while a client asks."""
         machines = self._host.machines()
         wanted = dict.fromkeys(uuid for _, uuid, _ in domains)
         return [machines[uuid] for uuid in wanted if uuid in machines]

@@ -27,7 +27,7 @@ class StoppedVms:
         self._asking = asyncio.Lock()
 
     async def by_host(self) -> Mapping[str, Mapping[int, Machine]]:
-        """Return them by their last hosts and their numbers, later than all earlier calls did.
+        """Return the stopped VMs by last host and number; the answer is newer than all before.
 
         Raises as ``Manager`` does.
         """

@@ -23,7 +23,7 @@ _IN_USE = {"used": True, "true": True, "unused": False, "false": False, "free": 
 
 
 def _selected(call: Call, views: list[Json]) -> list[Json]:
-    """Return those of ``views`` that the query selects by name and type."""
+    """Return the ``views`` that the query selects by name and type."""
     name, kind = call.query.text("name"), call.query.text("type")
     if name is not None:
         views = [view for view in views if name.lower() in view["name"].lower()]

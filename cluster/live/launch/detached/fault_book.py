@@ -51,8 +51,11 @@ class FaultBook:
         self._site = site_record(self._folder)
         self._presence = presence
         self._started = started
+        #: Latest report of each machine, by its address.
         self._reports: dict[str, Report] = {}
+        #: Processes that relays have to kill. Each stays in the orders until it is reported dead.
         self._to_kill: set[RecordedProcess] = set()
+        #: Marks of all faults; see ``Mark``.
         self._marks: frozenset[str] = frozenset()
         self._read()
 
@@ -134,6 +137,7 @@ class FaultBook:
         return Orders(self._faults, self._marks, machines, to_kill, healed, self._site)
 
     def _read(self) -> None:
+        """Load the records into memory, so that the regular orders need not read them."""
         self._faults, self._marks = self._records.faults(), self._records.marks()
         self._healed_names = frozenset(self._healed.names())
 
@@ -196,5 +200,6 @@ class FaultBookService(FaultBookServicer):
         except OSError as error:
             raise FusionError(f"the supervisor cannot record the change: {error}") from error
         await self._spread()
-        await self._spread()  # now with the reports on the first
+        # The first round has collected the reports of the relays. This one passes them to all.
+        await self._spread()
         return pb.MarkFaultsReply()

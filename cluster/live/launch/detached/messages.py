@@ -34,6 +34,7 @@ class RelayPlace:
 
     folder: str
     run_file: str
+    #: Start of emulated time, by the clock of that machine.
     origin: Origin | None
     counters: dict[str, int]
 
@@ -43,6 +44,7 @@ class Orders:
     """The book of faults, and the machines. Processes have their identities for all machines."""
 
     faults: Sequence[WrittenFault]
+    #: Names of the marks of all faults; see ``Mark``.
     marks: frozenset[str]
     #: None if they have not changed, or while a restarted supervisor has yet to hear from some.
     machines: Machines | None
@@ -50,6 +52,7 @@ class Orders:
     to_kill: frozenset[RecordedProcess] = frozenset()
     #: Files of the healed faults that this relay has not got yet, by their names.
     healed: Mapping[str, str] = field(default_factory=dict)
+    #: Record of the other site, as the supervisor has it.
     site: SiteRecord = field(default_factory=SiteRecord)
 
 
@@ -60,6 +63,7 @@ class Report:
     space: str
     marks: frozenset[str]
     processes: Mapping[RecordedProcess, ProcessFacts]
+    #: Name of each running experiment, by the process of its command.
     experiments: Mapping[RecordedProcess, str]
     #: A fault is about to end the relay's Ray node, and no role lives on another node there.
     ends_machine: bool = False

@@ -28,7 +28,9 @@ class Presence:
         self._wall_s = wall_s
         self._now_s = now_s
         self._last: dict[str, _Answer] = {}  # of the machines that are not lost
+        #: Silences that are over, the oldest first.
         self._ended: deque[Silence] = deque(maxlen=KEPT_SILENCES)
+        #: Machines whose processes are known to be dead.
         self._lost: set[str] = set()
         self._resumed_s = -math.inf  # wall time of the first answer after a pause of all
 
@@ -83,10 +85,11 @@ class Presence:
 
     @property
     def silences(self) -> tuple[Silence, ...]:
-        """Those that have ended, and those that last."""
+        """The past silences of all machines, followed by the present ones."""
         return (*self._ended, *(Silence(each, self._last[each].at_s) for each in self.silent))
 
     def _has_paused(self) -> bool:
+        """Return whether no machine has answered lately, as after a stall of the supervisor."""
         latest_s = max((each.wall_s for each in self._last.values()), default=math.inf)
         return self._wall_s() - latest_s >= _PAUSE_S
 

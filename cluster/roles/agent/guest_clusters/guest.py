@@ -86,7 +86,7 @@ class Guest:
             raise GuestSilent(f"the guest of {self.copy} does not work now")
 
     async def check_may_answer(self) -> None:
-        """Do the same, after a hand-over to another host has been decided."""
+        """Await the outcome of any hand-over; raise ``GuestSilent`` unless the guest works."""
         await self.context.copies.wait_until_decided(self.copy)
         self.check_works()
 

@@ -16,7 +16,7 @@ from cluster.rpc.v1.power_pb2_grpc import WatchdogsStub
 from cluster.runtime.log import Logger
 from cluster.runtime.network import Plane, Stubs
 from cluster.runtime.parties import BMC
-from cluster.runtime.quiet import Outlook
+from cluster.runtime.quiet import SkipConditions
 from fusion.policy.availability.quorum import round_s
 from fusion.spec import ClusterSpec
 
@@ -40,15 +40,21 @@ class QuorumWatch:
         self._votes = VoteCount(core, cluster.name, cluster.quorum, self._round_s)
         self._watchdogs = Stubs(core.network, WatchdogsStub, Plane.BMC)
         self._specs = {it.name: it for it in core.host_group.specs if it.cluster == cluster.name}
-        self._armed: dict[str, int] = {}  # incarnations
+        #: Incarnation of each host whose watchdog is armed. Without the quorum none is disarmed.
+        self._armed: dict[str, int] = {}
+        #: Result of the last count.
         self._is_quorate = False
+        #: Whether the first majority is still to come. Empty hosts count as quorate until then.
         self._is_launching = True
-        self._hurries_until_s = core.clock.now() + self._watchdog_s
+        #: Until then, a count without a majority is repeated early, since it may prevent a reset.
+        self._retries_until_s = core.clock.now() + self._watchdog_s
+        #: The VMs here at the last check; each change gives another object.
         self._seen_copies = copies.active()
+        #: Starts a count before its round.
         self._changed = Signal()
         core.host_group.booted.follow(lambda _: self._changed.set())
         core.host_group.viewed.follow(lambda _: self._note_copies())
-        self._withhold()
+        self._apply_silence()
 
     async def keep_counting(self) -> None:
         """Count the votes in every round, and more often while a watchdog may run out."""
@@ -58,24 +64,27 @@ class QuorumWatch:
             await self._count()
             now_s, again_s = clock.now(), math.inf
             if self._votes.has_enough_hosts:
-                self._hurries_until_s = now_s + self._watchdog_s
-            elif now_s < self._hurries_until_s:
+                self._retries_until_s = now_s + self._watchdog_s
+            elif now_s < self._retries_until_s:
                 again_s = now_s + FIRST_LIMIT * self._round_s
             if rounds.due_s <= now_s + FIRST_LIMIT * self._round_s:
                 rounds.advance(now_s)
             await self._changed.wait_until(clock, min(rounds.due_s, again_s))
 
     def note_change(self, cluster: str) -> None:
-        """Count again, as a peer of ``cluster`` requests. Without a majority, each round does."""
+        """Count all votes again, since a peer in ``cluster`` has found a change.
+
+        Hosts without a majority count all votes in every round anyway.
+        """
         if cluster == self._cluster.name and self._votes.has_enough_hosts:
             self._votes.is_outdated = True
             self._changed.set()
 
-    def judge_quiet(self, outlook: Outlook) -> None:
+    def judge_quiet(self, conditions: SkipConditions) -> None:
         """Keep time from being skipped while a watchdog runs out."""
-        outlook.intervals_s.add(self._round_s)
+        conditions.intervals_s.add(self._round_s)
         if self._armed and not self._is_quorate:
-            outlook.refuse("a watchdog runs out")
+            conditions.refuse("a watchdog runs out")
 
     async def _count(self) -> None:
         hosts = self._powered()
@@ -93,7 +102,7 @@ class QuorumWatch:
             if host in guarding or (not is_quorate and self._armed.get(host) == incarnation)
         }
         self._is_quorate = is_quorate
-        self._withhold()
+        self._apply_silence()
         if hosts:
             await self._feed(hosts, votes)
 
@@ -102,13 +111,15 @@ class QuorumWatch:
         launched = all(self._specs[host].is_launched(number) for host, number in hosts.items())
         return launched and not any(copy.host in hosts for copy in self._copies.active())
 
-    def _withhold(self) -> None:
+    def _apply_silence(self) -> None:
+        """Stop or resume the reports and lease renewals of the hosts, by the last count."""
         connectivity, is_silent = self._core.connectivity, not self._is_quorate
         connectivity.not_renewing.set(self._specs, self._armed if is_silent else ())
         if connectivity.not_reporting.set(self._specs, self._specs if is_silent else ()):
             self._core.requests.membership.changed.set()
 
     async def _feed(self, hosts: Mapping[str, int], votes: int) -> None:
+        """Send the count to the watchdogs. Only a count with the quorum restarts their timers."""
         request = FeedRequest(
             cluster=self._cluster.name,
             hosts=hosts,

@@ -19,7 +19,7 @@ from fusion.spec import Quorum
 #: Peers that are pinged in every round: the next ones in a ring, and one of the others in turn.
 NEIGHBOURS = 3
 
-#: Time limits in rounds: for these, and for a count of all peers.
+#: Time limits as shares of a round: for a ping of the neighbours, and for a count of all peers.
 FIRST_LIMIT, SECOND_LIMIT = 0.2, 0.4
 
 #: Rounds for which the arbiter keeps its vote for a side that no longer asks.
@@ -41,8 +41,11 @@ class VoteCount:
         self._own = {spec.name for spec in core.host_group.specs}
         self._peers = Stubs(core.network, ArbiterStub)
         self._arbiters = Stubs(core.network, ArbiterVoteStub)
-        self._members: dict[str, tuple[str, ...]] = {}  # by process, in the order of the ring
+        #: Voters that answered the last full count, by process, in the order of the ring.
+        self._members: dict[str, tuple[str, ...]] = {}
+        #: The hosts here and the voters at the last full count. A change of either needs a new one.
         self._counted_with: object = None
+        #: Number of checks of the neighbours so far; it selects the further peer of each.
         self._rounds = 0
         #: Whether a peer has found a change since the last count.
         self.is_outdated = False
@@ -101,6 +104,7 @@ class VoteCount:
         return found
 
     async def _ask_arbiter(self, side: Collection[str]) -> bool:
+        """Return whether the arbiter gives its vote to the hosts ``side``."""
         ranks = (rank for rank, host in enumerate(self.voters) if host in side)
         request = pb.VoteRequest(
             cluster=self._cluster,

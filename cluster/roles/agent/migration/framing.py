@@ -61,7 +61,7 @@ def receive_over(channel: grpc.aio.Channel) -> Receive:
 
 
 def stream_over(channel: grpc.aio.Channel, service: str, method: str) -> Receive:
-    """Do the same for another method that takes the messages of a migration."""
+    """Return a function that opens a call of ``method``, for the messages of a migration."""
     call: Receive = channel.stream_stream(
         f"/{service}/{method}",
         request_serializer=_serialised,

@@ -28,7 +28,7 @@ MESSAGE_BYTES = DATA_PAGES * PAGE_BYTES
 
 #: Real data accounted for at once, which costs the same for one page as for thousands.
 DATA_BYTES = 32 << 20
-#: The same with compression, which delays heartbeats: a few milliseconds for this size.
+#: Real data compressed at once, which delays heartbeats: a few milliseconds for this size.
 PACKED_DATA_BYTES = MESSAGE_BYTES
 
 _ZERO = CONTENTS.index(Content.ZERO)

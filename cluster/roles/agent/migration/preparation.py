@@ -16,6 +16,7 @@ class PagePreparation:
 
     def __init__(self, whole: Cost, threads: int, load: PackingLoad, clock: Clock) -> None:
         self._whole, self._threads, self._load, self._clock = whole, threads, load, clock
+        #: Instant up to which the work of both stages has been subtracted.
         self._counted_s = clock.now()
         # Work that is due, at full speed; negative where the stage is ahead.
         self._packing_s = self._reading_s = 0.0

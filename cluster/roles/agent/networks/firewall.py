@@ -76,7 +76,7 @@ class HostFirewall:
     async def serve(
         self, name: str, register: Registration, plane: Plane = Plane.MANAGEMENT
     ) -> Server:
-        """Serve those calls to ``name`` that the rules admit."""
+        """Serve the calls to ``name`` that the rules admit."""
         if self._config is None:
             return await self._network.serve(name, register, plane)
 

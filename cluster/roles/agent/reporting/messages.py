@@ -92,7 +92,7 @@ class ReportMessage:
         sequence: int,
         ports: registry_pb2.PortRows | None = None,
     ) -> registry_pb2.ReportRequest:
-        """Return the same message as ``report_request``, with ``ports``, valid until the next call.
+        """Return the heartbeat for ``view`` and ``ports``; it is valid until the next call.
 
         ``incarnations`` and ``sessions`` must be new objects whenever their content changes.
         """

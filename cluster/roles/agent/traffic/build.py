@@ -15,7 +15,7 @@ from cluster.roles.agent.traffic.senders import RequestSenders
 from cluster.roles.agent.traffic.service import HostTrafficService
 from cluster.rpc.services import Services
 from cluster.runtime.clock import calendar_s
-from cluster.runtime.quiet import Outlook
+from cluster.runtime.quiet import SkipConditions
 from fusion.networks.traffic.results import RequestResults
 
 
@@ -40,11 +40,11 @@ class VmTraffic:
             interval = SendingInterval(self.senders, self.context, self.results, every_s)
             keep("sending requests of VMs", interval.keep_sending)
 
-    def judge_quiet(self, outlook: Outlook) -> None:
-        outlook.intervals_s.update(self.results.intervals_s(calendar_s(self.context.clock)))
-        outlook.intervals_s.add(INTERVALS * self.context.interval_s)
+    def judge_quiet(self, conditions: SkipConditions) -> None:
+        conditions.intervals_s.update(self.results.intervals_s(calendar_s(self.context.clock)))
+        conditions.intervals_s.add(INTERVALS * self.context.interval_s)
         # Skipped requests have to reach the VRM before their host may die.
-        outlook.need_lead((INTERVALS + 1) * self.context.interval_s)
+        conditions.need_lead((INTERVALS + 1) * self.context.interval_s)
 
 
 def build(context: TrafficContext, exchanges: PortExchanges, services: Services) -> VmTraffic:

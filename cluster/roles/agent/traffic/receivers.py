@@ -101,7 +101,7 @@ class RequestReceivers:
     async def answer_after_checkpoints(
         self, pair: bytes, epoch: bytes, senders: Iterable[pb.Peer] = ()
     ) -> tuple[Codes, Floats]:
-        """Return the same as ``answer`` once the standbys of the receivers have the answers."""
+        """Return outcomes and delays of requests, once the receivers' standbys have them."""
         outcome, delay_s = self.answer(pair, epoch, senders, waits=True)
         copies = [
             self._running(self._context.requests[number].receiver)

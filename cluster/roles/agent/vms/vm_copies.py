@@ -235,12 +235,12 @@ class VmCopies:
         self._decide(copy)
 
     def _present(self, copies: Iterable[VmCopy]) -> list[VmCopy]:
-        """Return those of ``copies`` that are on their hosts, including stopped ones."""
+        """Return the ``copies`` that are on their hosts, including stopped ones."""
         self.active()  # removes those whose host lost its power
         return [one for one in copies if self.has(one)]
 
     def _active_among(self, copies: Iterable[VmCopy]) -> list[VmCopy]:
-        """Return those of ``copies`` that are on their hosts and have not stopped."""
+        """Return the ``copies`` that are on their hosts and have not stopped."""
         asked = list(copies)
         if not asked:
             return []

@@ -6,13 +6,14 @@ from collections.abc import Sequence
 
 
 class WaitingVolumes:
-    """It has what the last renewal of each pool said, so it is up to one interval late."""
+    """Unserved volumes by the last lease renewal at each pool, so up to one interval late."""
 
     def __init__(self) -> None:
+        #: Number of the VM and index of each such volume, by pool.
         self._of_pool: dict[str, set[tuple[int, int]]] = {}
         #: Numbers of the VMs that wait for any volume.
         self.vms: set[int] = set()
-        #: Those that wait for another one than the first, which writes to that do not notice.
+        #: VMs that wait for a volume other than their first. Writes to the first do not show that.
         self.beyond_first: set[int] = set()
 
     def note(self, pool: str, vm_numbers: Sequence[int], indexes: Sequence[int]) -> None:

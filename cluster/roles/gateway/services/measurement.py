@@ -27,7 +27,7 @@ from cluster.rpc.v1.services_pb2_grpc import ServiceMeasurementsServicer, Servic
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Stubs
 from cluster.runtime.parties import VRM
-from cluster.runtime.quiet import Outlook, Skip
+from cluster.runtime.quiet import Skip, SkipConditions
 from fusion.availability.services.meter import Checkpoint, ServiceMeter
 from fusion.availability.services.spec import ServiceSpec, vms_of
 from fusion.networks.traffic.specification import RequestSpec
@@ -70,12 +70,16 @@ class ServiceMeasurement(ServiceMeasurementsServicer):
         }
         #: Whether it measures only after a reading. The history is the same, but comes later.
         self.is_on_demand = False
-        self._was_read = False
+        self._was_read = False  # since the last measurement
         self._position = 0  # in the log of the clients
-        self._checked_s, self._has_stalled = self.clock.now(), False
+        self._checked_s = self.clock.now()  # instant of the last check for a stall
+        #: Whether this process has stalled. That time counts as unmeasured, and not as an outage.
+        self._has_stalled = False
+        #: Services that the next measurement stores, even if they do not change.
         self._unstored: list[str] = []
+        #: Ordered set of the services whose latest state the VRM lacks.
         self._unreported: dict[str, None] = {}
-        self._measured = asyncio.Event()
+        self._measured = asyncio.Event()  # wakes ``keep_reporting``
 
     async def keep_measuring(self) -> None:
         """Measure until cancelled."""
@@ -144,8 +148,8 @@ class ServiceMeasurement(ServiceMeasurementsServicer):
             delay_s=self.meter.delay_s,
         )
 
-    def judge_quiet(self, outlook: Outlook) -> None:
-        outlook.is_early |= not self.meter.is_steady
+    def judge_quiet(self, conditions: SkipConditions) -> None:
+        conditions.is_too_early |= not self.meter.is_steady
 
     def skip(self, skip: Skip) -> None:
         if self.meter.history.states:
@@ -176,6 +180,7 @@ class ServiceMeasurement(ServiceMeasurementsServicer):
         self._has_stalled |= self._checked_s - before_s >= STALLED_S
 
     def _begin(self, before: Checkpoint) -> None:
+        """Measure from now on. The time since ``before`` counts as unmeasured."""
         self._checked_s, self._has_stalled = self.clock.now(), False
         self._position = self.facts.position
         self.meter.begin(before, self.facts.now_s)

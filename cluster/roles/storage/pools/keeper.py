@@ -12,7 +12,7 @@ from cluster.roles.storage.store import ArrayStore
 from cluster.rpc.v1.pools_pb2 import PoolStates
 from cluster.runtime.clock import Clock, calendar_s
 from cluster.runtime.log import Logger
-from cluster.runtime.quiet import Outlook
+from cluster.runtime.quiet import SkipConditions
 from fusion.spec import ArraySpec
 from fusion.storage.layers import chain
 from fusion.storage.pool_spec import Condition, Departure, PoolState, volume_key, worst
@@ -35,8 +35,10 @@ class PoolKeeper:
         self, spec: ArraySpec, volumes: Volumes, store: ArrayStore, clock: Clock, renewal_s: float
     ) -> None:
         self._volumes, self._store, self._clock = volumes, store, clock
+        #: Longest time between two updates while this role runs.
         self._tick_s = OVERDUE * renewal_s
-        self._began_s = self._awake_s = clock.now()
+        self._began_s = clock.now()  # makes ``version`` unique across restarts
+        self._awake_s = self._began_s  # instant of the last update
         store.pools.create()
         stored = {name: state_from_text(text) for name, text in store.pools.load().items()}
         self.pools = {
@@ -48,20 +50,29 @@ class PoolKeeper:
         self.unserved: dict[VolumeId, Condition] = {}
         #: Differs after each change of pools or volumes, and after a restart.
         self.version = ""
+        #: Number of commits that have changed something.
         self._changes = 0
+        #: Total time in which a volume was stalled or blocked, before ``_waits_since_s``.
         self._waited_s = 0.0
-        self._waits_since_s = math.inf  # on the calendar
-        self._of_host: dict[str, list[str]] = {}  # datastores
+        #: Calendar instant from which the present wait counts; infinite if no volume waits.
+        self._waits_since_s = math.inf
+        #: Names of the datastores that have disks in each host.
+        self._of_host: dict[str, list[str]] = {}
         for name, pool in self.pools.items():
             for host in pool.spec.hosts:
                 self._of_host.setdefault(host, []).append(name)
         self._silence = Silence(self._of_host, renewal_s, clock.now())
         #: Hosts that have announced their departure, and do not return by renewing.
-        self._held = self._departed(Departure.ANNOUNCED)
+        self._withdrawn = self._departed(Departure.ANNOUNCED)
+        #: Whether the models ignore hosts and time, as a forecast needs during its launch.
         self._paused = not stored and any(it.spec.state.paused for it in self.pools.values())
-        self._troubled = dict(self.pools)  # those that time can change
-        self._stored = dict.fromkeys(self.pools, 0)  # changes of each pool
+        #: Pools that lack a host, or have changed since the last commit. Updates skip all others.
+        self._unsettled = dict(self.pools)
+        #: ``Pool.changes`` of each pool when it was last stored.
+        self._stored_changes = dict.fromkeys(self.pools, 0)
+        #: Condition of each pool in its last line of the log.
         self._logged = dict.fromkeys(self.pools, Condition.HEALTHY)
+        #: ``Volumes.changes`` when the models last got the volumes.
         self._volume_changes = -1
         self._due_s = -math.inf  # next change of a model, on the calendar
         self.update()
@@ -75,8 +86,8 @@ class PoolKeeper:
                     await asyncio.wait([until])
         await until
 
-    def judge_quiet(self, outlook: Outlook) -> None:
-        outlook.end_within(self._due_s - calendar_s(self._clock))
+    def judge_quiet(self, conditions: SkipConditions) -> None:
+        conditions.end_within(self._due_s - calendar_s(self._clock))
 
     def is_due(self, within_s: float) -> bool:
         """Return whether an update would find a silent host, or a model changes within a time."""
@@ -88,13 +99,17 @@ class PoolKeeper:
         return self._waited_s + max(0.0, now_s - self._waits_since_s)
 
     def refresh(self) -> None:
-        """Do as ``update``, and bring progress and space up to date as well."""
+        """Update the models even if no change is due, so that progress and space are current."""
         self._due_s = -math.inf
         self.update()
 
     def update(self, names: Mapping[int, str] = {}) -> None:
-        """Draw the conclusions from time and from new volumes, whose VMs may have ``names``."""
+        """Apply silent hosts, the passed time, and new or deleted volumes to the models.
+
+        ``names`` has the names of VMs by number, from which the holders of new volumes are drawn.
+        """
         now_s, skipped_s = self._clock.now(), self._clock.skipped_s
+        # A late update shows that this role stood still. Hosts could not renew in that time.
         if now_s - self._awake_s > 1.25 * self._tick_s:
             self._silence.excuse(now_s - self._awake_s - self._tick_s / 2)
         self._awake_s = now_s
@@ -105,7 +120,7 @@ class PoolKeeper:
             for how, hosts in self._silence.take_next().items():
                 for name in self._datastores_of(hosts):
                     self._advanced(name, silent_s + skipped_s).leave(hosts, how)
-        for name in self._troubled:
+        for name in self._unsettled:
             self._advanced(name, now_s + skipped_s)
         if not is_same:
             self._follow_volumes(names)
@@ -127,8 +142,8 @@ class PoolKeeper:
         self._paused = any(each.paused for each in states.values())
         for name, pool in self.pools.items():
             self.pools[name] = Pool(pool.spec, pool.used_bytes, states[name].moved_to(now_s))
-        self._troubled, self._stored = dict(self.pools), dict.fromkeys(self.pools, 0)
-        self._held = self._departed(Departure.ANNOUNCED)
+        self._unsettled, self._stored_changes = dict(self.pools), dict.fromkeys(self.pools, 0)
+        self._withdrawn = self._departed(Departure.ANNOUNCED)
         self._follow_volumes(names)
         for host in self._departed(Departure.SILENT) | self._departed(Departure.LATE):
             self._silence.forget(host)
@@ -143,21 +158,21 @@ class PoolKeeper:
         self.update()
         now_s = self._clock.now()
         own = [host for host in hosts if host in self._of_host]
-        back = [it for it in own if not self._silence.is_heard(it) and it not in self._held]
+        back = [it for it in own if not self._silence.is_heard(it) and it not in self._withdrawn]
         for host in own:
             self._silence.hear(host, now_s)
         self._join(back)
 
     def hold(self, host: str) -> None:
         """Take a host out without a stall, until it is released."""
-        self._held.add(host)
+        self._withdrawn.add(host)
         with self.changing([host]) as pools:
             for pool in pools:
                 pool.leave([host], Departure.ANNOUNCED)
 
     def release_all_but(self, withdrawn: Collection[str]) -> None:
-        released = sorted(self._held.difference(withdrawn))
-        self._held.difference_update(released)
+        released = sorted(self._withdrawn.difference(withdrawn))
+        self._withdrawn.difference_update(released)
         self._join([host for host in released if self._silence.is_heard(host)])
 
     def set_destroyed(self, hosts: Collection[str]) -> None:
@@ -201,7 +216,8 @@ class PoolKeeper:
     # --- models, volumes and the store
 
     def _advanced(self, name: str, to_s: float) -> Pool:
-        pool = self._troubled[name] = self.pools[name]
+        """Return a pool at the instant ``to_s``, and include it in the next commit."""
+        pool = self._unsettled[name] = self.pools[name]
         if not self._paused:
             pool.advance(to_s)
         pool.used_bytes = self._used_bytes(name)
@@ -231,24 +247,27 @@ class PoolKeeper:
                 self._advanced(name, calendar_s(self._clock)).add(new)
 
     def _commit(self, *, volumes_changed: bool = False) -> None:
+        """Store the changed models, and only then change which volumes are served."""
         changed = {
-            it: pool for it, pool in self._troubled.items() if pool.changes != self._stored[it]
+            it: pool
+            for it, pool in self._unsettled.items()
+            if pool.changes != self._stored_changes[it]
         }
         if changed or volumes_changed:
             with self._store.transaction():
                 for name, pool in changed.items():
                     self._store.pools.write(name, state_to_text(pool.state()))
-                    self._stored[name] = pool.changes
+                    self._stored_changes[name] = pool.changes
             self._changes += 1
             self.version = f"{self._began_s!r}/{self._changes}"
             self._find_unserved()
-        for name, pool in self._troubled.items():
+        for name, pool in self._unsettled.items():
             self._volumes.datastore(name).do_without(pool.ballast_bytes)
             if pool.condition is not self._logged[name]:
                 self._logged[name] = pool.condition
                 log.warning(f"datastore {pool.condition}", datastore=name, missing=pool.missing)
-        self._troubled = {name: pool for name, pool in self._troubled.items() if pool.absences}
-        self._due_s = min((it.next_change_s() for it in self._troubled.values()), default=math.inf)
+        self._unsettled = {name: pool for name, pool in self._unsettled.items() if pool.absences}
+        self._due_s = min((it.next_change_s() for it in self._unsettled.values()), default=math.inf)
 
     def _find_unserved(self) -> None:
         self.unserved = {}

@@ -79,6 +79,7 @@ class PoolService(ArrayPoolsServicer):
         return pb.DepartReply(rebuilding=request.for_good and host in pool.missing)
 
     def _follow(self, withdrawn: pb.WithdrawnHosts) -> None:
+        """Take back the hosts that are no longer ``withdrawn``, unless that list is outdated."""
         self._keeper.refresh()
         if withdrawn.number > self._number:
             self._number = withdrawn.number

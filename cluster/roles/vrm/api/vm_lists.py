@@ -156,7 +156,7 @@ class VmLists:
     async def _add_changes(
         self, answer: vrm_pb2.ListVmsAnswer, query: vrm_pb2.ListVmsQuery, vms: list[Vm]
     ) -> None:
-        """Add those of ``vms`` that are not as in the revision that the client has, and all use."""
+        """Add the ``vms`` that are not as in the revision that the client has, and all use."""
         shown = self._shown(answer.SerializeToString(), vms, query)
         if not query.without_use:
             answer.use.CopyFrom(vrm_pb2.VmUse(**messages.vm_use(self.core.inventory, vms)))

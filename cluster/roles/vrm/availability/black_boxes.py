@@ -134,7 +134,7 @@ class LostBlackBoxes(BlackBoxesServicer):
     def _store(
         self, boxes: Sequence[StoredBox], copies: Sequence[pb.BlackBoxCopy], origin: str
     ) -> None:
-        """Store those of ``copies`` that are newer, unless they begin after the loss."""
+        """Store the ``copies`` that are newer, unless they begin after the loss."""
         found = {(copy.host, copy.incarnation): copy.journal for copy in copies}
         with self._core.store.transaction():
             for box in boxes:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 
 from cluster.roles.vrm.core import Core
-from cluster.runtime.quiet import Outlook
+from cluster.runtime.quiet import SkipConditions
 
 
 class FailoverDelays:
@@ -14,6 +14,7 @@ class FailoverDelays:
     def __init__(self, core: Core, renewal_s: float) -> None:
         self._clock = core.clock
         self._renewal_s = renewal_s
+        #: A delay counts as running until then. Each poll extends this, since none reports an end.
         self._waits_until_s = -math.inf
         core.hooks.judge_quiet.follow(self._judge_quiet)
 
@@ -22,6 +23,6 @@ class FailoverDelays:
             self._waits_until_s = self._clock.now() + 2 * self._renewal_s
         return waited_s >= delay_s
 
-    def _judge_quiet(self, outlook: Outlook) -> None:
+    def _judge_quiet(self, conditions: SkipConditions) -> None:
         if self._clock.now() <= self._waits_until_s:
-            outlook.refuse("a failover waits for the end of its delay")
+            conditions.refuse("a failover waits for the end of its delay")

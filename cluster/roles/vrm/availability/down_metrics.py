@@ -14,8 +14,10 @@ class DownMetrics:
 
     def __init__(self, core: Core) -> None:
         self._core = core
+        #: Revision of the inventory at which ``_candidates`` were chosen.
         self._revision = -1
-        self._candidates: list[Vm] = []  # at that revision, so that running VMs cost nothing
+        #: VMs in a state of ``_MAY_BE_DOWN``, so that a scrape need not look at running VMs.
+        self._candidates: list[Vm] = []
 
     def publish(self) -> None:
         gauge = self._core.published.gauge

@@ -17,7 +17,7 @@ from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.runtime.power import Power
-from cluster.runtime.quiet import Outlook
+from cluster.runtime.quiet import SkipConditions
 from fusion.errors import FusionError
 from fusion.hosts.states import TRANSITIONS, HostEvent, HostState
 
@@ -53,11 +53,11 @@ class HostPower:
     def _awaits_boot(self, task: Task) -> bool:
         return task.kind in _BOOTING and any(task.entity == host for host, _ in self._boots)
 
-    def _judge_quiet(self, outlook: Outlook) -> None:
+    def _judge_quiet(self, conditions: SkipConditions) -> None:
         every_s = RETURN_INTERVALS * self.core.interval_s  # between two looks at the power
         for _, until_s in self._boots:
-            outlook.intervals_s.add(every_s)
-            outlook.end_within(until_s - every_s - self.core.clock.now())
+            conditions.intervals_s.add(every_s)
+            conditions.end_within(until_s - every_s - self.core.clock.now())
 
     def notify_ready(self, host: Host) -> None:
         """Wake all that wait for ``host``, which accepts requests now."""

@@ -119,7 +119,7 @@ def why_not_restarted(inventory: Inventory, vm: Vm) -> str:
 
 
 def why_given_up(inventory: Inventory, vm: Vm) -> str:
-    """Return the same, or the loss of a volume, after which HA has failed to bring it back."""
+    """Return why HA leaves ``vm`` off, which may be a lost volume; empty if it does not."""
     return str(vm.unserved) if vm.has_lost_volume else why_not_restarted(inventory, vm)
 
 

@@ -17,7 +17,7 @@ from cluster.roles.vrm.inventory.records import Host, Vm, VmOperation
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
-from cluster.runtime.quiet import Outlook, Skip
+from cluster.runtime.quiet import Skip, SkipConditions
 from fusion.arrays import Bools, grown
 from fusion.errors import FusionError
 from fusion.policy.availability.restarts import (
@@ -100,24 +100,24 @@ class RestartQueue:
         )
         self._kept_places = False  # in the last round, or hosts were late
         self._changed = Broadcast()
-        self._is_gathering = False
+        self._is_gathering = False  # ``wake_soon`` has scheduled a round already
         self.core.hooks.hosts_changed.follow(lambda _: self._grow())
         self.core.hooks.judge_quiet.follow(self._judge_quiet)
         self.core.hooks.management_returned.follow(self.retry_now)
         self.core.hooks.migration_ended.follow(self._retry_cluster_of)
         self.core.hooks.skip.follow(self._skip)
 
-    def _judge_quiet(self, outlook: Outlook) -> None:
+    def _judge_quiet(self, conditions: SkipConditions) -> None:
         """Let time be skipped while VMs wait for a host, once they are tried at equal intervals."""
         for entry in self._waiting.values():
             if entry.awaits_management or awaits_volume(self.core.inventory, entry.vm):
                 continue
-            outlook.intervals_s.add(LONGEST_BACK_OFF_S)
-            outlook.is_early |= back_off_s(entry.attempts_without_host) < LONGEST_BACK_OFF_S
+            conditions.intervals_s.add(LONGEST_BACK_OFF_S)
+            conditions.is_too_early |= back_off_s(entry.attempts_without_host) < LONGEST_BACK_OFF_S
         waiting = {entry.failover.task.number for entry in self._waiting.values()}
         for task in self.core.tasks.under_way():
             if task.number not in waiting and not self.core.hooks.awaits_boot(task):
-                outlook.refuse(f"a task of the kind {task.kind} is under way")
+                conditions.refuse(f"a task of the kind {task.kind} is under way")
 
     def _skip(self, skip: Skip) -> None:
         for entry in self._waiting.values():

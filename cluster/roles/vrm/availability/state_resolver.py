@@ -33,7 +33,7 @@ class VmStateResolver:
         return await self.reported_state(vm)
 
     async def reported_state(self, vm: Vm) -> VmState:
-        """Do the same without regard to a resume of the datacenter."""
+        """Return the state in which ``vm`` settles, ignoring a resume of the datacenter."""
         while True:
             failover = self.core.failovers.open_for(vm) if vm.failing_over else None
             if failover is not None:

@@ -34,7 +34,9 @@ class WatchdogEvents:
         self._core = core
         self._stubs = Stubs(network, WatchdogsStub, Plane.BMC)
         self._every_s = every_s
-        self._reported: dict[Host, int] = {}  # incarnations that have no quorum
+        #: Incarnation of each host whose lost quorum has had its event.
+        self._reported: dict[Host, int] = {}
+        #: Hosts that the last reading has listed, whose flags the next reading clears first.
         self._without_quorum: list[Host] = []
         core.hooks.host_ready.follow(self._note_ready)
         core.hooks.serving.follow(lambda: core.spawn(self._watch()))

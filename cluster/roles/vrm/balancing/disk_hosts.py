@@ -10,7 +10,7 @@ from fusion.policy.balancing.disk_hosts import disk_hosts
 
 
 def with_disks(core: Core, hosts: Iterable[Host]) -> dict[str, str]:
-    """Return those of ``hosts`` whose disks are needed, each with what is on these."""
+    """Return the ``hosts`` whose disks are needed, each with what is on these."""
     inventory = core.inventory
     volumes = (volume for vm in inventory.vms.values() for volume in vm.spec.volumes)
     found = disk_hosts(inventory.datacenter.pools, volumes)

@@ -9,7 +9,7 @@ from functools import partial
 
 from cluster.roles.vrm.balancing.balancer import Balancer
 from cluster.roles.vrm.balancing.rehearsal import Rehearsal
-from cluster.runtime.quiet import LoadSource, Outlook, Skip
+from cluster.runtime.quiet import LoadSource, Skip, SkipConditions
 from fusion.fleet import numa
 from fusion.spec import ClusterSpec
 from fusion.vms.guest.expected import load_range
@@ -26,44 +26,46 @@ class QuietBalancing:
         self._balancer = balancer
         self._core = balancer.core
 
-    def judge(self, outlook: Outlook) -> None:
+    def judge(self, conditions: SkipConditions) -> None:
         balancer, clusters = self._balancer, self._planned()
         for cluster in clusters:
             if balancer.custom.plans(cluster):  # a rehearsal could change the policy's own state
-                outlook.refuse(f"cluster {cluster.name} is balanced by a custom policy")
+                conditions.refuse(f"cluster {cluster.name} is balanced by a custom policy")
             if not balancer.is_regular(cluster):
-                outlook.end_within(0.0)
-            self._judge_numa(cluster, outlook)
+                conditions.end_within(0.0)
+            self._judge_numa(cluster, conditions)
         if clusters:
-            outlook.rescheduled.append(balancer.sample_due)
-            outlook.rehearsals.append(partial(self._rehearse, outlook))
+            conditions.rescheduled.append(balancer.sample_due)
+            conditions.rehearsals.append(partial(self._rehearse, conditions))
 
     def skip(self, skip: Skip, loads: Sequence[LoadSource]) -> None:
         for cluster in self._planned():
             Rehearsal(self._balancer, cluster, loads).skip(skip)
             self._balancer.set_timer()
 
-    def _judge_numa(self, cluster: ClusterSpec, outlook: Outlook) -> None:
+    def _judge_numa(self, cluster: ClusterSpec, conditions: SkipConditions) -> None:
         """Allow only constant loads on NUMA hosts, where demand depends on all earlier loads."""
         inventory, now_s = self._core.inventory, self._core.clock.now()
         hosts = {host for host in inventory.hosts_of(cluster.name) if host.spec.numa.nodes > 1}
         if not hosts:
             return
-        outlook.intervals_s.add(numa.STEP_S)
+        conditions.intervals_s.add(numa.STEP_S)
         for vm in inventory.vms.values():
             if vm.host in hosts and vm.state is VmState.RUNNING:
                 low, high, until_s = load_range(vm.spec.workload, now_s - NUMA_SETTLES_S)
-                outlook.end_within(until_s - now_s)
+                conditions.end_within(until_s - now_s)
                 if low < high:
-                    outlook.refuse(f"cluster {cluster.name} balances changing loads on NUMA hosts")
+                    conditions.refuse(
+                        f"cluster {cluster.name} balances changing loads on NUMA hosts"
+                    )
                     return
 
     def _planned(self) -> list[ClusterSpec]:
         return [each for each in self._core.inventory.clusters.values() if each.planned]
 
-    def _rehearse(self, outlook: Outlook, loads: Sequence[LoadSource]) -> None:
+    def _rehearse(self, conditions: SkipConditions, loads: Sequence[LoadSource]) -> None:
         """Rehearse all clusters side by side, so that none goes beyond the first effect."""
         now_s = self._core.clock.now()
         rehearsals = (Rehearsal(self._balancer, cluster, loads) for cluster in self._planned())
-        samples = heapq.merge(*(each.effects(now_s + outlook.most_s) for each in rehearsals))
-        outlook.end_within(next((at_s for at_s, acts in samples if acts), math.inf) - now_s)
+        samples = heapq.merge(*(each.effects(now_s + conditions.most_s) for each in rehearsals))
+        conditions.end_within(next((at_s for at_s, acts in samples if acts), math.inf) - now_s)

@@ -53,17 +53,17 @@ class RecommendationLog:
         return record
 
     def later_than(self, number: int, cluster: str) -> Iterator[Recommendation]:
-        """Yield those with a higher number, of ``cluster`` unless that is empty."""
+        """Yield the recommendations after ``number``, of ``cluster`` unless that is empty."""
         for record in self._records.values():
             if record.number > number and cluster in ("", record.cluster):
                 yield record
 
     def open(self, cluster: str = "") -> list[Recommendation]:
-        """Return those that can be applied."""
+        """Return the recommendations that can be applied."""
         return self._in_state(OPEN, cluster)
 
     def applied(self, cluster: str = "") -> list[Recommendation]:
-        """Return those that are being carried out."""
+        """Return the recommendations that are being carried out."""
         return self._in_state(APPLIED, cluster)
 
     def _in_state(self, state: str, cluster: str) -> list[Recommendation]:

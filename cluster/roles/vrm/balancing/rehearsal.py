@@ -1,4 +1,8 @@
-"""Samples and plans of one cluster in time that has not come yet."""
+"""Dry run of DRS and power management over time that is about to be skipped.
+
+In quiet time, loads are a function of time. So future samples and plans can be computed ahead, and
+a skip can end before the first plan that would act.
+"""
 
 from __future__ import annotations
 
@@ -45,15 +49,17 @@ class Rehearsal:
         self, balancer: Balancer, cluster: ClusterSpec, loads: Sequence[LoadSource]
     ) -> None:
         self._balancer, self._cluster, self._loads = balancer, cluster, loads
+        #: The cluster's latest plan, with the instants of its next sample and plan.
         self._current = balancer.plans[cluster.name]
         self._now_s = balancer.core.clock.now()
         self._every_s = sampled_every_s(cluster, balancer.core.interval_s)
+        #: Time after a skip in which hosts report their new loads.
         self._lead_s = LEAD * balancer.core.interval_s
-        self._plans = not balancer.core.hooks.management_down()
+        self._makes_plans = not balancer.core.hooks.management_down()
 
     def effects(self, until_s: float) -> Iterator[tuple[float, bool]]:
         """Yield the instants of samples, each with whether a skip has to end before it."""
-        if not self._plans:
+        if not self._makes_plans:
             return
         balancer, cluster = self._balancer, self._cluster
         last_s = self._now_s + MOST_REHEARSED * self._every_s
@@ -77,7 +83,7 @@ class Rehearsal:
         passed_s = deque[float](maxlen=MOST_KEPT)
         for at_s in self._instants_s(skip.at_s + skip.lasting_s + self._lead_s - ROUNDING_S):
             passed_s.append(at_s)
-            if self._is_due(at_s, current.next_s) and self._plans:
+            if self._is_due(at_s, current.next_s) and self._makes_plans:
                 current.planned_s, current.next_s = at_s, at_s + self._cluster.balancing.interval_s
         if not passed_s:
             return
@@ -108,6 +114,7 @@ class Rehearsal:
     def _sampled(
         self, history: LoadHistory, instants_s: Iterator[float], count: int = 2 * PER_INTERVAL
     ) -> Iterator[float]:
+        """Add samples to ``history`` in growing batches, and yield the instant of each."""
         while batch_s := list(islice(instants_s, count)):
             yield from history.sample_ahead(self._loads, self._now_s, batch_s, self._every_s)
             count = min(2 * count, AT_ONCE)

@@ -20,7 +20,7 @@ class WaitingVms:
     restarts: RestartQueue
 
     def of(self, cluster: str) -> list[Vm]:
-        """Return those of ``cluster``."""
+        """Return the VMs of ``cluster`` whose restarts wait for room."""
         vms = self.restarts.without_host(cluster)
         if not vms:
             return []
@@ -28,7 +28,7 @@ class WaitingVms:
         return [vm for vm in vms if _lacks_room(self.placer.request_of(vm.spec), hosts)]
 
     def for_plan(self, cluster: str, rows: Ints) -> tuple[WaitingVm, ...]:
-        """Return the same for a plan of the hosts ``rows``."""
+        """Return the needs of the VMs that wait for room, for a plan of the hosts ``rows``."""
         found = []
         for vm in self.of(cluster):
             request = self.placer.request_of(vm.spec)

@@ -29,7 +29,7 @@ from cluster.roles.vrm.migration.standby_destinations import reason_to_wait
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc import convert
 from cluster.rpc.v1 import agent_pb2
-from cluster.runtime.quiet import Outlook
+from cluster.runtime.quiet import SkipConditions
 from fusion.availability.fault_tolerance.outcome import Outcome, outcome_at
 from fusion.availability.fault_tolerance.settings import pair_violations
 from fusion.errors import FusionError, NotFound, Refused
@@ -76,15 +76,15 @@ class PairKeeper:
         self._starved_s: dict[Pair, float] = {}
         self.core.hooks.judge_quiet.follow(self._judge_quiet)
 
-    def _judge_quiet(self, outlook: Outlook) -> None:
+    def _judge_quiet(self, conditions: SkipConditions) -> None:
         for pair in self.core.pairs.all():
             if (settings := pair.vm.spec.fault_tolerance) is not None:
-                outlook.intervals_s |= {settings.interval_s, settings.timeout_s}
+                conditions.intervals_s |= {settings.interval_s, settings.timeout_s}
             if pair.phase != PROTECTED and (pair.under_way or pair.failed):
-                outlook.refuse(f"VM {pair.vm.name} is getting a standby")
+                conditions.refuse(f"VM {pair.vm.name} is getting a standby")
 
     def keep(self, vms: Sequence[Vm]) -> None:
-        """Protect those of ``vms`` that are to be protected, and end what is left of others."""
+        """Protect the ``vms`` that are to be protected, and end what is left of others."""
         for vm in vms:
             wanted = vm.spec.fault_tolerance is not None or self.core.pairs.of(vm) is not None
             if wanted and vm not in self._kept:

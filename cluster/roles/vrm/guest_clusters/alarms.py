@@ -8,7 +8,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.guest_clusters.watch import ClusterWatch, Condition
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.tasks.events import Severity, active_objects
-from cluster.runtime.quiet import Outlook
+from cluster.runtime.quiet import SkipConditions
 from fusion.availability.guest_clusters.condition import State
 from fusion.availability.guest_clusters.roles import Role
 
@@ -54,9 +54,9 @@ class ClusterAlarms:
         self._formed: set[str] = set()  # in this run of the VRM
         core.hooks.judge_quiet.follow(self._judge_quiet)
 
-    def _judge_quiet(self, outlook: Outlook) -> None:
+    def _judge_quiet(self, conditions: SkipConditions) -> None:
         for name in self._watch.clusters:
-            outlook.refuse(f"the members of guest cluster {name} watch each other")
+            conditions.refuse(f"the members of guest cluster {name} watch each other")
 
     async def keep_watch(self) -> None:
         """Look at all guest clusters until cancelled."""

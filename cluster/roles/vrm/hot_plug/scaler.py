@@ -13,7 +13,7 @@ from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.vms.configuration import VmConfiguration
 from cluster.rpc.enumerations import VM_STATES
-from cluster.runtime.quiet import Outlook
+from cluster.runtime.quiet import SkipConditions
 from fusion.arrays import Ints, places
 from fusion.errors import FusionError
 from fusion.vms.hot_plug.automatic import Loads, busy_vcpus, decide, fits, vcpus_of
@@ -48,9 +48,9 @@ class AutoScaler:
         core.hooks.vms_specified.follow(self._handle_specified)
         core.hooks.judge_quiet.follow(self._judge_quiet)
 
-    def _judge_quiet(self, outlook: Outlook) -> None:
+    def _judge_quiet(self, conditions: SkipConditions) -> None:
         if self._vms:
-            outlook.refuse(f"VM {self._vms[0].name} is scaled by its load")
+            conditions.refuse(f"VM {self._vms[0].name} is scaled by its load")
 
     async def run(self) -> None:
         """Follow the loads until cancelled."""

@@ -44,7 +44,7 @@ class StorageReach:
         self.revision += 1
 
     def missed(self, arrays: Collection[str]) -> list[str]:
-        """Return those of ``arrays`` that a host misses which reaches others."""
+        """Return the ``arrays`` that a host misses which reaches others."""
         return [array for array in arrays if array in self._missing] if self._missing else []
 
     def reaching(self, arrays: Collection[str]) -> Bools:

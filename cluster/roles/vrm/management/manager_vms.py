@@ -8,7 +8,7 @@ from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.vms.deployment import KIND as DEPLOYMENT
-from cluster.runtime.quiet import Outlook
+from cluster.runtime.quiet import SkipConditions
 from fusion.errors import Refused
 from fusion.policy.availability.management import ActiveVm, next_active, why_down
 from fusion.spec import Datacenter
@@ -26,6 +26,7 @@ class ManagerVms:
         self._resync = resync
         self.names = self._manager.vms
         started = (vm for vm in datacenter.vms if vm.start and vm.spec.name in self.names)
+        #: Group in the file of each VM of the VRM that the launch starts.
         self._groups = {vm.spec.name: vm.group for vm in started}
         first = min(map(self.names.index, self._groups), default=0)
         stored = core.store.counter
@@ -42,7 +43,7 @@ class ManagerVms:
         return any(map(self._works, self.names))
 
     def restores_vrm(self, vm: Vm) -> bool:
-        """Return whether ``vm`` is one of them, and management cannot return until one works."""
+        """Return whether the VRM can run in ``vm``, and is down until such a VM works."""
         return vm.name in self.names and bool(self.why_down) and not self.any_works()
 
     def update(self) -> None:
@@ -59,11 +60,11 @@ class ManagerVms:
         if vm.name in self.names:
             raise Refused(f"VM {vm.title} cannot be deleted: the VRM runs in it (vrm.vms)")
 
-    def judge_quiet(self, outlook: Outlook) -> None:
+    def judge_quiet(self, conditions: SkipConditions) -> None:
         """End a skip before the end of a takeover, which has no timer."""
         if self._active.lost_s is not None and self.any_works():
             ends_s = self._active.lost_s + self._manager.takeover_s
-            outlook.end_within(ends_s - self._core.clock.now())
+            conditions.end_within(ends_s - self._core.clock.now())
 
     def _works(self, name: str) -> bool:
         vm = self._core.inventory.vm_named(name)

@@ -52,6 +52,7 @@ class Refusals:
         return self.core.tasks.of_request(request_id) is not None
 
     def _is_repair(self, method: str, request: Any) -> bool:
+        """Return whether the request can help to bring a VM of the VRM back."""
         vms = self.switch.vms
         if not vms.why_down or vms.any_works():
             return False

@@ -38,7 +38,9 @@ class ManagementSwitch:
         self.vms = vms
         self.faults = faults
         self._restarts = "HA waits" if needed_for_ha else "HA goes on"
+        #: Whether the last event, also of an earlier run of the VRM, has management down.
         self._announced = bool(active_objects(core.store, KIND))
+        #: Wakes the callers of ``wait_until_up``.
         self._returned = Broadcast()
 
     def why_down(self) -> str:

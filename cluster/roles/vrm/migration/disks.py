@@ -35,7 +35,9 @@ class MigratingDisks(ArrayCalls[ArrayDiskMovesStub]):
         super().__init__(network, ArrayDiskMovesStub, core.inventory.datacenter.renewal_s)
         self._core = core
         self._catalog = catalog
+        #: Free or reserved space of each local datastore at the last reading.
         self._free_bytes = {name: catalog.capacity_bytes[name] for name in catalog.host_of}
+        #: True within ``given_space``, where nothing is read.
         self._is_space_given = False
 
     async def read_space(self) -> None:

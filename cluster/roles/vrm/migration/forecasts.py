@@ -100,12 +100,14 @@ class MigrationForecasts:
         return [_message(own[end.place], end) for end in sorted(islice(ends, len(own)))]
 
     def _whole(self, migration: Migration) -> Transfer:
+        """Return ``migration`` as a transfer that has not begun."""
         vm, host = migration.vm, migration.destination
         there = self.endpoint(host) if host else Endpoint(migration.id, math.inf, math.inf)
         settings = self.settings(vm, migration.settings)
         return Transfer(self.guest(vm), settings, self.endpoint(migration.source), there)
 
     def _rest(self, migration: Migration) -> Transfer:
+        """Return the part of ``migration`` that is still to be done."""
         whole, sent_bytes = self._whole(migration), migration.progress.wire_bytes
         if sent_bytes:
             return whole._replace(left_bytes=max(migration.forecast.wire_bytes - sent_bytes, 0))

@@ -93,7 +93,7 @@ class MigrationPlanner:
             raise Refused(why)
 
     def suitable_once_on(self, vm: Vm, hosts: Sequence[Host], moving: Moves) -> list[Host]:
-        """Return those of ``hosts``, which are off, to which ``vm`` could migrate otherwise."""
+        """Return the ``hosts`` to which ``vm`` could migrate once they are switched on."""
         if vm.host is None or refusal(self.checks_of_vm(vm)):
             return []
         there, cluster = self._facts_for(vm, hosts, moving, hosts), vm.spec.cluster
@@ -171,7 +171,7 @@ class MigrationPlanner:
     def evacuation_once_on(
         self, host: Host, vms: Sequence[Vm], others: Collection[Host]
     ) -> tuple[list[tuple[Vm, Host]], dict[str, str]]:
-        """Return the same as ``evacuation``, to ``others`` alone, which are on standby."""
+        """Plan an ``evacuation`` of ``host`` to ``others`` alone, which are on standby."""
         cluster = self._inventory.hosts_of(host.spec.cluster)
         avoided = {each.name for each in cluster} - {each.name for each in others}
         return self._evacuation(host, vms, avoided, others)

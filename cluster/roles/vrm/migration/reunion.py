@@ -118,7 +118,7 @@ class Reunion:
         return request
 
     def check_host(self, host: Host, since_s: float) -> None:
-        """Do the same for all migrations from and to ``host`` since ``since_s``."""
+        """Call ``check`` for the VMs of all migrations from or to ``host`` since ``since_s``."""
         if self.placer.rules.unites:
             self.check(
                 each.vm
@@ -217,7 +217,7 @@ def _places(vms: Sequence[Vm]) -> str:
 
 
 def _members(united: Sequence[Vm], waiting: Collection[Vm]) -> list[Vm]:
-    """Return those of ``united`` that are on hosts, wake, or are ``waiting``."""
+    """Return the VMs in ``united`` that are on hosts, wake, or are ``waiting``."""
     return [vm for vm in united if vm.host or image_task(vm) or vm in waiting]
 
 

@@ -131,6 +131,8 @@ class LocalPlaces:
         request, policy = placer.request_of(spec), placer.policy_of(inventory.cluster(spec.cluster))
         wakes = np.array([with_standby and self._is_on_standby(name) for name in now.names])
         woken = replace(later, state=np.full_like(now.state, NORMAL), kept_back=~wakes)
+        # In order of preference: room beside the stopped VMs, a host on standby, room at present,
+        # and room on an empty host.
         for hosts in (later, woken, now, now.emptied()):
             decision = room.choose(spec, request, hosts, policy)
             if decision.host is not None:

@@ -152,8 +152,8 @@ class Placer:
         return [hosts.names[row] for row in np.flatnonzero(fits)]
 
     def without_host(self, vms: Sequence[Vm]) -> dict[Vm, str]:
-        """Return those of ``vms`` that no host in use would take now, each after the ones before
-        it, with the reasons. Nothing is placed.
+        """Return the ``vms`` that no host in use would take now, each after the ones before it,
+        with the reasons. Nothing is placed.
         """
         hosts, why = self.snapshot(self.kept_back()), dict[Vm, str]()
         for cluster in self.core.inventory.clusters.values():

@@ -169,5 +169,5 @@ class RuledVms:
 
 
 def _hosts(*hosts: Host | None) -> tuple[Host, ...]:
-    """Return those of ``hosts`` that exist, each once."""
+    """Return the ``hosts`` that exist, each once."""
     return tuple(dict.fromkeys(host for host in hosts if host is not None))

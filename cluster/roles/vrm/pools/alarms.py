@@ -34,6 +34,7 @@ class PoolAlarms:
             for name in active_objects(core.store, f"datastore.{condition}"):
                 self._reported[name].add(condition)
         self._rebuilds: dict[str, tuple[str, str]] = {}  # host and step, by datastore
+        #: Number of lost volumes at the last reading, by datastore.
         self._lost_volumes: dict[str, int] = {}
         self._launching_s = core.clock.now()  # last instant at which hosts of a launch were late
 

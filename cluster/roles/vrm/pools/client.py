@@ -19,6 +19,7 @@ class PoolClient(ArrayCalls[ArrayPoolsStub]):
     def __init__(self, core: Core, datacenter: Datacenter, network: Network) -> None:
         super().__init__(network, ArrayPoolsStub, datacenter.renewal_s)
         self._inventory = core.inventory
+        #: Orders the lists of withdrawn hosts. Those of a later VRM always have higher numbers.
         self._numbers = count(core.generation << 40)
         self.roles = {array.name: array for array in datacenter.arrays if array.on_hosts}
         #: By datastore.

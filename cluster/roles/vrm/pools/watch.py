@@ -35,9 +35,12 @@ class PoolWatch:
         self.status: dict[str, pb.PoolStatus] = {}
         #: The last answer of each role that listed its unserved volumes.
         self.answers = {role: pb.ReadPoolsReply() for role in self.client.roles}
-        self._sent, self._applied = Counter[str](), Counter[str]()  # requests, by role
-        self._silent: set[str] = set()  # roles
+        #: Numbers of the last request sent and applied, by role. Answers can overtake each other.
+        self._sent, self._applied = Counter[str](), Counter[str]()
+        self._silent: set[str] = set()  # roles whose last reading has failed
+        #: VMs whose ``unserved`` is set, each with its value.
         self._marked: dict[Vm, UnservedVolume] = {}
+        # Roles leave healthy datastores out of their answers; these entries stand for them.
         self._healthy = {
             name: pb.PoolStatus(
                 datastore=name, condition=Condition.HEALTHY, living_condition=Condition.HEALTHY
@@ -50,7 +53,7 @@ class PoolWatch:
             self.core.spawn(self._keep_reading(role))
 
     async def refresh(self, arrays: Iterable[str]) -> None:
-        """Read those of ``arrays`` that are on hosts now."""
+        """Read the pools and local datastores among ``arrays`` now."""
         roles = [each for each in dict.fromkeys(arrays) if each in self.client.roles]
         await asyncio.gather(*map(self._read, roles))
 
@@ -88,7 +91,7 @@ class PoolWatch:
         return {(role, it.id): it.condition for role, each in answers for it in each.unserved}
 
     def count_unserved(self) -> dict[str, int]:
-        """Return the number of such VMs that are to run, for each datastore."""
+        """Return for each datastore how many VMs should run, but have an unserved volume there."""
         wanted = {(it.datastore, vm) for vm, it in self.unserved() if vm.desired is Desired.RUNNING}
         counts = Counter(name for name, _ in wanted)
         return {name: counts[name] for name in self.status}
@@ -139,7 +142,7 @@ class PoolWatch:
             self.availability.restarts.wake_soon()
 
     def _stop_lost_vms(self) -> None:
-        """Take them as after a failure, so that they count as down, not as stopped by intent."""
+        """Stop VMs with lost volumes by a failover, so that they do not seem stopped by intent."""
         for vm in self._marked:
             if vm.has_lost_volume and vm.host is not None and vm.pair is None:  # a pair ends first
                 self.availability.fail_over(

@@ -21,7 +21,7 @@ from fusion.hosts.states import HostState
 from fusion.units import format_duration
 
 #: Heartbeat intervals beyond a lease for which a roll waits for something that may never end.
-PATIENCE = 60
+MOST_WAIT_HEARTBEATS = 60
 
 _ROUNDING_S = 1e-6
 
@@ -41,7 +41,8 @@ class RollProcedure:
     conditions: RollConditions
 
     def __post_init__(self) -> None:
-        self._reserve_at: object = None  # state of the inventory for which the next holds
+        #: State of the inventory for which ``_lacks_reserve`` was computed.
+        self._reserve_at: object = None
         self._lacks_reserve = False
 
     async def run(self) -> None:
@@ -57,6 +58,7 @@ class RollProcedure:
             self._end("")
 
     async def _take_turn(self) -> None:
+        """Lead the present host through its phases; after a restart, from the stored one on."""
         phases: tuple[tuple[pb.RollPhase.ValueType, Callable[[], Awaitable[None]]], ...] = (
             (pb.ROLL_PHASE_WAITING, self._wait_for_cluster),
             (pb.ROLL_PHASE_EVACUATING, self._evacuate),
@@ -121,18 +123,21 @@ class RollProcedure:
             await self._step(HostAction.EXIT_MAINTENANCE, "gets its VMs back")
 
     async def _wait_for_standbys(self) -> None:
-        patience = _Patience(self.core)
+        limit = _WaitLimit(self.core)
         while vms := self.roll.unprotected():
             self._check_stop()
             reason = f"VM {vms[0].name} has no standby"
             self._show(f"waits, since {reason}")
-            await patience.wait("" if any(vm.pair for vm in vms) else reason)
+            await limit.wait("" if any(vm.pair for vm in vms) else reason)
 
     # Waiting
 
     async def _wait_until_spare(self) -> None:
-        """Return once the cluster is calm. Raises ``_Stopped`` if it cannot spare the host."""
-        host, patience = self.roll.host, _Patience(self.core)
+        """Wait until the cluster has no sign of a failure, and no other work under way.
+
+        Raises ``_Stopped`` if it cannot spare the host.
+        """
+        host, limit = self.roll.host, _WaitLimit(self.core)
         while True:
             self._check_stop()
             await self.core.hooks.read_pools(self.hosts.pools.pools_of(host))
@@ -140,7 +145,7 @@ class RollProcedure:
             if not (reason := doubt or self.conditions.work_under_way(host)):
                 break
             self._show(f"waits, since {reason}")
-            await patience.wait(doubt)
+            await limit.wait(doubt)
         if obstacle := self.conditions.obstacle(host, use_reserve=self.roll.order.use_reserve):
             raise _Stopped(obstacle)
 
@@ -151,6 +156,7 @@ class RollProcedure:
         roll = self.roll
         if not roll.state.step:
             returns = action is HostAction.EXIT_MAINTENANCE and roll.order.bring_back
+            # With a fixed id, a restarted VRM finds a task that it has started but not noted.
             request_id = f"{roll.task.id}/{roll.turn.host}/{action}"
             started = self.core.tasks.of_request(request_id) or self.hosts.start(
                 roll.host, action, vms, request_id, bring_back=returns
@@ -227,6 +233,7 @@ class RollProcedure:
         self.roll.save()
 
     def _close_phase(self) -> None:
+        """Add the figures and warnings of the present phase to the record."""
         roll = self.roll
         self._note_risks()
         roll.count_moves()
@@ -283,12 +290,12 @@ class RollProcedure:
         return [f"at the end, {trouble}"] if trouble else []
 
 
-class _Patience:
+class _WaitLimit:
     """Limit of the time for which a roll waits for something that may never end."""
 
     def __init__(self, core: Core) -> None:
         self._core = core
-        self._limit_s = core.inventory.datacenter.lease_s + PATIENCE * core.interval_s
+        self._limit_s = core.inventory.datacenter.lease_s + MOST_WAIT_HEARTBEATS * core.interval_s
         self._waited_s = 0.0
 
     async def wait(self, doubt: str) -> None:

@@ -31,8 +31,10 @@ class RollRecord:
     def __init__(self, core: Core, task: Task, message: pb.Roll) -> None:
         self._core = core
         self.task, self.message = task, message
+        #: Parts of ``message``, which ``save`` stores; their fields are described in rolling.proto.
         self.order, self.turns, self.state = message.order, message.turns, message.state
         self.clusters = {core.inventory.recorded_host(it.host).spec.cluster for it in self.turns}
+        #: Forecast duration of each turn, by which the progress of the task is weighted.
         self._expected_s = [duration_s(turn) for turn in message.plan.turns]
 
     @property
@@ -106,6 +108,7 @@ class RollLog:
     def __init__(self, core: Core) -> None:
         self._core = core
         rows = core.store.read("SELECT number, roll FROM rolls ORDER BY number")
+        #: Ended and running rolls, by the numbers of their tasks.
         self._messages = {number: pb.Roll.FromString(data) for number, data in rows}
         self.under_way: dict[Task, RollRecord] = {}
 

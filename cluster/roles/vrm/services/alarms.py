@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import name_of
 from cluster.roles.vrm.tasks.events import Severity, active_objects
-from cluster.runtime.quiet import Outlook
+from cluster.runtime.quiet import SkipConditions
 from fusion.availability.services.states import ServiceState, State
 from fusion.base.names import format_names
 
@@ -33,8 +33,8 @@ class ServiceAlarms:
         self._is_patient = False  # whether an alarm follows unless a service recovers
         core.hooks.judge_quiet.follow(self._judge_quiet)
 
-    def _judge_quiet(self, outlook: Outlook) -> None:
-        outlook.is_early |= self._is_patient
+    def _judge_quiet(self, conditions: SkipConditions) -> None:
+        conditions.is_too_early |= self._is_patient
 
     def check(self, states: Mapping[str, ServiceState], now_s: float) -> None:
         """Raise and clear alarms by the ``states`` that were measured at ``now_s``."""

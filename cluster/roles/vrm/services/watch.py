@@ -27,12 +27,16 @@ class ServiceWatch:
         first = ServiceState(at_s=now_s, since_s=now_s, is_launching=True)
         #: Instant of the last measurement, by the clock of the gateway.
         self.measured_s: float = max((at_s for _, at_s, _ in rows), default=0.0)
-        #: The totals of a service that is not up or degraded are those of that instant.
+        #: Last reported states. The totals of a service that loses time are those of
+        #: ``measured_s``.
         self._states = {name: stored.get(name, first) for name in services}
+        #: VMs whose first answer the gateway still waits for.
         self._awaited: Sequence[str] = ()
+        #: Arrival of the last report, by the clock of this VRM.
         self._reported_s = -math.inf
         self._started_s = now_s
-        self._is_overdue = False  # in the store
+        #: Whether the store has all states as unknown, since reports have stopped.
+        self._is_overdue = False
         self._changes = 1
         core.hooks.skip.follow(self._skip)
 

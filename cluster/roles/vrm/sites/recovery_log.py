@@ -30,7 +30,7 @@ class RecoveryLog:
         return next((each for each in ours if (each.kind == RecoveryKind.TEST) == test), None)
 
     def under_way(self, group: str, *, test: bool = False) -> Recovery | None:
-        """Return the same if it has not ended."""
+        """Return the recovery of a group that has not ended, or such a ``test``."""
         last = self.last(group, test=test)
         return last if last is not None and last.ended_s < 0 else None
 

@@ -33,7 +33,7 @@ class GroupRoom:
     def lacking(
         self, vms: Sequence[Vm], *, after: Sequence[Vm] = (), free_bytes: Mapping[str, int] = {}
     ) -> list[StartFailure]:
-        """Return those of ``vms`` that could not start, each after the ones before it.
+        """Return the ``vms`` that could not start, each after the ones before it.
 
         The VMs ``after`` are about to start, and come first. The steps are those of a start:
         admission, the hosts in use, those on standby, and then the swap files.

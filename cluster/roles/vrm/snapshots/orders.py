@@ -62,7 +62,7 @@ class SnapshotOrders:
 
     @contextmanager
     def instant(self, vm: Vm) -> Iterator[None]:
-        """Do the same as ``hidden`` for a copy to another site; operators' orders wait for it."""
+        """Reserve ``vm`` for a hidden snapshot for another site; operators' orders wait."""
         self._instants.add(vm.number)
         try:
             with self.hidden(vm):

@@ -11,7 +11,7 @@ from cluster.runtime.logged_stores import Statement, Transaction
 
 
 class LoggedVrmStore(VrmStore):
-    """The same database; ``committed`` gets each transaction after its commit."""
+    """Database of a VRM with a standby; ``committed`` gets each transaction after its commit."""
 
     def __init__(
         self, connection: sqlite3.Connection, failed: Callable[[BaseException], None]

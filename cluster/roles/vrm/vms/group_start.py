@@ -21,7 +21,7 @@ REASONS_TOLD = 3
 
 @dataclass(eq=False)
 class GroupStart:
-    """Starts those of a task's VMs that do not run."""
+    """Starts the VMs of a task that do not run."""
 
     core: Core
     _: KW_ONLY

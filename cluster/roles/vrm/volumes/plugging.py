@@ -49,7 +49,7 @@ class VolumePlugging:
         await self.settle(vm, epoch, gives_up=True)
 
     async def settle(self, vm: Vm, epoch: int, *, gives_up: bool = False) -> None:
-        """Do the same, however long it takes unless it ``gives_up``."""
+        """Send the stored volumes of ``vm`` until its host has them, or this ``gives_up``."""
         while vm.host is not None and vm.epoch == epoch and not vm.deleted:
             host = vm.host
             if host.reachable and vm.state in _CHANGEABLE:

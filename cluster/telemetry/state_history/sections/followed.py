@@ -27,7 +27,7 @@ class Followed:
         return self._rows.get(number, {})
 
     def changed(self, rows: dict[int, dict[str, Any]]) -> dict[str, Any]:
-        """Return those of ``rows`` that are not as they were."""
+        """Return the ``rows`` that are not as they were."""
         for number, row in rows.items():
             self._last = max(self._last, number)
             (self._open.add if row["ended"] is None else self._open.discard)(number)

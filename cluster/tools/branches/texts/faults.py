@@ -58,7 +58,7 @@ def left_out_faults(kind: FaultKind, words: Sequence[str], scene: Scene) -> Iter
 
 
 def still_to_come(faults: Sequence[Fault], at_s: float) -> Sequence[Fault]:
-    """Return those of ``faults`` that begin after ``at_s``. Raises ``NotFound`` without any."""
+    """Return the ``faults`` that begin after ``at_s``. Raises ``NotFound`` without any."""
     found = [fault for fault in faults if fault.at_s > at_s]
     if not found:
         begun = " and ".join(format_duration(round(fault.at_s, 3)) for fault in faults)

@@ -31,7 +31,7 @@ def write(evidence: Evidence, directory: Path, run: str = "") -> Path:
 
 
 def write_many(campaign: ReportedCampaign, directory: Path, runs: str = "") -> Path:
-    """Write the same files for experiments under many seeds.
+    """Write ``report.html`` and ``report.json`` for experiments under many seeds.
 
     The page has ``runs``, the command that shows them.
     """

@@ -24,7 +24,7 @@ _GIVEN = "issue a new one, give it to all machines, and launch again"
 
 
 def check_certificates(state: RunState, report: Report) -> None:
-    """Check those of the REST interface, of the console, and of calls between machines."""
+    """Check the certificates of the REST interface, the console, and calls between machines."""
     folder = Path(state.folder)
     servers = (("api", state.api_url, ("localhost", LOOPBACK)), ("console", state.console_url, ()))
     for server, url, usual in servers:

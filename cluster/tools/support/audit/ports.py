@@ -54,7 +54,7 @@ def check_ports(state: RunState, report: Report, tables: SocketTables | None = N
 
 
 def judge(state: RunState, process: Process, listeners: Sequence[Listener], report: Report) -> None:
-    """Report those of the ``listeners`` of a process that are open to others, or not known."""
+    """Report the ``listeners`` of a process that are open to others, or not known."""
     own, secure = _known_ports(state)
     ray_ports = process.ray_ports
     several = bool(state.tls)

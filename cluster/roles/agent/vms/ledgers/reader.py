@@ -49,7 +49,7 @@ class LedgerReader:
             raise GuestSilent(f"{memory.copy} cannot read its ledger back")
 
     async def stored_runs(self, memory: LedgerMemory, client: str) -> Runs | None:
-        """Return those entries of ``client`` in memory that are on the volume, or not written yet.
+        """Return the entries of ``client`` in memory that are on the volume, or not written yet.
 
         Returns None where the array does not answer in time.
         """

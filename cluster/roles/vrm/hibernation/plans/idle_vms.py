@@ -11,7 +11,7 @@ from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.vms.sharing_check import is_member
 from cluster.rpc.enumerations import VM_STATES
-from cluster.runtime.quiet import Outlook, Skip
+from cluster.runtime.quiet import Skip, SkipConditions
 from fusion.arrays import Bools, Floats, Ints, grown, some
 from fusion.policy.hibernation_plan import HibernationPlan
 from fusion.vms.states import VmState
@@ -71,12 +71,12 @@ class IdleVms:
         """Note that clients used ``vm`` until ``used_s``, though its load does not show it."""
         self._since_s[vm.number] = used_s
 
-    def judge_quiet(self, outlook: Outlook) -> None:
+    def judge_quiet(self, conditions: SkipConditions) -> None:
         """Refuse while idle times run, since they need all samples."""
         if some(self._works()):
-            outlook.refuse("VMs hibernate when they are idle")
+            conditions.refuse("VMs hibernate when they are idle")
         elif len(self._number):
-            outlook.intervals_s.add(self._period_s())
+            conditions.intervals_s.add(self._period_s())
 
     def skip(self, skip: Skip) -> None:
         self.next_s, self._since_s = skip.moved(self.next_s), skip.moved(self._since_s)

@@ -54,7 +54,7 @@ class PlannedVms:
 
 
 def followers(plan: HibernationPlan, vms: Iterable[Vm]) -> list[Vm]:
-    """Return those of ``vms`` that still follow ``plan``."""
+    """Return the ``vms`` that still follow ``plan``."""
     return [vm for vm in vms if not vm.deleted and vm.spec.hibernation == plan]
 
 

@@ -18,7 +18,7 @@ from cluster.roles.vrm.hibernation.plans.planned_vms import PlannedVms, follower
 from cluster.roles.vrm.inventory.image_orders import OrderCause
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.tasks.broadcast import Broadcast
-from cluster.runtime.quiet import Outlook, Skip
+from cluster.runtime.quiet import Skip, SkipConditions
 from fusion.policy.hibernation_plan import NO_PLAN, HibernationPlan, Turn, missed_turn, next_turn
 
 #: Heartbeats that a host needs at most from the start of its agent until it takes VMs.
@@ -56,10 +56,10 @@ class HibernationSchedule:
         self.core.hooks.judge_quiet.follow(self._judge_quiet)
         self.core.hooks.skip.follow(self._skip)
 
-    def _judge_quiet(self, outlook: Outlook) -> None:
-        self._idle.judge_quiet(outlook)
+    def _judge_quiet(self, conditions: SkipConditions) -> None:
+        self._idle.judge_quiet(conditions)
         if not self.core.hooks.management_down():
-            outlook.end_within(self._dated_s - self.core.clock.now())
+            conditions.end_within(self._dated_s - self.core.clock.now())
 
     def _skip(self, skip: Skip) -> None:
         self._idle.skip(skip)
@@ -127,7 +127,7 @@ class HibernationSchedule:
             self.core.spawn(self._add_unused(idle))
 
     async def _add_unused(self, idle: Sequence[Vm]) -> None:
-        """Add those of ``idle`` VMs that no client has used for their idle time."""
+        """Add the ``idle`` VMs that no client has used for their idle time."""
         unused_for_s = await self.client_use.unused_for_s(idle)
         now_s, unused = self.core.clock.now(), list[Vm]()
         for vm, ago_s in unused_for_s.items():
