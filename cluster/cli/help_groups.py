@@ -78,7 +78,8 @@ OPTION_GROUPS: Groups = {
         "Options that override the file": "--drs --power-management --policy --datasets",
     },
     "fusion study": {
-        "Options for capacity planning": "--question --lose --tolerated-hosts --limit --grow --buy",
+        "Options for capacity planning": "--question --lose --must-fit --tolerated-hosts --limit "
+        "--grow --buy",
         "Options to compare policies": "--policy --vary --repeats --rules",
         "Options for energy": "--power-management --pue --tariff",
         "Options to move to another platform": "--into --map --waves",

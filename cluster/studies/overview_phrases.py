@@ -86,7 +86,9 @@ def _first_full(found: Overview) -> Iterator[Finding]:
     else:
         host = fullest.fullest_host
         at = f"its fullest host is {host.host}, with {format_filling(host.share)}"
-        yield Finding(f"{fullest.name} fills up first", f"{need}; {at}")
+        is_alone = len(found.clusters) == 1
+        state = f"is {format_filling(fullest.first.share)} full" if is_alone else "fills up first"
+        yield Finding(f"{fullest.name} {state}", f"{need}; {at}")
 
 
 def _without_spare(found: Overview) -> Iterator[Finding]:

@@ -58,6 +58,8 @@ class Loss:
     busiest: str = ""
     blocked: tuple[SharedReason, ...] = ()
     pools: tuple[PoolLoss, ...] = ()
+    #: Whether restarts have given a host more VMs than its memory holds (``restart_ratio``).
+    overfills: bool = False
 
     @property
     def without_host(self) -> int:
@@ -139,6 +141,7 @@ class Losses:
             without_standby=unprotected,
             blocked=grouped(blocked),
             pools=pools,
+            overfills=now.is_overfilled(),
         )
 
     def _without_disks(self, gone: frozenset[str]) -> dict[str, str]:
@@ -310,6 +313,10 @@ class _Remaining:
             not self._standbys.add(request, primary, self.hosts, policy[request.cluster])
             for request, primary in lacking
         )
+
+    def is_overfilled(self) -> bool:
+        hosts = self.hosts
+        return some((hosts.state == NORMAL) & (hosts.memory_committed_bytes > hosts.memory_bytes))
 
     def loads(self) -> _Loads:
         """Return the loads of the hosts that are on."""

@@ -33,6 +33,7 @@ class StudyArguments(NamedTuple):
     decimal_mark: str | None = None
     date_order: str | None = None
     lose: tuple[str, ...] = ()
+    must_fit: bool = False
     question: tuple[str, ...] = ()
     limit: tuple[str, ...] = ()
     tolerated_hosts: int | None = None
@@ -96,6 +97,8 @@ class StudyArguments(NamedTuple):
             ("map", self.map),
         ):
             words += [f"--{option}={value}" for value in values]
+        if self.must_fit:
+            words.append("--must-fit")
         if self.buy is not None:
             words += ["--buy", self.buy]
         for option, value in (

@@ -31,6 +31,7 @@ def study(
     decimal_mark: DecimalMark = None,
     date_order: DateOrder = None,
     lose: options.Losses = None,
+    must_fit: options.MustFit = False,
     question: options.Questions = None,
     limit: options.Limits = None,
     tolerated_hosts: options.ToleratedHosts = None,
@@ -58,6 +59,10 @@ def study(
         )
     if not tariff and (decimal_mark, date_order) != (None, None):
         raise InvalidInput("--decimal-mark, --date-order: there is no table; add --tariff FILE")
+    if must_fit and not lose and into is None:
+        raise InvalidInput(
+            "--must-fit: only with --lose or --into; add for example --lose host:any"
+        )
     return carry_out(
         StudyArguments(
             source=source,
@@ -72,6 +77,7 @@ def study(
             decimal_mark=decimal_mark,
             date_order=date_order,
             lose=tuple(lose or ()),
+            must_fit=must_fit,
             question=tuple(each.strip().lower() for each in question or ()),
             limit=tuple(limit or ()),
             tolerated_hosts=tolerated_hosts,

@@ -17,9 +17,11 @@ from cluster.cli.study.conditions import (
     parse_limits,
 )
 from cluster.cli.study.growth import full_when_document, full_when_text
+from cluster.cli.study.must_fit import misfits_after_move, verdict_document, verdict_text
 from cluster.cli.terminal import columns, output
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
-from cluster.cli.terminal.result_files import deliver
+from cluster.cli.terminal.exits import ExitCode
+from cluster.cli.terminal.result_files import deliver_verdict
 from cluster.cli.terminal.text import paragraph, table_width
 from cluster.files.output_files import write_text
 from cluster.studies.basis import basis_of
@@ -91,17 +93,24 @@ def answer(arguments: StudyArguments) -> int:
         limits=limits,
         monthly=monthly,
     )
+    misfits = list(misfits_after_move(found, tolerated)) if arguments.must_fit else []
+    verdict = verdict_document(misfits) if arguments.must_fit else {}
 
     def show() -> None:
         for note in notes:
             output.note(f"note: {note}")
         if arguments.json:
             output.document(
-                document(found) | basis.document() | conditions_document(limits, tolerated)
+                document(found)
+                | basis.document()
+                | conditions_document(limits, tolerated)
+                | verdict
             )
             return
         for line in (*_text(found, tolerated), *basis_text(basis)):
             print(line)
+        if arguments.must_fit:
+            print(*verdict_text(misfits), sep="\n")
 
     def write(folder: Path) -> None:
         from cluster.simulated.runs import provenance
@@ -114,7 +123,9 @@ def answer(arguments: StudyArguments) -> int:
         if not arguments.json:
             print(f"\nreport: {folder / 'report.html'}")
 
-    return deliver(0, show, (arguments.report, write))
+    return deliver_verdict(
+        ExitCode.FAILED if misfits else ExitCode.DONE, show, (arguments.report, write)
+    )
 
 
 def _on_disks(here: Estate, there: Estate) -> Iterator[str]:

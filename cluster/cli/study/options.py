@@ -99,6 +99,14 @@ Losses = Annotated[
         "at once.",
     ),
 ]
+MustFit = Annotated[
+    bool,
+    typer.Option(
+        "--must-fit",
+        help="With --lose or --into: fail with exit code 1 if VMs do not fit, or cannot run "
+        "without the lost disks or quorum; for CI.",
+    ),
+]
 Questions = Annotated[
     list[str] | None,
     typer.Option(

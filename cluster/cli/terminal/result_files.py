@@ -38,6 +38,25 @@ def deliver(
     return code
 
 
+def deliver_verdict(
+    code: int, show: Callable[[], object], *files: tuple[Path | None, Write]
+) -> int:
+    """Act as ``deliver``, but keep ``code`` and write the files if the reader of the output has
+    gone. Other commands then exit with 0, which would let a build pass.
+    """
+
+    def show_or_discard() -> None:
+        try:
+            show()
+            sys.stdout.flush()
+        except BrokenPipeError:
+            out, errors = sys.stdout.fileno(), sys.stderr.fileno()
+            for stream in (out, errors) if os.path.sameopenfile(out, errors) else (out,):
+                os.dup2(os.open(os.devnull, os.O_WRONLY), stream)
+
+    return deliver(code, show_or_discard, *files)
+
+
 def _print(show: Callable[[], object], place: Path) -> None:
     try:
         with reported(place):

@@ -28,7 +28,7 @@ from cluster.studies.verdict import Verdict, verdict_of
 from fusion.arrays import Floats
 from fusion.base.shared_reasons import SharedReason
 from fusion.chaos.experiment.formatting import NOTHING, format_count
-from fusion.studies.decisions.catalogue import USUAL
+from fusion.studies.decisions.catalogue import USUAL, USUAL_MEANING
 from fusion.studies.figures import FIGURES, PRICES, PUBLISHED, TOLD, format_margin
 from fusion.studies.intervals import Estimate
 from fusion.studies.settings import NO_SETTINGS
@@ -131,7 +131,7 @@ def _table(results: Sequence[Compared], repeats: int, currency: str) -> list[Chi
     table = element(
         "table", element("thead", element("tr", element("td"), head)), element("tbody", rows)
     )
-    notes = []
+    notes = [USUAL_MEANING] if any(each.variant.policy == USUAL for each in results) else []
     if repeats:
         notes.append(
             f"± is the 95 % confidence interval, from {format_count(repeats, 'repeat')} with "

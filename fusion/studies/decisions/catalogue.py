@@ -24,6 +24,11 @@ class PolicyEntry:
 #: Policy that is used without a choice.
 USUAL = "vrm"
 
+#: Explanation of that name, wherever it labels a result.
+USUAL_MEANING = (
+    f"The policy {USUAL} places and moves VMs by the settings of the clusters in the file."
+)
+
 POLICIES: Mapping[str, PolicyEntry] = {
     "vrm": PolicyEntry(
         "each cluster follows its own settings: placement, balancing, power management"

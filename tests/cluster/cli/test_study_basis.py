@@ -107,6 +107,6 @@ def test_a_comparison_begins_with_its_answer_and_has_a_line_for_each_policy(
     assert fusion(*command, "--report=out").out.startswith(answer)
     body = Path("out/report.html").read_text().partition("<body")[2]
     assert body.count('class="verdict') == 1
-    assert body.index(answer) < body.index("Results") < body.index("fills up first")
+    assert body.index(answer) < body.index("Results") < body.index("% full</strong>")
     chart = body.partition("<h3>Hosts on")[2].partition("<h3>")[0]
     assert (chart.count('role="img"'), chart.count('class="curve variant')) == (1, 2)

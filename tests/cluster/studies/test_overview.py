@@ -53,7 +53,7 @@ def test_volumes_of_all_vms_take_space(tmp_path):
 def test_sentences_name_the_fullest_cluster_and_why(tmp_path):
     _, found = overview_in(tmp_path, ESTATE.replace("memory: 1GiB", "memory: 8GiB"))
     first, second, *_ = sentences(found)
-    assert first.startswith("default fills up first: its VMs need 75 % of the memory")
+    assert first.startswith("default is 75 % full: its VMs need 75 % of the memory")
     assert second == (
         "default could not tolerate a host failure: without h-1, its VMs need 150 % of the memory"
     )
