@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from pathlib import Path
-from typing import Annotated
+from typing import Annotated, Any
 
 import typer
 
+from cluster.cli.gate.result import Result
 from cluster.cli.terminal import output
-from cluster.cli.terminal.options import Datasets, Json, Speed
+from cluster.cli.terminal.exits import ExitCode
+from cluster.cli.terminal.interrupts import sigterm_as_interrupt
+from cluster.cli.terminal.options import Datasets, Json, Junit, Speed
 from cluster.cli.terminal.text import paragraph
+from cluster.files.junit import Status, verdict_suite
 from cluster.files.output_files import write_new_files
 from fusion.errors import InvalidInput, Refused
 from fusion.units import format_count, format_mhz, format_size
@@ -18,22 +23,44 @@ from fusion.units import format_count, format_mhz, format_size
 MAX_SAMPLES = 100_000_000
 
 
+@sigterm_as_interrupt()
 def validate(
-    source: Annotated[
-        str,
+    sources: Annotated[
+        list[str],
         typer.Argument(
-            metavar="FILE", help="Datacenter file or experiment, or the name of a packaged one."
+            metavar="FILE...",
+            help="Datacenter files and experiments, folders with them, or names of packaged ones.",
         ),
     ],
     *,
     speed: Speed = None,
     datasets: Datasets = None,
+    junit: Junit = None,
     json: Json = False,
-) -> None:
-    """Check a datacenter file or an experiment, and list all mistakes with their lines.
+) -> int:
+    """Check datacenter files and experiments, and list all mistakes with their lines.
 
     Nothing is launched. Notes name assumed values, and VMs that would be lost with one rack.
+    Several files end with a summary, and with exit code 2 if any of them has a mistake.
     """
+    from cluster.cli.gate.batch import Batch
+    from cluster.cli.gate.selection import Selection, is_single
+    from cluster.cli.gate.stale_reports import begin_junit
+    from cluster.files.datacenter import scenarios
+    from cluster.tools.chaos.file import experiments
+
+    begin_junit(junit, sources)
+    packaged = [*scenarios(), *experiments()]
+    if is_single(sources, packaged):
+        return _validate(sources[0], speed, datasets).deliver(json=json, junit=junit)
+    batch = Batch(
+        lambda file, _: _validate(file, speed, datasets), ExitCode.INTERRUPTED, json, junit
+    )
+    summary = batch.run(Selection(sources, packaged, only_experiments=False))
+    return batch.deliver(summary, valid=summary.worst.code == ExitCode.DONE)
+
+
+def _validate(source: str, speed: float | None, datasets: Path | None) -> Result:
     from cluster.files.datacenter import check_heartbeat_speed, check_pair_speed
     from cluster.files.datacenter.assumptions import assumptions
     from cluster.files.datacenter.loader import load_checked
@@ -49,8 +76,7 @@ def validate(
             raise InvalidInput(
                 "--speed: only for datacenter files; give it to 'fusion chaos run' instead"
             )
-        _validate_experiment(source, datasets, json)
-        return
+        return _validate_experiment(source, datasets)
     found, file = load_checked(source, speed=speed, datasets=datasets)
     cpu_mhz = sum(host.vm_cpu_mhz for host in found.hosts)
     memory_bytes = sum(host.vm_memory_bytes for host in found.hosts)
@@ -63,7 +89,8 @@ def validate(
     except InvalidInput as error:  # a policy that cannot be created is no mistake of the file
         crowded_out = ()
         output.warning(str(error))
-    for sentence in sentences(crowded_out, "will not start"):
+    warnings = list(sentences(crowded_out, "will not start"))
+    for sentence in warnings:
         output.warning(sentence)
     try:
         check_heartbeat_speed(found.speed, found.heartbeat_interval_s)
@@ -72,60 +99,67 @@ def validate(
         notes.append(f"a launch on several machines will be refused: {error}")
     for note in notes:
         output.message("note", note, colour="36")
-    if json:
-        output.document(
-            {
-                "valid": True,
-                "datacenter": found.name,
-                "clusters": len(found.clusters),
-                "hosts": len(found.hosts),
-                "vms": len(found.vms),
-                "cpu_capacity_mhz": cpu_mhz,
-                "memory_bytes": memory_bytes,
-                "without_room": [{"vms": list(each.vms), "why": each.why} for each in crowded_out],
-                "notes": notes,
-                "platform": found.platform,
-                "timers": timers_of(found),
-            }
-        )
-        return
-    print(
-        f"{source} is valid: datacenter {found.name} with "
+    document = {
+        "valid": True,
+        "datacenter": found.name,
+        "clusters": len(found.clusters),
+        "hosts": len(found.hosts),
+        "vms": len(found.vms),
+        "cpu_capacity_mhz": cpu_mhz,
+        "memory_bytes": memory_bytes,
+        "without_room": [{"vms": list(each.vms), "why": each.why} for each in crowded_out],
+        "notes": notes,
+        "platform": found.platform,
+        "timers": timers_of(found),
+    }
+    content = (
+        f"datacenter {found.name} with "
         f"{format_count(len(found.clusters), 'cluster')},"
         f" {format_count(len(found.hosts), 'host')} ({format_mhz(cpu_mhz)} and "
         f"{format_size(memory_bytes)} for VMs) and {format_count(len(found.vms), 'VM')}"
     )
-    print(*paragraph(timers_of(found), indent=2), sep="\n")
+    return _valid(source, content, document, [*warnings, *notes])
 
 
-def _validate_experiment(source: str, datasets: Path | None, json: bool) -> None:
+def _validate_experiment(source: str, datasets: Path | None) -> Result:
     from cluster.tools.chaos.file import load
     from fusion.availability.timers import timers_of
 
     loaded = load(source, datasets=datasets)
     found = loaded.experiment
+    notes = []
     if loaded.datacenter.programs is not None:
         note = "its programs, probes and checks were not tried; they need --run-programs"
+        notes.append(note)
         output.message("note", note, colour="36")
     conditions = len(found.hypotheses) + len(found.expectations)
-    if json:
-        counts = {"faults": len(found.faults), "conditions": conditions}
-        output.document(
-            {
-                "valid": True,
-                "experiment": found.name,
-                "datacenter": found.scenario,
-                **counts,
-                "platform": loaded.datacenter.platform,
-                "timers": timers_of(loaded.datacenter),
-            }
-        )
-        return
-    print(
-        f"{source} is valid: experiment {found.name} on {found.scenario} with "
+    counts = {"faults": len(found.faults), "conditions": conditions}
+    document = {
+        "valid": True,
+        "experiment": found.name,
+        "datacenter": found.scenario,
+        **counts,
+        "platform": loaded.datacenter.platform,
+        "timers": timers_of(loaded.datacenter),
+    }
+    content = (
+        f"experiment {found.name} on {found.scenario} with "
         f"{format_count(len(found.faults), 'fault')} and {format_count(conditions, 'condition')}"
     )
-    print(*paragraph(timers_of(loaded.datacenter), indent=2), sep="\n")
+    return _valid(source, content, document, notes)
+
+
+def _valid(source: str, content: str, document: dict[str, Any], notes: Sequence[str]) -> Result:
+    lines = [f"{source} is valid: {content}", *paragraph(document["timers"], indent=2)]
+    suite = verdict_suite(source, Status.PASSED, "valid", content)
+    return Result(
+        code=ExitCode.DONE,
+        verdict="valid",
+        why=content,
+        suites=[suite._replace(output="\n".join([*lines, *notes]))],
+        show=lambda: print(*lines, sep="\n"),
+        document=lambda: document,
+    )
 
 
 def traces(

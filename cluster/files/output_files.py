@@ -67,8 +67,8 @@ def replaced_file(file: Path) -> Iterator[BinaryIO]:
     with reported(file):
         target = Path(os.path.realpath(file))
         fixed = target.exists() and not os.access(target.parent, os.W_OK | os.X_OK)
-        if fixed or (target.exists() and not target.is_file()):
-            with target.open("wb") as stream:
+        if fixed or (file.exists() and not file.is_file()):
+            with file.open("wb") as stream:
                 yield stream
             return
         with _partial(target) as (stream, partial):

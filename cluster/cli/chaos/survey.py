@@ -13,7 +13,8 @@ import typer
 
 from cluster.api.values import duration
 from cluster.api.writable_places import check_folder
-from cluster.cli.terminal.options import Datasets, Jobs, Json, PlatformName, RayAddress
+from cluster.cli.terminal.interrupts import first_interrupt, sigterm_as_interrupt
+from cluster.cli.terminal.options import Datasets, Jobs, Json, Junit, PlatformName, RayAddress
 from cluster.cli.terminal.time_limit import without_interrupts
 from fusion.errors import InvalidInput
 
@@ -24,6 +25,7 @@ chaos_survey = typer.Typer(no_args_is_help=True)
 
 
 @chaos_survey.command()
+@sigterm_as_interrupt()
 def survey(
     source: Annotated[
         str,
@@ -60,6 +62,7 @@ def survey(
             "folder.",
         ),
     ] = None,
+    junit: Junit = None,
     verify: Annotated[
         bool,
         typer.Option(
@@ -98,9 +101,11 @@ def survey(
     from cluster.cli.chaos.survey_now import file_of_now
     from cluster.cli.chaos.survey_output import deliver_surveys
     from cluster.cli.chaos.survey_runs import Design, Options, survey_designs
+    from cluster.cli.gate.stale_reports import begin_junit
     from cluster.cli.terminal.nodes import ray_nodes
     from cluster.tools.survey.report.page import CHANGED
 
+    begin_junit(junit, [source, compare])
     if bool(source) == bool(now):
         raise InvalidInput("FILE: write a datacenter file, or else --now and a running datacenter")
     if now and platform:
@@ -126,12 +131,13 @@ def survey(
             limit_s -= time.monotonic() - began_s
             here = jobs or len(os.sched_getaffinity(0))
             found, code = survey_designs(designs, here, limit_s, nodes)
-        with without_interrupts():
+        with first_interrupt(), without_interrupts():
             return deliver_surveys(
                 code,
                 list(zip(designs, found, strict=True)),
                 command=shlex.join(["fusion", "chaos", "survey", first, *given]),
                 report=report,
+                junit=junit,
                 json=json,
             )
 

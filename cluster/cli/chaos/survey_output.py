@@ -7,9 +7,12 @@ from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from cluster.cli.chaos.survey_junit import survey_suite
 from cluster.cli.chaos.survey_runs import Design
+from cluster.cli.gate.result import deliver_junit
 from cluster.cli.terminal import output
-from cluster.cli.terminal.result_files import deliver
+from cluster.cli.terminal.exits import ExitCode
+from cluster.cli.terminal.result_files import deliver_verdict
 from cluster.cli.terminal.text import table_width, wrapped
 from cluster.files.output_files import reported, write_text
 from cluster.simulated.runs import provenance
@@ -31,6 +34,7 @@ def deliver_surveys(
     *,
     command: str,
     report: Path | None,
+    junit: Path | None,
     json: bool,
 ) -> int:
     """Print and write one result, or the comparison of two. Returns ``code``, or that of a file
@@ -63,7 +67,12 @@ def deliver_surveys(
                 _write_page(folder / CHANGED, other, each, command)
         output.note(f"report: {folder / PAGE}")
 
-    return deliver(code, show, (report, write))
+    names = [design.title, *(f"{other.title} ({CHANGED})" for other, _ in others)]
+    suites = [
+        survey_suite(name, each.result, command, stopped=code == ExitCode.INTERRUPTED)
+        for name, (_, each) in zip(names, found, strict=True)
+    ]
+    return deliver_junit(deliver_verdict(code, show, (report, write)), suites, junit)
 
 
 def print_lines(several: Iterable[Line]) -> None:

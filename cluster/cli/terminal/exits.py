@@ -59,6 +59,11 @@ def exit_code_of(error: FusionError) -> ExitCode:
     return _entry(error)[1]
 
 
+def verdict_of(error: FusionError) -> str:
+    """Return the word for ``error`` in summaries and JUnit files."""
+    return "refused" if exit_code_of(error) is ExitCode.BAD_INPUT else "error"
+
+
 def _entry(error: FusionError) -> tuple[str, ExitCode]:
     for kind, name, code in _KINDS:
         if isinstance(error, kind):

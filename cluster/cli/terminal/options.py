@@ -42,6 +42,10 @@ InCluster = Annotated[
     str,
     typer.Option("--cluster", "-c", metavar="CLUSTER", help="Limit the command to this cluster."),
 ]
+Junit = Annotated[
+    Path | None,
+    typer.Option(metavar="FILE", help="Write the verdict to this file as JUnit XML, for CI."),
+]
 Datasets = Annotated[
     Path | None,
     typer.Option(

@@ -44,13 +44,22 @@ def _join_help_lines(command: Any) -> None:
         _join_help_lines(each)
 
 
-def run(command: Callable[[], Any], arguments: Sequence[str]) -> int:
+def run(
+    command: Callable[[], Any],
+    arguments: Sequence[str],
+    on_error: Callable[[FusionError], None] = lambda _: None,
+) -> int:
     """Run ``command`` with ``arguments`` and return its exit code; errors are printed."""
+
+    def fail(problem: FusionError) -> int:
+        on_error(problem)
+        return _failed(problem, arguments)
+
     try:
         ended = command().main(list(arguments), prog_name="fusion", standalone_mode=False)
         return ended if isinstance(ended, int) else ExitCode.DONE
     except FusionError as problem:
-        return _failed(problem, arguments)
+        return fail(problem)
     except KeyboardInterrupt:
         return ExitCode.INTERRUPTED
     except (BrokenPipeError, SystemExit):
@@ -61,16 +70,21 @@ def run(command: Callable[[], Any], arguments: Sequence[str]) -> int:
         if type(problem).__name__ == "Abort":  # typer's form of Ctrl-C
             return ExitCode.INTERRUPTED
         if hasattr(problem, "format_message"):  # a usage error, raised by typer
-            return _misused(problem, arguments)
-        return _failed(_unexpected(problem), arguments)
+            return _misused(problem, arguments, fail)
+        return fail(unexpected(problem))
 
 
-def _failed(problem: FusionError, arguments: Sequence[str]) -> int:
+def print_error(problem: FusionError) -> None:
+    """Print ``problem``, after the traceback of the current exception if that is wanted."""
     if os.environ.get("FUSION_DEBUG"):
         import traceback
 
         traceback.print_exc()
     output.error(problem)
+
+
+def _failed(problem: FusionError, arguments: Sequence[str]) -> int:
+    print_error(problem)
     own = takewhile(lambda word: word != "--", arguments)  # the others belong to a command of exec
     if "--json" in own and not isinstance(problem, BrokeDown):
         # On one line, as the stream of 'events --follow' has one document a line.
@@ -78,22 +92,25 @@ def _failed(problem: FusionError, arguments: Sequence[str]) -> int:
     return exit_code_of(problem)
 
 
-def _misused(problem: Exception, arguments: Sequence[str]) -> int:
+def _misused(
+    problem: Exception, arguments: Sequence[str], fail: Callable[[FusionError], int]
+) -> int:
     sentence = problem.format_message()  # type: ignore[attr-defined]
     context = getattr(problem, "ctx", None)
     from cluster.cli.terminal.misuse import explanation, in_plain_words
 
     explained = explanation(sentence, context, arguments)
     if explained:
-        return _failed(InvalidInput(explained), arguments)
+        return fail(InvalidInput(explained))
     if type(problem).__name__ == "NoArgsIsHelpError":
         print(sentence, file=sys.stderr)
         return ExitCode.BAD_INPUT
     see = f"; see '{context.command_path} --help'" if context is not None else ""
-    return _failed(InvalidInput(f"{in_plain_words(sentence.rstrip('.'))}{see}"), arguments)
+    return fail(InvalidInput(f"{in_plain_words(sentence.rstrip('.'))}{see}"))
 
 
-def _unexpected(problem: Exception) -> FusionError:
+def unexpected(problem: Exception) -> FusionError:
+    """Return an exception that no command has foreseen as an error for users."""
     if isinstance(problem, OSError):
         return FusionError(str(problem))
     return FusionError(

@@ -95,7 +95,10 @@ class Campaign(Generic[Request, Outcome]):
                 workers.add(self.seeds)
                 while workers.busy and not interrupted():
                     for seed, found in workers.ended(POLL_S):
-                        yield self.lost(seed, found) if isinstance(found, RunFailure) else found
+                        if not isinstance(found, RunFailure):
+                            yield found
+                        elif not interrupted():  # SIGTERM for a process group also ends workers
+                            yield self.lost(seed, found)
             finally:
                 workers.end()
                 self._workers = None

@@ -14,12 +14,12 @@ from pathlib import Path
 from cluster.files.output_files import reported, write_text
 from cluster.tools.chaos.report.campaign import ReportedCampaign, Trials
 from cluster.tools.chaos.report.document import to_json
-from cluster.tools.chaos.report.junit import junit
+from cluster.tools.chaos.report.junit import suite_of
 from cluster.tools.chaos.report.many import many_json, many_page
 from cluster.tools.chaos.report.page import page
 from fusion.chaos.experiment.evidence import Evidence
 
-__all__ = ["ReportedCampaign", "Trials", "junit", "many_json", "to_json", "write", "write_many"]
+__all__ = ["ReportedCampaign", "Trials", "many_json", "suite_of", "to_json", "write", "write_many"]
 
 
 def write(evidence: Evidence, directory: Path, run: str = "") -> Path:

@@ -2,62 +2,29 @@
 
 from __future__ import annotations
 
-import re
-from collections.abc import Sequence
-from xml.etree import ElementTree
-from xml.etree.ElementTree import Element, SubElement
-
+from cluster.files.junit import Case, Status, Suite
 from fusion.chaos.experiment.evidence import Evidence, Judgement
 from fusion.chaos.experiment.spec import Hypothesis
 
-#: Characters that XML 1.0 does not allow.
-_UNSPEAKABLE = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
+_STATUS = {Judgement.PASS: Status.PASSED, Judgement.FAIL: Status.FAILURE}
 
 
-def junit(evidences: Sequence[Evidence]) -> str:
-    """Return the document. Inconclusive and aborted experiments are errors, which fail a build."""
-    suites = Element("testsuites")
-    for evidence in evidences:
-        suites.append(_suite(evidence))
-    ElementTree.indent(suites)
-    return ElementTree.tostring(suites, encoding="unicode", xml_declaration=True) + "\n"
-
-
-def _suite(evidence: Evidence) -> Element:
-    verdict = evidence.verdict
-    judged = [verdict.judgement, *(finding.judgement for finding in verdict.findings)]
-    fails = judged.count(Judgement.FAIL)
-    passes = judged.count(Judgement.PASS)
-    suite = Element(
-        "testsuite",
-        name=_text(f"{evidence.experiment.name}[{evidence.world}, seed {evidence.seed}]"),
-        tests=str(len(judged)),
-        failures=str(fails),
-        errors=str(len(judged) - fails - passes),
-        time=f"{evidence.experiment.duration_s:g}",
-    )
-    properties = SubElement(suite, "properties")
-    for name in ("command", "digest", "timers"):
-        SubElement(properties, "property", name=name, value=_text(getattr(evidence, name)))
-    _case(suite, evidence, "verdict", verdict.judgement, verdict.why)
+def suite_of(evidence: Evidence) -> Suite:
+    """Return the suite of a run. Inconclusive and aborted ones are errors, which fail a build."""
+    verdict, experiment = evidence.verdict, evidence.experiment
+    cases = [_case("verdict", verdict.judgement, verdict.why)]
     for finding in verdict.findings:
         of = finding.of
         name = f"{of.name}: {of.condition}" if isinstance(of, Hypothesis) else str(of)
-        _case(suite, evidence, name, finding.judgement, finding.sentence)
-    return suite
-
-
-def _case(
-    suite: Element, evidence: Evidence, name: str, judgement: Judgement, sentence: str
-) -> None:
-    case = SubElement(
-        suite, "testcase", classname=_text(f"chaos.{evidence.experiment.name}"), name=_text(name)
+        cases.append(_case(name, finding.judgement, finding.sentence))
+    return Suite(
+        name=f"{experiment.name}[{evidence.world}, seed {evidence.seed}]",
+        classname=f"chaos.{experiment.name}",
+        cases=cases,
+        properties=[(name, getattr(evidence, name)) for name in ("command", "digest", "timers")],
+        time_s=experiment.duration_s,
     )
-    if judgement is Judgement.PASS:
-        return
-    outcome = "failure" if judgement is Judgement.FAIL else "error"
-    SubElement(case, outcome, type=str(judgement), message=_text(sentence))
 
 
-def _text(text: str) -> str:
-    return _UNSPEAKABLE.sub("\ufffd", text)
+def _case(name: str, judgement: Judgement, sentence: str) -> Case:
+    return Case(name, _STATUS.get(judgement, Status.ERROR), judgement.value, sentence)

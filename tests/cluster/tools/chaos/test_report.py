@@ -15,6 +15,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from cluster.files.junit import junit_text
 from cluster.files.reports.charts.axis import TimeAxis, union_of
 from cluster.files.reports.charts.elements import element
 from cluster.rpc.v1 import agent_pb2, pairs_pb2
@@ -360,10 +361,14 @@ class TestFiles:
         assert fault["ended_s"] is None
 
 
+def junit(evidences: list) -> str:
+    return junit_text([report.suite_of(each) for each in evidences])
+
+
 class TestJUnit:
     def test_counts_what_it_holds(self) -> None:
         evidences = [make() for make in chaos_evidence.ALL.values()]
-        suites = ElementTree.fromstring(report.junit(evidences))
+        suites = ElementTree.fromstring(junit(evidences))
         assert len(suites) == len(evidences)
         for suite in suites:
             cases = suite.findall("testcase")
@@ -376,14 +381,13 @@ class TestJUnit:
         bad = {
             name
             for name, evidence in made.items()
-            if (suite := ElementTree.fromstring(report.junit([evidence]))[0]).attrib["failures"]
-            != "0"
+            if (suite := ElementTree.fromstring(junit([evidence]))[0]).attrib["failures"] != "0"
             or suite.attrib["errors"] != "0"
         }
         assert bad == {"failed", "inconclusive", "aborted", "violated"}
 
     def test_names_the_failure(self) -> None:
-        suites = ElementTree.fromstring(report.junit([chaos_evidence.failed()]))
+        suites = ElementTree.fromstring(junit([chaos_evidence.failed()]))
         failed = {
             case.attrib["name"]: failure.attrib["message"]
             for case in suites.iter("testcase")
@@ -395,7 +399,7 @@ class TestJUnit:
     def test_what_xml_cannot_say_is_replaced(self) -> None:
         evidence = chaos_evidence.failed()
         verdict = replace(evidence.verdict, why="bell \x07 and <tag>")
-        suites = ElementTree.fromstring(report.junit([replace(evidence, verdict=verdict)]))
+        suites = ElementTree.fromstring(junit([replace(evidence, verdict=verdict)]))
         failure = suites.find("testsuite/testcase/failure")
         assert failure is not None
         assert failure.attrib["message"] == "bell \ufffd and <tag>"

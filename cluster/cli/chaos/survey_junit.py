@@ -1,0 +1,83 @@
+"""Surveys as JUnit suites, which have a failure or an error exactly if the exit code is not 0.
+
+An uncertain objective has exit code 0 but is not proven, so its case is skipped and not passed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from cluster.cli.chaos.survey_runs import exit_code
+from cluster.files.junit import Case, Status, Suite
+from cluster.tools.survey.result import ServiceYear, SurveyResult, Verdict
+from cluster.tools.survey.text import lines
+from cluster.tools.survey.verification import Agreement, Verification
+from cluster.tools.survey.verification_text import judgement, simulated
+from cluster.tools.survey.words import downtime, extent, percent, span
+
+_STATUS = {
+    Verdict.MET: Status.PASSED,
+    Verdict.MISSED: Status.FAILURE,
+    Verdict.UNCERTAIN: Status.SKIPPED,
+    Verdict.UNKNOWN: Status.ERROR,
+}
+
+
+def survey_suite(source: str, result: SurveyResult, command: str, *, stopped: bool) -> Suite:
+    """Return the suite of one design: its verdict, and a case for each objective."""
+    cases = [_objective(service) for service in result.services]
+    cases += [
+        Case(single.failure, Status.SKIPPED, "uncertain", single.problem)
+        for single in result.singles
+        if single.problem
+    ]
+    if result.verification is not None:
+        cases += _verified(result.verification)
+    return Suite(
+        name=f"survey of {source}",
+        classname=f"survey.{source}",
+        cases=[_verdict(result, cases, stopped=stopped), *cases],
+        properties=[("command", command)],
+        output="\n".join(label + text for label, text in lines(result, "")),
+    )
+
+
+def _verdict(result: SurveyResult, cases: list[Case], *, stopped: bool) -> Case:
+    def names(status: Status) -> str:
+        return "; ".join(case.name for case in cases if case.status is status)
+
+    if not stopped and (missed := names(Status.FAILURE)):
+        return Case("verdict", Status.FAILURE, "missed", f"Missed: {missed}.")
+    if exit_code([result], stopped):
+        why = "It was interrupted." if stopped else "It did not finish."
+        return Case("verdict", Status.ERROR, "unfinished", " ".join([why, *extent(result)]))
+    if unproven := names(Status.SKIPPED):
+        return Case("verdict", Status.SKIPPED, "uncertain", f"Not proven: {unproven}.")
+    return Case("verdict", Status.PASSED)
+
+
+def _objective(service: ServiceYear) -> Case:
+    why = (
+        f"{service.name} is down for {downtime(service)} a year ({span(service.low_s)} to "
+        f"{span(service.high_s)}); its error budget is {span(service.allowed_s)} a year."
+    )
+    if service.at_least:
+        why += f" It may be much more: {service.at_least}."
+    if service.verdict is Verdict.UNKNOWN:
+        why = "Not every single failure was tried."
+    name = f"{service.name}: objective {percent(service.objective)}"
+    return Case(name, _STATUS[service.verdict], service.verdict.value, why)
+
+
+def _verified(verification: Verification) -> Iterator[Case]:
+    if verification.problem or not verification.years:
+        status = Status.SKIPPED if verification.years else Status.ERROR
+        yield Case("all years were simulated", status, "unfinished", verification.problem)
+    for each in verification.services:
+        yield Case(
+            f"{each.name}: the forecast agrees with simulated years",
+            Status.PASSED if each.agreement is Agreement.AGREES else Status.SKIPPED,
+            each.agreement.value,
+            f"Forecast {span(each.forecast_s)} a year, simulated {simulated(each)}: "
+            f"{judgement(each)}.",
+        )
