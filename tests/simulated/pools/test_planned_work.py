@@ -121,3 +121,9 @@ def test_an_array_is_emptied_to_a_pool_and_its_other_data_is_named():
         crash(dc, "h3")
         dc.run(35)
         assert gaps(dc)["on-h1"] >= 25
+
+
+def test_the_plan_of_a_roll_counts_the_time_without_a_spare_copy():
+    with pooled(4) as dc:
+        plan = dc.hosts.roll_maintenance("h1", work="60s", dry_run=True)
+        assert plan.without_reserve_s >= 60

@@ -159,6 +159,8 @@ class RollPlanner:
             turn.without_reserve_s = turn.evacuation_s + turn.work_s + turn.boot_s
             if not expected.has_room_after or admission.missing_reserve(cluster):
                 turn.without_reserve_s = duration_s(turn)
+        elif any(spare < 1 for spare in self.conditions.spare_copies(host).values()):
+            turn.without_reserve_s = turn.evacuation_s + turn.work_s + turn.boot_s
         elif self.conditions.spare_votes(cluster.name, without=host) < 1:
             turn.without_reserve_s = turn.boot_s
         return turn
