@@ -40,6 +40,7 @@ class Reader:
                 assert any(step.text in text for text in files), f"no file has\n{step.text}"
             case Edit():
                 file = self.work / step.file
+                file.touch()
                 file.write_text(step.applied_to(file.read_text("utf-8")), encoding="utf-8")
 
     def finish(self) -> None:

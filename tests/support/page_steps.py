@@ -105,6 +105,8 @@ def steps_of(page: str) -> list[Step]:
                 steps[-1] = replace(steps[-1], quoted=(*steps[-1].quoted, *lines))
             case "python":
                 steps.append(Program(text))
+            case "yaml" if whole := re.fullmatch(r"# ([\w-]+\.yaml)", lines[0]):
+                steps.append(Edit(whole[1], "", text))
             case "yaml":
                 steps.append(Excerpt(text))
             case "diff":

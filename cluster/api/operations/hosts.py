@@ -92,7 +92,7 @@ async def libvirt_addresses(connection: Connection, host: str) -> Row:
     if places is None:
         raise Refused(
             f"the hosts of {connection.name} do not serve the libvirt API; launch it with 'fusion "
-            "up --libvirt'"
+            "up --libvirt'. In a simulation in this process, serve_libvirt() returns the addresses"
         )
     return places.addresses(host)
 

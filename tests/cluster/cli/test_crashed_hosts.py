@@ -28,7 +28,7 @@ def test_a_rack_has_its_present_hosts(dc, fusion):
 
 
 def test_only_a_host_that_stays_dead_is_named(dc, fusion):
-    dc.hosts["b2"].power_off()
+    dc.hosts["b2"].off()
     fusion("chaos", "inject", "power_off", "b1")
     assert "host on" not in fusion("chaos", "status").err
     fusion("host", "crash", "a1")

@@ -89,7 +89,7 @@ def home(tmp_path_factory):
             dc.hosts[HOSTS[0]].crash()
             dc.run("40s")
             dc.vms[WEB].migrate()
-            dc.vms[WEB].snapshots.create("before-the-upgrade-1")
+            dc.vms[WEB].snapshot("before-the-upgrade-1")
             dc.serve_commands()
             yield folder
 
