@@ -46,7 +46,7 @@ def save(name: StateName, datacenter: DatacenterName = None, json: Json = False)
         return
     verb = "replaced" if replaced else "saved"
     size, instant = format_size(row["size_bytes"]), format_duration(row["at_s"])
-    print(f"state {name} of {run.datacenter} is {verb}: {size}, at {instant}")
+    output.sentence(f"state {name} of {run.datacenter} is {verb}: {size}, at {instant}")
     output.note(f"'fusion up {run.datacenter} --resume --state {name}' resumes from this state")
 
 
@@ -81,7 +81,7 @@ def delete(name: StateName, datacenter: DatacenterName = None, json: Json = Fals
     if json:
         output.document(row)
     else:
-        print(f"state {name} of {row['datacenter']} is deleted")
+        output.sentence(f"state {name} of {row['datacenter']} is deleted")
 
 
 @states.command("export")
@@ -120,7 +120,7 @@ def export(
         output.document({"datacenter": run.datacenter, "file": str(file), "notes": notes})
     elif str(file) != STANDARD_OUTPUT:
         counts = f"{format_count(len(found.hosts), 'host')}, {format_count(len(found.vms), 'VM')}"
-        print(f"{run.datacenter}: exported to {title_of(file)} ({counts})")
+        output.sentence(f"{run.datacenter}: exported to {title_of(file)} ({counts})")
 
 
 def keep(run: RunState, folder: Path, *, ends: bool = False) -> None:

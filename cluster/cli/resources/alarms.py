@@ -132,7 +132,7 @@ def _add_order(name: str, done: str, change: _Change, summary: str) -> None:
             output.document({"alarms": rows})
             return
         for row in rows:
-            print(f"{row['serial']} {row['name']} {about(row)}: {done}")
+            output.sentence(f"{row['serial']} {row['name']} {about(row)}: {done}")
         if not rows:
             print("No alarm is active.")
 

@@ -71,7 +71,7 @@ def run(cluster: Cluster = "", datacenter: DatacenterName = None, json: Json = F
         output.document(answer)
         return
     for each in answer["clusters"]:
-        print(f"{each['cluster']}: {each['result'] or ''}")
+        output.sentence(f"{each['cluster']}: {each['result'] or ''}")
     if answer["recommendations"]:
         tables.show(output.console(), _columns(answer["recommendations"]), "")
 
@@ -99,7 +99,7 @@ def apply(
     document = {"recommendations": found}
     if not json:
         for each in found:
-            print(f"{each['number']}  {each['state']}  {each['why']}")
+            output.sentence(f"{each['number']}  {each['state']}  {each['why']}")
         if not found:
             print("There is nothing to apply.")
     if failure := operations.failure_of(found):

@@ -48,7 +48,7 @@ def list_datastores(datacenter: DatacenterName = None, json: Json = False) -> No
         tables.show(output.console(), _columns(rows), "There are no datastores.")
         for row in rows:
             if row["reason"]:
-                print(f"{row['name']}: {row['reason']}")
+                output.sentence(f"{row['name']}: {row['reason']}")
 
 
 @datastores.command("devices")

@@ -9,6 +9,7 @@ from cluster.api.operations.rows import Row
 from cluster.api.worlds.remote import connect
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.options import DatacenterName, Follow, Json, Last
+from cluster.cli.terminal.text import wrapped
 from fusion.base.retention import KEPT_EVENTS
 
 
@@ -34,18 +35,19 @@ async def _show(follow: bool, last: int, datacenter: str | None, json: bool) -> 
             elif json:
                 rows.append(row)
             else:
-                console.print(event_text(row), soft_wrap=True)
+                console.print(event_text(row, console.width), soft_wrap=True)
     if json and not follow:
         output.document({"events": rows})
     if shown != last:
         output.note_kept("events", shown, KEPT_EVENTS)
 
 
-def event_text(row: Row) -> str:
-    """Return an event as a line of rich markup."""
+def event_text(row: Row, width: int | None = None) -> str:
+    """Return an event as rich markup, in lines of ``width``."""
     from rich.markup import escape
 
     colour = tables.SEVERITY_COLOURS[row["severity"]]
-    sentence = escape(row["message"])
+    time = f"{tables.clock(row['time_s']):>9}  "
+    sentence = escape("\n".join(wrapped(row["message"], time, width=width)).removeprefix(time))
     painted = f"[{colour}]{sentence}[/]" if colour else sentence
-    return f"[dim]{tables.clock(row['time_s']):>9}[/]  {painted}"
+    return f"[dim]{time}[/]{painted}"

@@ -48,7 +48,7 @@ def switch(
     if json:
         output.document(row)
     else:
-        print(f"{name}: {', '.join(row['active']) or 'no member'} is active")
+        output.sentence(f"{name}: {', '.join(row['active']) or 'no member'} is active")
 
 
 def _columns(clusters: Sequence[Row]) -> list[Column]:

@@ -77,7 +77,7 @@ def roll_hosts(
         if options.wait:
             show_roll(row)
         else:
-            print(f"rolling maintenance continues as task {row['task']}")
+            output.sentence(f"rolling maintenance continues as task {row['task']}")
     outcome.check()
     if options.json:
         output.document(outcome.document())

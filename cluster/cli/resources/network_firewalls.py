@@ -87,4 +87,4 @@ def _print_changed(changed: Sequence[Row], done: str, *, json: bool) -> None:
         output.document({"firewalls": changed})
         return
     more = f" and {len(changed) - 1} more" if len(changed) > 1 else ""
-    print(f"{changed[0]['host']}{more}: {done}")
+    output.sentence(f"{changed[0]['host']}{more}: {done}")

@@ -101,10 +101,11 @@ def trace(
         return
     width = max((len(step["place"]) for step in found["steps"]), default=0)
     for step in found["steps"]:
-        print(f"{step['stage']:<16}{step['place']:<{width + 2}}{step['text']}")
-    print(f"\nThe packet {_verdict(found, destination)}")
+        output.sentence(step["text"], f"{step['stage']:<16}{step['place']:<{width + 2}}")
+    print()
+    output.sentence(f"The packet {_verdict(found, destination)}")
     for copy in found["copies"]:
-        print(f"Mirror {copy['mirror']} copies it to {copy['port'] or copy['address']}")
+        output.sentence(f"Mirror {copy['mirror']} copies it to {copy['port'] or copy['address']}")
 
 
 def _verdict(found: Row, destination: str) -> str:

@@ -191,6 +191,6 @@ def _change(
     if json:
         output.document(rule)
         return
-    print(f"rule {rule['name']} of cluster {rule['cluster']} {done}")
+    output.sentence(f"rule {rule['name']} of cluster {rule['cluster']} {done}")
     if rule["broken"] and rule["enabled"] and done != "removed":
         output.warning(f"VMs currently violate the rule: {rule['broken']}")

@@ -104,7 +104,7 @@ def discard(group: Group, datacenter: DatacenterName = None, json: Json = False)
     if json:
         output.document({"group": group, "site": site})
     else:
-        print(f"{group}: the changes at {site} are discarded, and replication resumes")
+        output.sentence(f"{group}: the changes at {site} are discarded, and replication resumes")
 
 
 def _sites(datacenter: str | None) -> RunningSites:

@@ -56,7 +56,7 @@ def pair(
     if json:
         output.document(row)
     else:
-        print(f"{first} and {second} are paired")
+        output.sentence(f"{first} and {second} are paired")
     if not row["other_answers"]:
         hint = f"; pair it with {first} on its machine too" if address else ""
         output.warning(f"{second} does not answer {first} yet{hint}")
@@ -69,7 +69,7 @@ def unpair(datacenter: DatacenterName = None, json: Json = False) -> None:
     if json:
         output.document({"unpaired": names})
     else:
-        print(f"{' and '.join(names)}: no longer paired")
+        output.sentence(f"{' and '.join(names)}: no longer paired")
 
 
 @sites.command("protect")
@@ -139,7 +139,7 @@ def protect(
     if json:
         output.document(row)
         return
-    print(
+    output.sentence(
         f"{row['name']}: {format_count(len(row['vms']), 'VM')} ({format_size(row['size_bytes'])}) "
         f"copied from {row['served_by']} to {row['copied_to']} every "
         f"{format_duration(row['interval_s'])}"
@@ -162,7 +162,7 @@ def status(datacenter: DatacenterName = None, json: Json = False) -> None:
             output.warning(found.silence)
         return
     for line in pair_lines(found):
-        console.print(line, markup=False, soft_wrap=True)
+        console.print(line, markup=False)
     console.print()
     empty = "There are no groups; add one with 'fusion site protect'."
     tables.show(console, group_columns(rows), empty)

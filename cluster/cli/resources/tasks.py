@@ -76,7 +76,9 @@ def cancel_task(name: TaskName, datacenter: DatacenterName = None, json: Json = 
     if json:
         output.document(row)
     else:
-        print(": ".join(word for word in (row["id"], row["status"], row["reason"]) if word))
+        output.sentence(
+            ": ".join(word for word in (row["id"], row["status"], row["reason"]) if word)
+        )
 
 
 def _facts(task: vrm.Task) -> dict[str, str]:

@@ -39,12 +39,12 @@ def _show(audit: Row) -> None:
         ]
         tables.show(output.console(), columns, "")
     for each in audit["silent"]:
-        print(f"Not compared with {each['party']}: {each['reason']}.")
+        output.sentence(f"Not compared with {each['party']}: {each['reason']}.")
     if changing:
         more = len(changing) - _NAMED
         names = ", ".join(changing[:_NAMED]) + (f" and {more} more" if more > 0 else "")
-        print(f"Skipped, because they are being changed: {names}.")
-    print(
+        output.sentence(f"Skipped, because they are being changed: {names}.")
+    output.sentence(
         f"{_count(audit['volumes'], 'volume')} compared with {_count(audit['arrays'], 'array')} "
         f"and {_count(audit['hosts'], 'host')}: {_count(len(found), 'difference')}."
     )

@@ -78,7 +78,7 @@ def _print(row: Row) -> None:
     if row["holder"] and not any(each["holder"] for each in members):
         holder += ", which has lost the volume; a registered VM can preempt it"
     state = f"{kind} reservation, held by {holder}" if kind else "no reservation"
-    print(f"{row['name'] or row['volume']}: {state}")
+    output.sentence(f"{row['name'] or row['volume']}: {state}")
     keys = [f"{each['key']:#x}" if each["key"] else "-" for each in members]
     columns = [
         Column("VM", [each["vm"] for each in members]),

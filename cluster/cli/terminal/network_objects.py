@@ -11,9 +11,9 @@ def print_row(row: Row, sentence: str = "", *, json: bool) -> None:
     if json:
         output.document(row)
     elif sentence:
-        print(sentence)
+        output.sentence(sentence)
     else:
         for key, value in row.items():
             text = ", ".join(value) if isinstance(value, list) else value
             text = {True: "yes", False: "no"}[value] if isinstance(value, bool) else text
-            print(f"{key.replace('_', ' '):<16}{text or '-'}")
+            output.sentence(str(text or "-"), f"{key.replace('_', ' '):<16}")

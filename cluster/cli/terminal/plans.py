@@ -30,7 +30,7 @@ def show_plans(
 
 def _show(plan: Row, hosts: str, forecast: str) -> None:
     console, checks = output.console(), plan["checks"]
-    console.print(f"{plan['vm_name']}: {hosts}", markup=False, soft_wrap=True)
+    console.print(f"{plan['vm_name']}: {hosts}", markup=False)
     results = ["passed" if check["passed"] else "failed" for check in checks]
     columns = [
         Column("CHECK", [check["name"] for check in checks]),

@@ -76,7 +76,7 @@ RESULTS = {
     "net port list": WEB,
     "net top": WEB,
     "net traffic": LOOSE,
-    f"net trace {WEB} {LOOSE}": "The packet",
+    f"net trace {WEB} {LOOSE} --port 80": "The packet",
 }
 
 
