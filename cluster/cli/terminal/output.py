@@ -31,7 +31,8 @@ def line(value: object) -> None:
 
 def sentence(text: str, label: str = "") -> None:
     """Print a result after ``label``; on a terminal, its lines are broken between words."""
-    print(*paragraph(text, label, indent=None if label else 2), sep="\n", flush=True)
+    for part in text.split("\n"):
+        print(*paragraph(part, label, indent=None if label else 2), sep="\n", flush=True)
 
 
 def _lacks_signs() -> bool:

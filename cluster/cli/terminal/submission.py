@@ -140,7 +140,7 @@ def submit(
 
     outcome, lines = asyncio.run(session())
     for line in lines:
-        print(line)
+        output.sentence(line)
     for task in outcome.tasks:
         if task_status(task) == "succeeded" and task.reason:
             output.warning(task.reason)
