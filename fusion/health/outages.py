@@ -162,12 +162,14 @@ def _likeliest(
         after_s = AFTER_S if fault.to_s - fault.from_s > 1.0 else AFTER_INSTANT_S
         return fault.from_s <= loss.to_s and loss.from_s <= fault.to_s + after_s
 
-    def rank(fault: InjectedFault) -> tuple[bool, bool, bool, bool, float]:
+    def rank(fault: InjectedFault) -> tuple[bool, bool, bool, bool, bool, float]:
         is_late = fault.from_s > loss.from_s + BEFORE_S
         is_direct = not names.isdisjoint(fault.targets)
         is_over = fault.to_s < loss.from_s and not (is_direct and fault.kind in _STOP_VMS)
         is_mild = fault.kind not in _SEVERE
-        return is_late, is_over, is_mild, not is_direct, abs(fault.from_s - loss.from_s)
+        is_of_vrm = fault.kind.startswith("vrm_")  # it prolongs an outage, but stops no VM
+        apart_s = abs(fault.from_s - loss.from_s)
+        return is_late, is_over, is_mild, not is_direct, is_of_vrm, apart_s
 
     # A gap of a client that seldom asks begins long before its fault. Other losses do not.
     latest_s = math.inf if loss.kind is LossKind.CLIENT else loss.from_s + AFTER_S

@@ -41,6 +41,14 @@ class Level(StrEnum):
     OK = "ok"
 
 
+class HostTrouble(StrEnum):
+    """Reason why a host does not report. Only a dead one is known to have stopped."""
+
+    DEAD = "dead"
+    SILENT = "silent"
+    CUT_OFF = "cut off"  # from the VRM; storage still gets its heartbeats
+
+
 @dataclass(frozen=True, slots=True)
 class ActiveAlarm:
     """An alarm that is not cleared. ``about`` is the name of its object, or empty."""
@@ -83,7 +91,7 @@ class Observations:
     never_answered: Sequence[str] = ()  # VMs whose clients have asked in vain from the beginning
     vms: VmCounts = VmCounts()
     programs: ProgramTroubles = ProgramTroubles()
-    hosts_down: Sequence[str] = ()
+    hosts_down: Mapping[str, HostTrouble] = field(default_factory=dict)  # by name
     hosts_without_quorum: Sequence[str] = ()  # they have power; their alarms count too
     hosts_without_storage: Sequence[str] = ()
     datastores: Mapping[str, str] = field(default_factory=dict)  # conditions of troubled ones
@@ -167,8 +175,9 @@ def _of_platform(seen: Observations) -> Iterator[Problem]:
     if not seen.vrm_answers:
         yield Problem(Level.UNKNOWN, "The VRM does not answer")
     yield from _of_causes(seen)
-    if seen.hosts_down:
-        yield Problem(Level.DEGRADED, f"{_are(seen.hosts_down, 'host')} down")
+    for trouble in HostTrouble:
+        if hosts := [name for name, its in seen.hosts_down.items() if its is trouble]:
+            yield Problem(Level.DEGRADED, f"{_are(hosts, 'host')} {trouble}")
     if seen.hosts_without_storage:
         yield Problem(Level.DEGRADED, f"{_are(seen.hosts_without_storage, 'host')} without storage")
     yield from _of_datastores(seen.datastores, Level.UNKNOWN, Level.DEGRADED)
@@ -218,7 +227,8 @@ def _of_alarms(alarms: Sequence[ActiveAlarm], without_quorum: Sequence[str]) -> 
 
     if alarms:
         worst = min(alarms, key=rank)
-        count = "1 active alarm" if len(alarms) == 1 else f"{len(alarms):,} active alarms"
+        several = f"{len(alarms):,} active alarms; the most urgent"
+        count = "1 active alarm" if len(alarms) == 1 else several
         about = f" ({worst.about})" if worst.about else ""
         yield Problem(Level.DEGRADED, f"{count}: {worst.meaning or worst.name}{about}")
 

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 import pytest
+from selenium.webdriver import Keys
 
+from cluster.files.datacenter.loader import NO_FILE, load
 from fusion.chaos.faults.kinds import FaultKind
 from tests.browser.browser import Page, needs_chromium
 from tests.browser.datacenters import halle
@@ -84,6 +86,7 @@ LIVES = {
         "Unprotect…/Unprotect",
     ],
     "migrate": ["Migrate…/Migrate"],
+    "clone": ["Clone…/Clone"],
 }
 
 
@@ -166,3 +169,28 @@ def test_the_forecast_of_a_migration_has_the_used_memory(operator: Operator) -> 
     operator.opens("vm:db-01")
     operator.page.click("Migrate…", ".menu button b")
     operator.page.shows("of its 4", ".menu")
+
+
+def test_a_vm_on_local_disks_migrates_and_is_resized(page: Page) -> None:
+    volumes = [{"size": "1GiB", "datastore": "ssd"}]
+    file = {
+        "hosts": [{"name": "h{}", "count": 2, "cores": 8, "memory": "32GiB"}],
+        "storage": {"local": [{"name": "ssd", "hosts": "h*", "capacity": "1TiB"}]},
+        "vms": [{"name": "db", "vcpus": 2, "memory": "2GiB", "boot": "2s", "volumes": volumes}],
+    }
+    with launched(load(NO_FILE, replaced=file), for_s=6) as live:
+        operator = Operator(page, live)
+        page.expected.append("orders")  # the browser logs the refusal
+        assert operator.does("vm:db", "Migrate…", "Migrate").endswith("Done")
+        for outcome in ("or choose “At the next restart”", "new memory at its next restart"):
+            operator.opens("vm:db")
+            page.click("Resize…", ".menu button b")
+            page.shows("It has 2 vCPUs and 2.0 GiB.", ".menu")
+            page.click_on("[name=memory]")
+            page.press(Keys.BACKSPACE, "1")
+            if outcome.startswith("new"):
+                page.click_on("[name=at_restart]")
+            page.click("Resize", ".menu button")
+            operator.passes(2)
+            page.shows(outcome, ".order:last-child")
+        page.leave()

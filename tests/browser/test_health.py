@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -97,3 +98,31 @@ def test_the_map_names_a_lost_quorum_a_reset_and_management(page: Page, tmp_path
         opened(page, tmp_path / "run", f"map?at={dc.now - 2:.0f}&host=h2", tmp_path)
     page.shows("management is down", ".parties")
     page.shows("no quorum · reset by its watchdog", "aside")
+
+
+def test_nothing_looks_healthy_without_evidence(page: Page, tmp_path: Path) -> None:
+    vms = {"vm-1": {"boot": "2s"}, "slow": {"boot": "20s", "initial_host": "h1"}}
+    services = [{"name": name, "needs": [{"any": "vm-2"}]} for name in ("a", "b")]
+    with simulate("fusioncompute", vms=vms, services=services) as dc:
+        dc.run("3s")
+        with dc.fault("guest_hang", "vm-2"):
+            dc.run("10s")
+        hung_s = dc.now - 1
+        dc.vms["vm-2"].reboot(mode="force")
+        dc.run("50s")
+        with dc.fault("vrm_crash"):
+            dc.fault("host_crash", "h1")
+            dc.run("10s")
+            blind_s = dc.now - 1
+        dc.run("50s")
+        dc.write_run(tmp_path / "run")
+    opened(page, tmp_path / "run", f"map?at={hung_s:.0f}&vm=vm-2", tmp_path)
+    page.shows("VMs 4/4 1 unreachable", "header")
+    page.shows("runs, but gives no answer", "aside .headline:first-child + section")
+    page.shows("needs vm-2;", "aside")
+    page.show(f"map?at={blind_s:.0f}")
+    page.shows("Hosts ?/3 VMs ?/4", "header")
+    page.shows("2 services answer all users again", "aside")
+    page.show("alarms")
+    page.shows("Hosts 2/3 1 dead VMs 4/4 Services 2/2", "header")
+    assert re.search(r"start on other hosts · \S+ · took \d\.\d s to 2\d s", page.text("aside"))

@@ -16,10 +16,10 @@ def test_the_page_follows_a_failover(page: Page, live: LiveDatacenter) -> None:
     live.fail(FaultKind.HOST_CRASH, "cna-03")
     live.wait(3)
     page.shows("Hosts 5/6", "header")
-    page.shows("2 down", "header")
+    page.shows("VMs 15/17 2 silent", "header")
     page.shows("cna-03 lost its power", "aside")
     live.wait(20)
-    page.shows("Hosts 5/6 1 down VMs 17/17", "header")
+    page.shows("Hosts 5/6 1 dead VMs 17/17", "header")
     page.shows("2 VMs run again", "aside")
 
 
@@ -29,7 +29,7 @@ def test_a_restart_of_the_vrm_needs_no_new_page(page: Page, live: LiveDatacenter
     live.fail(FaultKind.VRM_CRASH, VRM, lasts_s=5.0)
     live.wait(3)
     page.shows("The VRM does not answer.")
-    page.shows("Hosts 6/6 VMs 17/17", "header")
+    page.shows("Hosts ?/6 VMs ?/17", "header")
     live.wait(10)
     page.lacks("does not answer")
     page.shows_time("09:00:28")

@@ -46,7 +46,7 @@ def test_every_vm_is_followed_to_its_new_host(up: Launched, page: Page) -> None:
     page.shows("Hosts 3/3 VMs 6/6", "header")
     assert up.fusion("host", "crash", "cna-02").returncode == 0
     page.shows("Hosts 2/3", "header")
-    page.shows("2 down", "header")
+    page.shows("VMs 4/6 2 ", "header")
     page.shows("VMs 6/6", "header")
     page.show("failures")
     page.shows("Both VMs ran again, the slowest after", "main")

@@ -23,6 +23,7 @@ from fusion.health.verdict import (
     FIRST_ANSWER_S,
     ActiveAlarm,
     Health,
+    HostTrouble,
     Observations,
     VmCounts,
     assess,
@@ -31,7 +32,11 @@ from fusion.health.verdict import (
 #: Time limit for the gateway: the rest of a status must not wait for one that hangs.
 GATEWAY_S = 3.0
 
-_HOSTS_DOWN = (pb.HOST_STATE_DISCONNECTED, pb.HOST_STATE_ISOLATED, pb.HOST_STATE_FAULTY)
+_HOSTS_DOWN = {
+    pb.HOST_STATE_DISCONNECTED: HostTrouble.SILENT,
+    pb.HOST_STATE_ISOLATED: HostTrouble.CUT_OFF,
+    pb.HOST_STATE_FAULTY: HostTrouble.DEAD,
+}
 _COMING = (pb.VM_STATE_STARTING, pb.VM_STATE_REBOOTING, pb.VM_STATE_RESUMING)
 
 
@@ -60,11 +65,11 @@ async def read_health(
                 starting=states["starting"],
             ),
             programs=(programs or programs_or_unknown(connection)).troubles,
-            hosts_down=[
-                each.spec.name
+            hosts_down={
+                each.spec.name: _HOSTS_DOWN[each.state]
                 for each in status.hosts
                 if each.state in _HOSTS_DOWN and not each.no_quorum
-            ],
+            },
             hosts_without_quorum=[each.spec.name for each in status.hosts if each.no_quorum],
             hosts_without_storage=[
                 each.spec.name

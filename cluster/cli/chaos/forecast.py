@@ -17,6 +17,7 @@ from cluster.tools.fault_forecast.effects import ServiceEffect, VmEffect
 from cluster.tools.fault_forecast.forecast import Forecast, forecast
 from cluster.tools.fault_forecast.present import Present
 from cluster.tools.fault_forecast.running import read_running
+from fusion.availability.services.spec import format_group
 from fusion.base.names import format_names
 from fusion.chaos.faults.schedule import Fault
 from fusion.units import format_duration
@@ -87,11 +88,11 @@ def _why(effect: VmEffect) -> str:
 def _service(effect: ServiceEffect) -> str:
     already = "; it is already down" if effect.already else ""
     if effect.data_lost:
-        return f"down for good, with lost volumes ({effect.reason}){already}"
+        return f"down for good, with lost volumes ({format_group(effect.reason)}){already}"
     if math.isinf(effect.lost_s):
-        return f"down until the fault is healed ({effect.reason}){already}"
+        return f"down until the fault is healed ({format_group(effect.reason)}){already}"
     if effect.lost_s:
-        return f"down for {_seconds(effect.lost_s)} ({effect.reason}){already}"
+        return f"down for {_seconds(effect.lost_s)} ({format_group(effect.reason)}){already}"
     return f"degraded for {_seconds(effect.degraded_s)}"
 
 

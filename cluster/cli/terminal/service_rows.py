@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 from cluster.api.operations.services import state_of
 from cluster.cli.terminal.columns import Column
 from cluster.rpc.v1 import services_pb2 as pb
+from fusion.availability.services.spec import format_group
 from fusion.base.names import format_names
 from fusion.units import format_duration
 
@@ -25,7 +26,7 @@ def service_columns(services: Iterable[pb.Service], now_s: float) -> list[Column
         Column(
             "FOR", [format_duration(max(now_s - each.since_s, 0.0)) for each in found], right=True
         ),
-        Column("MISSING", [each.reason or "-" for each in found]),
+        Column("MISSING", [format_group(each.reason) or "-" for each in found]),
         Column("NO ANSWER FROM", list(map(_silent, found))),
     ]
 

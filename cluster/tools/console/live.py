@@ -110,7 +110,7 @@ class LiveState:
         self._sampled_s = now_s
         seen = self._power.shown(sample.frame, sample.patch.tables.get("faults", {}))
         if not seen.gap:
-            seen = silenced(seen, self._row_of, await self._stopped())
+            seen = silenced(seen, self._row_of, await self._stopped(seen.time_s))
         frame = record(FRAME, self.history.add(seen))
         self._add_health(sample.patch)
         changes, chunks = sample.patch.document(), self.history.index()
@@ -130,13 +130,15 @@ class LiveState:
         patch.tables |= health.tables
         patch.facts |= health.facts
 
-    async def _stopped(self) -> set[str]:
+    async def _stopped(self, at_s: float) -> set[str]:
         """Return hosts that have stopped, whether or not the VRM has detected that."""
-        stopped = set(stopped_by(self._tables.tables.get("faults", {}).values()))
+        faults = self._tables.tables.get("faults", {}).values()
+        stopped = set(stopped_by(faults))
         if self._without_power:
             with suppress(FusionError):
                 stopped.update(await self._without_power())
-        return stopped
+        # While time is advanced, a fault can begin between the sample and this call.
+        return stopped - set(stopped_by(it for it in faults if it["began"] > at_s + 1.0))
 
     @property
     def document(self) -> dict[str, Any]:

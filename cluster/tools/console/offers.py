@@ -9,7 +9,7 @@ from cluster.api.operations.fault_tolerance import list_pairs
 from cluster.api.operations.hosts import host_state
 from cluster.api.operations.vm_snapshots import list_snapshots
 from cluster.api.operations.vms import vm_state
-from cluster.tools.console.orders import Json
+from cluster.tools.console.orders import Json, size_at_restart
 from fusion.errors import NotFound
 from fusion.hosts.states import TRANSITIONS as HOST_STEPS
 from fusion.hosts.states import HostEvent, HostState
@@ -42,7 +42,7 @@ HOST_EVENTS: Mapping[str, HostEvent] = {
 _INSTEAD = {"vm.start": "vm.wake"}
 
 #: Orders that a VM with a standby refuses.
-_ALONE = frozenset({"vm.hibernate", "snapshot.create"})
+_ALONE = frozenset({"vm.hibernate", "snapshot.create", "vm.clone"})
 
 
 def vm_offers(state: VmState, *, failing_over: bool, protected: bool) -> list[str]:
@@ -52,7 +52,7 @@ def vm_offers(state: VmState, *, failing_over: bool, protected: bool) -> list[st
     steps = VM_STEPS[state]
     found = [name for name, action in VM_ACTIONS.items() if action in steps]
     if state in (VmState.RUNNING, VmState.STOPPED):
-        found.append("snapshot.create")
+        found += ["snapshot.create", "vm.clone", "vm.resize"]
     if state is VmState.RUNNING:
         found.append("vm.switch" if protected else "vm.protect")
     if protected:
@@ -87,6 +87,9 @@ async def look_at_vm(connection: Connection, name: str) -> Json:
         "state": state,
         "host": vm.host,
         "cluster": vm.spec.cluster,
+        "size": {"vcpus": vm.spec.vcpus, "memory": vm.spec.memory_bytes},
+        "size_at_restart": size_at_restart(vm),
+        "has_local_disks": any(volume.host for volume in vm.spec.volumes),
         "standby": pairs[0]["standby"] or "" if pairs else "",
         "snapshots": [
             {

@@ -16,18 +16,20 @@ from cluster.api.connection import Connection, only
 from cluster.api.operations import (
     alarms,
     balancing,
+    clones,
     fault_tolerance,
     hosts,
     migrations,
     networks,
     rolling,
     tasks,
+    vm_settings,
     vm_snapshots,
     vms,
 )
 from cluster.api.operations.rows import Row
 from cluster.frontends.accounts.rights import Right
-from cluster.rpc.v1.vrm_pb2 import Task
+from cluster.rpc.v1.vrm_pb2 import Task, Vm
 from cluster.telemetry.state_history.sections.tasks import task_row
 from cluster.tools.console.access import Visitor
 from cluster.tools.console.documents import (
@@ -86,6 +88,7 @@ class Order:
 NAME = Key(text, required=True)
 OPTION = Key(text)
 SWITCH = Key(switch)
+COUNT = Key(whole(1, 2**16))
 NUMBERS = Key(several(whole(1, 2**53)), required=True)
 
 #: What happens to the VMs of a host, as switches of its operations.
@@ -112,15 +115,41 @@ def _to_host(operation: Operation, answer: Callable[[Any], Json] = _task) -> Ord
     return Order(Right.MANAGE_VMS, send, {"vm": NAME, "host": OPTION}, answer)
 
 
+def _migration(operation: Operation, answer: Callable[[Any], Json] = _task) -> Order:
+    def send(page: Connection, vm: str, host: str = "", with_disks: bool = False) -> Awaitable[Any]:
+        return operation(page, vm, host, migrations.migration_settings(with_disks=with_disks))
+
+    return Order(Right.MANAGE_VMS, send, {"vm": NAME, "host": OPTION, "with_disks": SWITCH}, answer)
+
+
+async def _clone(page: Connection, vm: str, **settings: Any) -> Task:
+    return await clones.clone_vm(page, vm, clones.clone_settings(**settings))
+
+
+async def _resize(page: Connection, vm: str, **size: Any) -> Json:
+    """Resize a VM. The task also succeeds if the change has to wait, so the answer says that."""
+    task = await vm_settings.change_vm(page, vm, vm_settings.vm_change(**size))
+    waiting = size_at_restart(await vms.find_vm(page, vm))
+    names = [name for key, name in (("vcpus", "vCPUs"), ("memory", "memory")) if key in waiting]
+    detail = f"It gets the new {' and '.join(names)} at its next restart" if names else ""
+    return _task(task) | {"detail": detail}
+
+
+def size_at_restart(vm: Vm) -> dict[str, int]:
+    """Return the ``vcpus`` and the bytes of ``memory`` that wait for the next restart, if any."""
+    change, fields = vm.at_restart, {"vcpus": "vcpus", "memory": "memory_bytes"}
+    return {key: getattr(change.spec, it) for key, it in fields.items() if it in change.mask.paths}
+
+
 def _snapshot(operation: Operation, **keys: Key) -> Order:
     return Order(Right.MANAGE_VMS, operation, {"vm": NAME, "name": NAME, **keys})
 
 
-def _emptying(operation: Operation, **fixed: Any) -> Order:
-    def send(page: Connection, host: str, vms: Json | None = None) -> Awaitable[Any]:
-        return operation(page, host, **fixed | (vms or {}))
+def _emptying(operation: Operation, **keys: Key) -> Order:
+    def send(page: Connection, host: str, vms: Json | None = None, **more: Any) -> Awaitable[Any]:
+        return operation(page, host, **more | (vms or {}))
 
-    return Order(Right.MANAGE_HOSTS, send, {"host": NAME, "vms": _VMS})
+    return Order(Right.MANAGE_HOSTS, send, {"host": NAME, "vms": _VMS, **keys})
 
 
 def _rolling(operation: Operation, answer: Callable[[Any], Json] = _task) -> Order:
@@ -131,7 +160,13 @@ def _rolling(operation: Operation, answer: Callable[[Any], Json] = _task) -> Ord
         names = [each.spec.name for each in await page.hosts(cluster=cluster)]
         return await operation(page, names, **options)
 
-    keys = {"host": NAME, "work": OPTION, "bring_back": SWITCH, "use_reserve": SWITCH}
+    keys = {
+        "host": NAME,
+        "work": OPTION,
+        "bring_back": SWITCH,
+        "use_reserve": SWITCH,
+        "with_disks": SWITCH,
+    }
     return Order(Right.MANAGE_HOSTS, send, keys, answer)
 
 
@@ -156,8 +191,19 @@ ORDERS: Mapping[str, Order] = {
     "vm.hibernate": _vm(vms.hibernate_vm),
     "vm.wake": _vm(vms.wake_vm),
     "vm.delete": _vm(vms.delete_vm, Right.MANAGE_VMS),
-    "vm.migrate": _to_host(migrations.migrate_vm),
-    "vm.plan-migration": _to_host(migrations.plan_migration, dict),
+    "vm.migrate": _migration(migrations.migrate_vm),
+    "vm.plan-migration": _migration(migrations.plan_migration, dict),
+    "vm.clone": Order(
+        Right.MANAGE_VMS,
+        _clone,
+        {"vm": NAME, "name": NAME, "count": COUNT, "linked": SWITCH, "start": SWITCH},
+    ),
+    "vm.resize": Order(
+        Right.MANAGE_VMS,
+        _resize,
+        {"vm": NAME, "vcpus": COUNT, "memory": OPTION, "at_restart": SWITCH},
+        dict,
+    ),
     "vm.protect": _to_host(fault_tolerance.protect_vm),
     "vm.unprotect": _vm(fault_tolerance.unprotect_vm, Right.MANAGE_VMS),
     "vm.switch": _vm(fault_tolerance.switch_vm, Right.MANAGE_VMS),
@@ -167,8 +213,10 @@ ORDERS: Mapping[str, Order] = {
     "snapshot.delete": _snapshot(vm_snapshots.delete_snapshot),
     "host.power-on": Order(Right.MANAGE_HOSTS, hosts.power_on, {"host": NAME}),
     "host.power-off": _emptying(hosts.power_off),
-    "host.reboot": _emptying(hosts.power_off, reboot=True),
-    "host.enter-maintenance": _emptying(hosts.enter_maintenance, migrate=False),
+    "host.reboot": _emptying(partial(hosts.power_off, reboot=True)),
+    "host.enter-maintenance": _emptying(
+        partial(hosts.enter_maintenance, migrate=False), with_disks=SWITCH
+    ),
     "host.exit-maintenance": Order(
         Right.MANAGE_HOSTS, hosts.exit_maintenance, {"host": NAME, "bring_back": SWITCH}
     ),

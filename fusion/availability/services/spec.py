@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
@@ -70,6 +71,12 @@ class ServiceSpec:
     def vms(self) -> tuple[str, ...]:
         """The VMs of its groups, without those of other services."""
         return tuple(dict.fromkeys(vm for group in self.groups for vm in group.vms))
+
+
+def format_group(reason: str) -> str:
+    """Return a group for a sentence: ``any db`` is just ``db``. Records keep the file's form."""
+    reason = re.sub(r"^(any|all) (?!all$)(?=[\w.-]+$)", "", reason)
+    return re.sub(r"^majority ", "a majority of ", re.sub(r"^at least ", "enough of ", reason))
 
 
 def in_order(services: Iterable[ServiceSpec]) -> list[ServiceSpec]:

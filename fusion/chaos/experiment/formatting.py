@@ -193,6 +193,14 @@ def format_seconds(value_s: float) -> str:
     return format_duration(value_s)
 
 
+def format_period(from_s: float, to_s: float) -> str:
+    """Return ``from 5s to 9s``, or ``at 1m50s for 300ms`` if both ends would read the same."""
+    began, ended = format_seconds(from_s), format_seconds(to_s)
+    if began != ended:
+        return f"from {began} to {ended}"
+    return f"at {began} for {format_seconds(to_s - from_s)}" if to_s > from_s else f"at {began}"
+
+
 def format_share(value: float) -> str:
     """Return a share in per cent. A value that is not quite 0 or 100 % is never shown as such."""
     text = f"{value * 100:.5g}" if value > 0.9 else f"{value * 100:.3g}"

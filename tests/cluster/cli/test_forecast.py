@@ -39,7 +39,7 @@ def test_each_vm_and_service_has_a_line(
         "db-03: already down: no host has room",
         "restart times can vary by ±1.0 s",
         "service shop: down until the fault is healed (all db-*)",
-        "service site: down for 1.5 s (any web)",
+        "service site: down for 1.5 s (web)",
     ]
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from fusion.health.outages import InjectedFault, Loss, LossKind, find_outages
-from fusion.health.verdict import ActiveAlarm, Level, Observations, VmCounts, assess
+from fusion.health.verdict import ActiveAlarm, HostTrouble, Level, Observations, VmCounts, assess
 
 RESTARTED = ActiveAlarm("vrm.restarted", "major", "", "the VRM was restarted", 9.0)
 TAKEOVER = ActiveAlarm("vrm.takeover", "minor", "", "the standby has taken over", 9.1)
@@ -21,11 +21,16 @@ TAKEOVER = ActiveAlarm("vrm.takeover", "minor", "", "the standby has taken over"
         (Observations(vms=VmCounts(frozen=1)), Level.OUTAGE, "1 VM is frozen"),
         (Observations(lost_site="a", vms=VmCounts(silent=2)), Level.OUTAGE, "Site a has no power"),
         (Observations(services={"a": "unknown"}), Level.UNKNOWN, "a is not measured"),
-        (Observations(hosts_down=["a", "b", "c"]), Level.DEGRADED, "3 hosts are down"),
+        (
+            Observations(hosts_down=dict.fromkeys("abc", HostTrouble.DEAD)),
+            Level.DEGRADED,
+            "3 hosts are dead",
+        ),
+        (Observations(hosts_down={"a": HostTrouble.CUT_OFF}), Level.DEGRADED, "a is cut off"),
         (
             Observations(alarms=[RESTARTED, TAKEOVER]),
             Level.DEGRADED,
-            "2 active alarms: the standby has taken over",
+            "2 active alarms; the most urgent: the standby has taken over",
         ),
     ],
 )
@@ -52,3 +57,10 @@ def test_an_outage_needs_no_fault() -> None:
     losses = [Loss(LossKind.SERVICE, "shop", 60.0, 100.0), Loss(LossKind.FREEZE, "", 67.0, 99.0)]
     (outage,) = find_outages(losses, [old])
     assert (outage.faults, outage.worst.lasts_s) == ([], 40.0)
+
+
+def test_a_dead_host_explains_an_outage_better_than_a_dead_vrm() -> None:
+    vrm = InjectedFault("vrm_crash", ("vrm",), 10.0, 60.0)
+    host = InjectedFault("host_crash", ("h1",), 10.1, 60.0)
+    (outage,) = find_outages([Loss(LossKind.CLIENT, "db", 9.9, 50.0)], [vrm, host])
+    assert outage.faults == [host, vrm]

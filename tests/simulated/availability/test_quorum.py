@@ -100,7 +100,7 @@ def test_a_rebooted_host_shows_that_it_only_lacks_the_quorum(end):
         dc.run("50s")
         assert [host.no_quorum for host in dc.hosts] == [False, True]
         problems = [each.text for each in dc.status().health.problems]
-        assert {"h1 is down", "h2 has no quorum"} <= {*problems}
+        assert {"h1 is dead", "h2 has no quorum"} <= {*problems}
         assert not [text for text in problems if "(h2)" in text]
         dc.faults.heal() if end == "quorum" else dc.fault(end, "h2")
         dc.wait_until(lambda: not dc.hosts["h2"].no_quorum, timeout="140s", every="5s")

@@ -8,6 +8,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import name_of
 from cluster.roles.vrm.tasks.events import Severity, active_objects
 from cluster.runtime.quiet import SkipConditions
+from fusion.availability.services.spec import format_group
 from fusion.availability.services.states import ServiceState, State
 from fusion.base.names import format_names
 
@@ -70,7 +71,8 @@ class ServiceAlarms:
         vms = [f"{vm} ({self.host_of(vm) or 'on no host'})" for vm in one.silent]
         verb = "needs" if one.state.is_outage else "wants"
         return (
-            f"service {name} is {one.state}: it {verb} {one.reason}, and there is no answer from "
+            f"service {name} is {one.state}: it {verb} {format_group(one.reason)}, "
+            "and there is no answer from "
             f"{format_names(vms, NAMED)}"
         )
 

@@ -10,13 +10,14 @@ from typing import Any
 
 from cluster.telemetry.state_history.health.losses import host_periods
 from cluster.telemetry.state_history.health.source import Counts, Row, Source, count_of, end_of
-from cluster.telemetry.state_history.states import DOWN, HostDisplayState, VmDisplayState
+from cluster.telemetry.state_history.states import HostDisplayState, VmDisplayState
 from fusion.availability.services.clients import MARK
 from fusion.availability.services.outages import Step
 from fusion.health.outages import Loss, LossKind
 from fusion.health.verdict import (
     FIRST_ANSWER_S,
     ActiveAlarm,
+    HostTrouble,
     Observations,
     ProgramTroubles,
     VmCounts,
@@ -41,13 +42,14 @@ def conditions_of(
     """Yield everything on which health depends, but for the numbers of VMs."""
     for loss in losses:
         yield loss.kind, loss.name, loss.from_s, loss.to_s
-    without_quorum = frozenset({HostDisplayState.NO_QUORUM})
-    for sort, states in (
-        ("host down", DOWN - without_quorum),
-        ("without quorum", without_quorum),
-        ("without storage", frozenset({HostDisplayState.STORAGE_LESS})),
+    for sort, shown in (
+        (HostTrouble.DEAD, HostDisplayState.FAILED),
+        (HostTrouble.SILENT, HostDisplayState.SILENT),
+        (HostTrouble.CUT_OFF, HostDisplayState.ISOLATED),
+        ("without quorum", HostDisplayState.NO_QUORUM),
+        ("without storage", HostDisplayState.STORAGE_LESS),
     ):
-        for period in host_periods(source, states):
+        for period in host_periods(source, frozenset({shown})):
             yield sort, period.name, period.from_s, period.to_s
     for row in source.table("services").values():
         # Downtimes have the exact instants; in older records, a row begins and ends later.
@@ -145,7 +147,7 @@ def _observations(active: Sequence[Condition], counts: Counts) -> Observations:
             starting=values["program starting"],
             supervisor_answers=not values["supervisor away"],
         ),
-        hosts_down=values["host down"],
+        hosts_down={host: trouble for trouble in HostTrouble for host in values[trouble]},
         hosts_without_quorum=values["without quorum"],
         hosts_without_storage=values["without storage"],
         datastores=dict(values["datastore"]),

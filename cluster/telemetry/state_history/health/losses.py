@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import math
+from bisect import bisect_left
 from collections.abc import Iterator
 from dataclasses import replace
+from operator import itemgetter
 
 from cluster.telemetry.state_history.health.source import Source, count_of, end_of
 from cluster.telemetry.state_history.states import DOWN, VmDisplayState
@@ -93,7 +95,10 @@ def _silent_hosts(source: Source, restarts: list[Loss]) -> Iterator[Loss]:
     early_s = 5.0 * together_s(source)
     for loss in host_periods(source, DOWN):
         from_s, to_s = loss.from_s, loss.to_s
-        have_left = any(from_s - early_s < at_s <= to_s for at_s in left_s.get(loss.name, ()))
+        # While time is advanced, samples are far apart, and the silence began after the last one.
+        before = bisect_left(source.counts, from_s - 0.05, key=itemgetter(0))
+        earliest_s = min(from_s, source.counts[before - 1][0]) if before else from_s
+        have_left = any(earliest_s - early_s < at_s <= to_s for at_s in left_s.get(loss.name, ()))
         # One late report is no failure; the VRM decides from when on a host is disconnected.
         was_missed = any(from_s - 1.0 <= at_s <= to_s for at_s in missed_s.get(loss.name, ()))
         if int(loss.key) and not have_left and (was_missed or math.isinf(to_s)):

@@ -184,7 +184,7 @@ def _without_faults(evidence: Evidence, figure: str) -> str:
 _MOST_IN_A_ROW = 5
 _ALARM, _DETECT = "Time to alarm", "Time to detect"
 _ALARM_AND_DETECT = (
-    "An alarm is raised as soon as a host misses its heartbeats. The VRM declares the host failed "
+    "An alarm is raised as soon as a host misses its heartbeats. The VRM declares the host dead "
     "only when it is certain, because a VM must never run twice. The time to detect can therefore "
     "be longer than the time to alarm."
 )

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from itertools import groupby
 
+from cluster.tools.chaos.report.host_states import OF_HOSTS, STOPPING, unmeasured_periods
 from fusion.chaos.experiment.evidence import HEALTHY_STATES, Run, Span
-from fusion.chaos.faults.kinds import FaultKind
-from fusion.hosts.states import HostState
 
 #: State of a VM that has stopped before the VRM has detected it.
 LOST = "lost"
@@ -15,20 +15,33 @@ LOST = "lost"
 #: State of a VM whose host does not respond to the VRM: it may run.
 UNKNOWN = "unknown"
 
-_OF_HOSTS = frozenset(HostState)
-_STOPPING = frozenset(kind for kind in FaultKind if kind.spec.stops_vms)
+#: State of a VM that its host has suspended, for example without storage.
+FROZEN = "frozen"
 
 
 def outages(run: Run) -> list[Span]:
     """Return the periods in which VMs did not run, by VM."""
-    of_vms = [span for span in run.states if span.state not in _OF_HOSTS]
+    of_vms = [span for span in run.states if span.state not in OF_HOSTS]
     ordered = sorted(of_vms, key=lambda span: (span.entity, span.from_s))
     found = [
         span
         for vm, spans in groupby(ordered, key=lambda span: span.entity)
         for span in _outages_of(run, vm, spans)
     ]
-    return sorted(found, key=lambda span: span.from_s)
+    return sorted([*found, *_unreported(run, found)], key=lambda span: span.from_s)
+
+
+def _unreported(run: Run, reported: list[Span]) -> Iterator[Span]:
+    """Yield the outages of VMs whose hosts were stopped while no VRM could report that."""
+    protected = {span.entity for span in run.protection}  # a standby needs no VRM to take over
+    for from_s, to_s in unmeasured_periods(run):
+        for fault in run.faults:
+            began_s, ended_s = fault.began_s, min(fault.ended_s, to_s)
+            if fault.kind in STOPPING and max(began_s, from_s) < ended_s:
+                known = protected | {
+                    it.entity for it in reported if it.from_s < ended_s and it.to_s > began_s
+                }
+                yield from (Span(vm, LOST, began_s, ended_s) for vm in fault.vms if vm not in known)
 
 
 def _outages_of(run: Run, vm: str, spans: Iterator[Span]) -> Iterator[Span]:
@@ -39,8 +52,22 @@ def _outages_of(run: Run, vm: str, spans: Iterator[Span]) -> Iterator[Span]:
                 stopped_s = _stopped_s(run, vm, ran_until_s, span.from_s)
                 if stopped_s < span.from_s:
                     yield Span(vm, LOST, stopped_s, span.from_s)
-            yield span
+            yield replace(span, state=FROZEN) if _is_frozen(run, span) else span
         ran_until_s = span.to_s
+
+
+def _is_frozen(run: Run, span: Span) -> bool:
+    """Return whether a VM was frozen. The VRM has the state ``paused`` for that too."""
+    if span.state != "paused":
+        return False
+    causes = [
+        event.kind
+        for event in run.events
+        if event.kind in ("vm.held", "vm.pause")
+        and event.at_s < span.to_s
+        and span.entity in (word.strip("():") for word in event.message.split()[1:3])
+    ]
+    return causes[-1:] == ["vm.held"]
 
 
 def _answered(run: Run, span: Span) -> bool:
@@ -66,7 +93,7 @@ def _stopped_s(run: Run, vm: str, after_s: float, noticed_s: float) -> float:
     signs_s += [
         fault.began_s
         for fault in run.faults
-        if fault.kind in _STOPPING and vm in (*fault.vms, *fault.targets)
+        if fault.kind in STOPPING and vm in (*fault.vms, *fault.targets)
     ]
     signs_s = [at_s for at_s in signs_s if at_s <= noticed_s]
     if not signs_s or max(signs_s) < after_s:

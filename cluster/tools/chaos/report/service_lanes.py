@@ -7,8 +7,14 @@ from collections.abc import Sequence
 from cluster.files.reports.charts.elements import Markup
 from cluster.files.reports.charts.lanes import Bar, Row, key_entry
 from fusion.availability.services.outages import Step
+from fusion.availability.services.spec import format_group
 from fusion.chaos.experiment.evidence import ServiceResult
-from fusion.chaos.experiment.formatting import format_count, format_seconds, format_share
+from fusion.chaos.experiment.formatting import (
+    format_count,
+    format_period,
+    format_seconds,
+    format_share,
+)
 
 _DOWN, _PARTLY, _DEGRADED, _UNMEASURED = "broken", "doubtful", "wanted", "off"
 _EXPLAINED = {
@@ -45,8 +51,8 @@ def key_of_services(results: Sequence[ServiceResult]) -> list[Markup]:
 
 def periods(result: ServiceResult) -> str:
     """Return all periods in words, with the group that was missing in each, and new leaders."""
-    down = [f"{_when(step)}{_whom(step)} ({step.reason})" for step in result.outages]
-    degraded = [f"{_when(step)} ({step.reason})" for step in result.degraded]
+    down = [f"{_when(step)}{_whom(step)} ({format_group(step.reason)})" for step in result.outages]
+    degraded = [f"{_when(step)} ({format_group(step.reason)})" for step in result.degraded]
     leaders = [f"{it.vm} from {format_seconds(it.from_s)}" for it in result.leaders if it.from_s]
     parts = {"": down, "degraded ": degraded, "led by ": leaders}
     found = (words + _listed(several) for words, several in parts.items() if several)
@@ -57,16 +63,18 @@ def _bars(result: ServiceResult) -> list[Bar]:
     """Return the periods of a service. Those in which it was down cover others."""
     bars = []
     for step in result.degraded:
-        what = f"{result.name} degraded without {step.reason}, {_when(step)}"
+        what = f"{result.name} degraded without {format_group(step.reason)}, {_when(step)}"
         covered = any(
             down.from_s < step.to_s and down.to_s > step.from_s for down in result.outages
         )
-        words = "" if covered else step.reason
+        words = "" if covered else format_group(step.reason)
         bars.append(Bar(step.from_s, step.to_s, _DEGRADED, what, words))
     for step in result.outages:
-        what = f"{result.name} down{_whom(step)} because of {step.reason}, {_when(step)}"
+        what = (
+            f"{result.name} down{_whom(step)} because of {format_group(step.reason)}, {_when(step)}"
+        )
         style = _PARTLY if step.share else _DOWN
-        bars.append(Bar(step.from_s, step.to_s, style, what, step.reason))
+        bars.append(Bar(step.from_s, step.to_s, style, what, format_group(step.reason)))
     for step in result.unmeasured:
         what = f"{result.name} not measured {_when(step)}"
         bars.append(Bar(step.from_s, step.to_s, _UNMEASURED, what, _EXPLAINED[_UNMEASURED]))
@@ -74,7 +82,7 @@ def _bars(result: ServiceResult) -> list[Bar]:
 
 
 def _when(step: Step) -> str:
-    return f"from {format_seconds(step.from_s)} to {format_seconds(step.to_s)}"
+    return format_period(step.from_s, step.to_s)
 
 
 def _whom(step: Step) -> str:
@@ -83,4 +91,6 @@ def _whom(step: Step) -> str:
 
 def _listed(several: Sequence[str]) -> str:
     more = len(several) - MOST_PERIODS
-    return ", ".join([*several[:MOST_PERIODS], *([f"and {more} more times"] if more > 0 else [])])
+    return ", ".join(
+        [*several[:MOST_PERIODS], *([f"and {format_count(more, 'more time')}"] if more > 0 else [])]
+    )

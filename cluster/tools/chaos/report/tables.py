@@ -42,7 +42,7 @@ def tables(evidence: Evidence) -> list[Markup]:
 
 
 # A heading that begins with # is that of a numeric column.
-_FAULTS = ("Fault", "Kind", "Targets", "Peers", "#Began", "#Ended", "Observed", "Undone")
+_FAULTS = ("Fault", "Kind", "Targets", "Peers", "#Began", "#Until", "Observed", "Healed")
 _OUTCOMES = ("Figure", "#This run", "#Without faults", "Meaning")
 _SERVICES = ("Service", "#Downtime", "#Longest outage", "#Degraded", "Periods and causes")
 _CLIENTS = (

@@ -22,6 +22,7 @@ from cluster.tools.chaos.report.fault_tolerance_lanes import (
     protection_rows,
 )
 from cluster.tools.chaos.report.gauges import gauge_lanes
+from cluster.tools.chaos.report.host_states import UNMEASURED, host_states
 from cluster.tools.chaos.report.migration_lanes import (
     key_of_migrations,
     key_of_switches,
@@ -43,8 +44,7 @@ from fusion.chaos.experiment.evidence import (
     Span,
     TrafficResult,
 )
-from fusion.chaos.experiment.formatting import format_count, format_seconds
-from fusion.hosts.states import HostState
+from fusion.chaos.experiment.formatting import format_count, format_period, format_seconds
 
 #: Limit of the targets beside the bar of a fault; its tooltip has all.
 _MOST_TARGETS = 3
@@ -55,15 +55,17 @@ _STYLES = {
     **dict.fromkeys(("booting", "initialising", "starting"), "coming"),
     **dict.fromkeys(("disconnected", "isolated", "unknown", "fault-resuming"), "doubtful"),
     **dict.fromkeys(("maintenance", "paused"), "wanted"),
-    **dict.fromkeys(("powered-off", "stopped"), "off"),
+    **dict.fromkeys(("powered-off", "stopped", UNMEASURED), "off"),
 }
 #: Explanations of states whose names are not clear.
 _EXPLAINED = {
-    LOST: "failed, not yet detected",
+    LOST: "stopped, not yet detected",
+    UNMEASURED: "not measured: the VRM did not answer",
     UNKNOWN: "unknown to the VRM",
     "disconnected": "silent",
 }
-_OF_HOSTS = frozenset(HostState)
+#: States that give a host no row of its own: without the VRM, all hosts are not measured.
+_USUAL = frozenset({*HEALTHY_STATES, UNMEASURED})
 _SEVERITIES = ("error", "warning", "info")
 
 
@@ -71,7 +73,7 @@ def timeline(evidence: Evidence, axis: TimeAxis) -> Markup:
     """Return the timeline; empty lanes are left out."""
     run = evidence.run
     colours = PhaseColours.of(run.recoveries)
-    hosts = [span for span in run.states if span.state in _OF_HOSTS]
+    hosts = host_states(run)
     vms = outages(run)
     troubled, out = _troubled(hosts), _troubled(vms)
     struck = [(fault.began_s, _until(fault.ended_s, axis)) for fault in run.faults]
@@ -159,7 +161,7 @@ def _fault(fault: ObservedFault, axis: TimeAxis) -> Row:
 
 def _troubled(spans: Sequence[Span]) -> list[Row]:
     """Return rows of all entities that were ever in an unusual state."""
-    names = dict.fromkeys(span.entity for span in spans if span.state not in HEALTHY_STATES)
+    names = dict.fromkeys(span.entity for span in spans if span.state not in _USUAL)
     of_name: dict[str, list[Bar]] = {name: [] for name in names}
     for span in spans:
         if span.entity in of_name:
@@ -179,12 +181,13 @@ def _key(spans: Sequence[Span], rows: Sequence[Row]) -> list[Markup]:
 def _quiet(spans: Sequence[Span]) -> str:
     """Return a sentence about the entities without a row."""
     quiet = len({span.entity for span in spans}) - len(_troubled(spans))
-    return f"{format_count(quiet, 'other')} as usual all the time" if quiet else ""
+    has_gaps = any(span.state == UNMEASURED for span in spans)
+    when = "whenever the VRM answered" if has_gaps else "all the time"
+    return f"{format_count(quiet, 'other')} as usual {when}" if quiet else ""
 
 
 def _state(span: Span) -> Bar:
-    began, ended = format_seconds(span.from_s), format_seconds(span.to_s)
-    title = f"{span.entity} {span.state} from {began} to {ended}"
+    title = f"{span.entity} {span.state} {format_period(span.from_s, span.to_s)}"
     return Bar(
         span.from_s,
         span.to_s,

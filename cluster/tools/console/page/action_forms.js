@@ -8,14 +8,17 @@ import { ACTIONS, VMS_OF_HOST } from "./actions.js";
 import { Answers } from "./answers.js";
 import { select } from "./fields.js";
 import { bytes, clock, percent, plural, seconds } from "./format.js";
-import { may, order } from "./orders.js";
+import { may, order, withoutOptions } from "./orders.js";
 import { RollPlan } from "./rolls.js";
 import { h } from "./ui.js";
 
 const answers = new Answers();
 
 /** A menu opens: what its thing was before may be over. */
-export const forgetAnswers = () => answers.forget();
+export function forgetAnswers() {
+  answers.forget();
+  draft = { of: "" };
+}
 
 /** What the server knows of a thing: its exact state, and what would work. @param {Page} page @param {Thing} thing */
 const look = (page, { role, name }) => answers.get(page, { do: `${role}.look`, [role]: name }, 2000);
@@ -108,6 +111,22 @@ const Restore = ({ head, back, send, found },
   name) => [head, h("p", `${found.name} will be as it was in “${name}”. What it has done since then is lost.`),
   h("div.acts", back, h("button.button.harm", { onclick: send({ name }, `Restore ${found.name} to ${name}`) }, "Restore"))];
 
+/** A checkbox for a key of the draft. @param {Form["set"]} set @param {string} key @param {string} text */
+const Check = (set, key, text) =>
+  h("label.check", { key }, h("input", { type: "checkbox", name: key, checked: Boolean(draft[key]),
+    onchange: (/** @type {any} */ event) => set({ [key]: event.target.checked }) }), text);
+
+/** A text field for a key of the draft. @param {Form["set"]} set @param {string} key @param {string} text @param {object} props */
+const Field = (set, key, text, props) =>
+  h("label.field", text, h("input", { ...props, name: key, value: draft[key] ?? "", oninput: (/** @type {any} */ event) => set({ [key]: event.target.value }) }));
+
+/** @param {string} text */
+const isCount = (text) => /^\s*[1-9]\d*\s*$/.test(text);
+
+const WITH_DISKS = "Also copy local disks to the destination";
+/** @param {Page} page */
+const hasLocalDatastores = ({ run }) => run.about.datastores?.some((/** @type {{ kind?: string }} */ { kind }) => kind === "local");
+
 /** Other hosts of the cluster, with their load. @param {Form} form @param {string} label */
 function Hosts({ page: { run, frame }, found, set }, label) {
   const { about } = run, here = about.hosts.indexOf(found.host);
@@ -125,14 +144,14 @@ function Hosts({ page: { run, frame }, found, set }, label) {
 /** Reasons why a plan would be refused. @param {any} plan */
 const Problems = (plan) =>
   h("ul.problems",
-    plan.checks.filter((/** @type {any} */ check) => !check.passed).map((/** @type {any} */ check) => h("li", check.reason)));
+    plan.checks.filter((/** @type {any} */ check) => !check.passed).map((/** @type {any} */ check) => h("li", withoutOptions(check.reason))));
 
 /** @param {Form} form */
 function Move(form) {
-  const { head, back, send, found, page } = form, host = draft.host;
-  const { found: plan, refusal } = answers.get(page, { do: "vm.plan-migration", vm: found.id, host }, 5000);
+  const { head, back, send, set, found, page } = form, options = { host: draft.host, with_disks: draft.with_disks ??= found.has_local_disks };
+  const { found: plan, refusal } = answers.get(page, { do: "vm.plan-migration", vm: found.id, ...options }, 5000);
   const well = plan?.destination && plan.checks.every((/** @type {any} */ check) => check.passed), cast = plan?.forecast;
-  return [head, Hosts(form, "To which host?"),
+  return [head, Hosts(form, "To which host?"), found.has_local_disks && Check(set, "with_disks", WITH_DISKS),
     !plan
       ? h("p", refusal ?? "Checking whether that is possible …")
       : well
@@ -144,11 +163,40 @@ function Move(form) {
             }.`
             : "."
         }`, cast?.memory_bytes && ` It uses ${bytes(cast.used_bytes)} of its ${bytes(cast.memory_bytes)}.`,
+        cast?.disk_bytes > 0 && ` Its local disks have ${bytes(cast.disk_bytes)}.`,
         cast?.throttle_share > 0 && ` It is slowed down by up to ${percent(cast.throttle_share)}.`,
         cast && !cast.converges && " It writes to its memory faster than the memory can be copied, so this may take longer.")
       : Problems(plan),
     h("div.acts", back,
-      well && h("button.button.main", { onclick: send({ host }, `Migrate ${found.name} to ${plan.destination}`) }, "Migrate"))];
+      well && h("button.button.main", { onclick: send(options, `Migrate ${found.name} to ${plan.destination}`) }, "Migrate"))];
+}
+
+/** @param {Form} form */
+function Clone({ head, back, send, set, found }) {
+  draft = { name: `${found.name}-clone`, count: "1", ...draft };
+  const { count, linked, start } = draft, name = draft.name.trim();
+  return [head, Field(set, "name", "Name", { maxlength: 63 }), Field(set, "count", "Number of clones", { inputmode: "numeric" }),
+    Check(set, "linked", "Linked clones: share the disks, and store only changes"), Check(set, "start", "Start after cloning"),
+    isCount(count) ? Number(count) > 1 && h("p", "Each clone gets a number after the name.") : h("p.bad", "Write the number of clones, such as 2."),
+    h("div.acts", back, name && isCount(count)
+      && h("button.button.main", { onclick: send({ name, count: Number(count), linked, start }, `Clone ${found.name} as ${name}`) }, "Clone"))];
+}
+
+/** @param {Form} form */
+function Resize({ head, back, send, set, found }) {
+  const planned = { ...found.size, ...found.size_at_restart }, runs = found.state === "running",
+    inWords = (/** @type {{ vcpus: number, memory: number }} */ size) => `${plural(size.vcpus, "vCPU")} and ${bytes(size.memory)}`,
+    usual = { vcpus: String(planned.vcpus), memory: String(Number((planned.memory / 2 ** 30).toFixed(3))) };
+  draft = { ...usual, usual, ...draft };
+  const mebibytes = Math.round(Number(draft.memory) * 1024),
+    mistake = !isCount(draft.vcpus) ? "Write the number of vCPUs, such as 4." : !(mebibytes > 0) && "Write the memory as a number, such as 8 or 0.5.";
+  // An unchanged field is not sent: its value is rounded, and somebody else may have changed it.
+  const changes = { ...draft.vcpus !== draft.usual.vcpus && { vcpus: Number(draft.vcpus) }, ...draft.memory !== draft.usual.memory && { memory: `${mebibytes}MiB` } };
+  return [head, h("p", `It has ${inWords(found.size)}.`, Object.keys(found.size_at_restart).length > 0 && ` After its next restart, it has ${inWords(planned)}.`),
+    Field(set, "vcpus", "vCPUs", { inputmode: "numeric" }), Field(set, "memory", "Memory in GiB", { inputmode: "decimal" }),
+    runs && Check(set, "at_restart", "At the next restart"), mistake && h("p.bad", mistake),
+    h("div.acts", back, !mistake && Object.keys(changes).length > 0
+      && h("button.button.main", { onclick: send({ ...changes, at_restart: runs && draft.at_restart }) }, "Resize"))];
 }
 
 /** @param {Form} form */
@@ -161,7 +209,7 @@ function Protect(form) {
       ? h("p", refusal ?? "Checking whether that is possible …")
       : well
       ? h("p",
-        `If ${plan.primary} fails, ${found.name} continues on ${plan.standby} without a restart.${
+        `If ${plan.primary} dies, ${found.name} continues on ${plan.standby} without a restart.${
           cast
             ? ` While it is protected, answers take ${seconds(cast.latency_s)} longer. Protection begins in about ${seconds(cast.copy_s)}.`
             : ""
@@ -178,10 +226,7 @@ function Snapshot({ head, back, send, set, found, page: { run } }) {
   return [head,
     h("label.field", "Name",
       h("input", { value: name, maxlength: 64, oninput: (/** @type {any} */ event) => set({ name: event.target.value }) })),
-    runs
-    && h("label.check",
-      h("input", { type: "checkbox", onchange: (/** @type {any} */ event) => set({ memory: event.target.checked }) }),
-      "Include the memory, so that the VM can resume from the snapshot"), taken && h("p.bad", "It has a snapshot of this name already."),
+    runs && Check(set, "memory", "Include the memory, so that the VM can resume from the snapshot"), taken && h("p.bad", "It has a snapshot of this name already."),
     h("div.acts", back,
       name.trim() && !taken
         && h("button.button.main", {
@@ -190,9 +235,9 @@ function Snapshot({ head, back, send, set, found, page: { run } }) {
 }
 
 /** @param {Form} form @param {string} name */
-function Empty({ head, back, send, set, found }, name) {
+function Empty({ head, back, send, set, found, page }, name) {
   const choices = VMS_OF_HOST.filter(([vms]) => vms !== "abandon" || name !== "host.enter-maintenance"),
-    vms = draft.vms ?? "migrate";
+    vms = draft.vms ?? "migrate", offersDisks = name === "host.enter-maintenance" && vms === "migrate" && hasLocalDatastores(page);
   return [head,
     found.vms
       ? [h("p", `${plural(found.vms, "VM")} ${found.vms === 1 ? "runs" : "run"} there.`),
@@ -200,10 +245,10 @@ function Empty({ head, back, send, set, found }, name) {
           choices.map(([value, text, more]) =>
             h("button", { key: value, class: value === vms && "on", "aria-pressed": String(value === vms),
               onclick: () => set({ vms: value }) }, h("b", text), h("small", more))
-          ))]
+          )), offersDisks && Check(set, "with_disks", WITH_DISKS)]
       : h("p", "No VM runs there."),
     h("div.acts", back,
-      h("button.button", { class: ACTIONS[name].harm ? "harm" : "main", onclick: send({ vms }) }, ACTIONS[name].name))];
+      h("button.button", { class: ACTIONS[name].harm ? "harm" : "main", onclick: send({ vms, with_disks: offersDisks ? draft.with_disks : null }) }, ACTIONS[name].name))];
 }
 
 /** Times of the work on each host. */
@@ -211,11 +256,9 @@ const WORK = [["0s", "None: only reboot"], ["1m", "1 minute"], ["5m", "5 minutes
 
 /** @param {Form} form */
 function Roll({ head, back, send, set, found, page }) {
-  const options = { work: draft.work ?? "0s", bring_back: Boolean(draft.bring_back), use_reserve: Boolean(draft.use_reserve) };
+  const options = { work: draft.work ?? "0s", bring_back: Boolean(draft.bring_back), use_reserve: Boolean(draft.use_reserve), with_disks: Boolean(draft.with_disks) };
   // A plan forecasts every migration, so it is renewed rarely. The start checks it again.
   const { found: plan, refusal } = answers.get(page, { do: "host.plan-roll", host: found.name, ...options }, 300000);
-  const check = (/** @type {"bring_back" | "use_reserve"} */ key, /** @type {string} */ text) =>
-    h("label.check", h("input", { type: "checkbox", checked: options[key], onchange: (/** @type {any} */ event) => set({ [key]: event.target.checked }) }), text);
   const start = () => {
     send(options, `Patch cluster ${found.cluster}`)();
     page.go({ view: "moves" });
@@ -223,7 +266,8 @@ function Roll({ head, back, send, set, found, page }) {
   return [head,
     h("label.field", "Work on each host",
       select(options.work, (work) => set({ work }), {}, WORK.map(([value, text]) => h("option", { key: value, value }, text)))),
-    check("bring_back", "Migrate the VMs back to each host"), check("use_reserve", "Use the reserve of admission control"),
+    Check(set, "bring_back", "Migrate the VMs back to each host"), Check(set, "use_reserve", "Use the reserve of admission control"),
+    hasLocalDatastores(page) && Check(set, "with_disks", WITH_DISKS),
     plan ? RollPlan(plan, found.cluster) : h("p", refusal ?? "Checking whether that is possible …"),
     h("div.acts", back, plan?.passed && h("button.button.main", { onclick: start }, "Start patching"))];
 }
@@ -232,10 +276,9 @@ function Roll({ head, back, send, set, found, page }) {
 function Add({ head, back, send, set, found }) {
   const name = (draft.name ?? "").trim();
   return [head, h("p", `The new host gets the hardware, cluster and rack of ${found.name}.`),
-    h("label.field", "Name",
-      h("input", { value: draft.name ?? "", maxlength: 63, oninput: (/** @type {any} */ event) => set({ name: event.target.value }) })),
+    Field(set, "name", "Name", { maxlength: 63 }),
     h("div.acts", back, name && h("button.button.main", { onclick: send({ name }, `Add host ${name}`) }, "Add host"))];
 }
 
 /** @type {{ [form: string]: (form: Form, name: string) => Child }} */
-const FORMS = { add: Add, move: Move, protect: Protect, roll: Roll, snapshot: Snapshot, empty: Empty, question: Question };
+const FORMS = { add: Add, clone: Clone, resize: Resize, move: Move, protect: Protect, roll: Roll, snapshot: Snapshot, empty: Empty, question: Question };

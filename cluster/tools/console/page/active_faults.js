@@ -21,9 +21,9 @@ export function ActiveFaults(page) {
       plural(active.length, "injected fault")),
     shown.map(([fault, row]) => {
       const name = whom(row.targets, run.about), left = row.ends == null ? 0 : row.ends - time;
-      const details = [row.with, left > 0 ? `${seconds(left)} left` : row.ends == null ? "until it is ended" : "ends"];
+      const details = [row.with, left > 0 ? `${seconds(left)} left` : row.ends == null ? "until it is healed" : "is being healed"];
       return h("div.fault", { key: fault, title: row.targets.join(", ") },
         h("span", h("b", name), ` ${wordsOf(row)[2]} `, h("small", details.filter(Boolean).join(" · "))),
-        ends && h("button.button", { onclick: () => order({ do: "fault.end", fault }, `End the fault of ${name}`) }, "End"));
+        ends && h("button.button", { onclick: () => order({ do: "fault.end", fault }, `Heal the fault of ${name}`) }, "Heal"));
     }), more > 0 && h("button.button", { onclick: () => go({ faults: "all" }) }, `${more} more`));
 }

@@ -6,7 +6,7 @@ export const LEVELS = 24;
 const NAMES = /** @type {const} */ (["paper", "card", "rule", "ink", "quiet", "faint", "accent", "slot", "dead", "raised", "lost", "waits",
   "boots", "moves"]);
 /** Colours of VMs by look; those that work have one by their load. */
-export const LOOK_COLOURS = /** @type {const} */ (["accent", "lost", "waits", "boots", "moves", "faint", "faint", "quiet", "quiet", "accent", "lost", "lost", "faint"]);
+export const LOOK_COLOURS = /** @type {const} */ (["accent", "lost", "waits", "boots", "moves", "faint", "faint", "quiet", "quiet", "accent", "lost", "lost", "faint", "lost"]);
 
 /**
  * @typedef {{ [name in typeof NAMES[number]]: string } & { theme: string, light: boolean, font: string, ramp: string[],

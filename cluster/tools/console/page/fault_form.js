@@ -14,7 +14,7 @@ import { order } from "./orders.js";
 import { byHost } from "./run.js";
 import { h } from "./ui.js";
 
-const DURATIONS = [["10s", "10 s"], ["1m", "1 min"], ["10m", "10 min"], ["", "until I end it"]];
+const DURATIONS = [["10s", "10 s"], ["1m", "1 min"], ["10m", "10 min"], ["", "until healed"]];
 const PLANES = { management: "heartbeats and commands", storage: "disks", migration: "migrations", service: "clients" };
 const WAYS = { both: "both ways", out: "what it sends", in: "what it gets" };
 /** Kinds that are in sight at first. */

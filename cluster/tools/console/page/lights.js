@@ -3,7 +3,7 @@
  * would take longer than everything else on the page.
  * @import { Frame } from "./run.js"
  */
-import { ABANDONED, BOOTS, ELSEWHERE, FROZEN, HIBERNATED, LOST, MOVES, OFF, PAUSED, PROTECTED, RUNS, WAITS } from "./run.js";
+import { ABANDONED, BOOTS, ELSEWHERE, FROZEN, HIBERNATED, LOST, MOVES, OFF, PAUSED, PROTECTED, RUNS, UNREACHABLE, WAITS } from "./run.js";
 
 /** @typedef {{ x: number, y: number }} Place */
 
@@ -68,6 +68,7 @@ export class Lights {
       this.rect(x + w * .7, y, w * .3, h, colour);
     } else if (state === ABANDONED) this.rect(x + w * .3, y + h * .25, w * .4, h * .5, colour);
     else if (state === OFF || state === ELSEWHERE) this.rect(x, y + h - 2, w, 2, colour);
+    else if (state === UNREACHABLE) this.rect(x, y, w, h * .55, colour);
     else if (state === FROZEN) this.rect(x, y + h * .3, w, h * .4, colour);
     else if (state === PAUSED) this.rect(x, y + h / 2 - 1, w, 2, colour);
     else if (state === HIBERNATED) {

@@ -13,6 +13,7 @@ import { isStale, nothing, noteOf, stateOf } from "./notes.js";
 import { Orders } from "./orders.js";
 import { keepPlace } from "./place.js";
 import { Playback } from "./playback.js";
+import { shownFrame } from "./reachability.js";
 import { lacking, Recorded } from "./recorded.js";
 import { indexAt } from "./run.js";
 import { Nav } from "./shell/nav.js";
@@ -66,7 +67,7 @@ function drawNow() {
   const time = Math.max(run.first, Math.min(state.at ?? run.last, run.last));
   // The present is there at once. Without a connection, the note says so.
   for (const each of [run, other]) each?.reach(time).then((came) => came && draw(), () => {});
-  const index = indexAt(run, time), frame = run.frames[index];
+  const index = indexAt(run, time), frame = shownFrame(run, index);
   /** @type {Page} */
   const page = { run, other, runs: source.runs ?? null, problem: source.problem ?? "", index, frame, time, state, go,
     trouble: source.trouble ?? null, host: run.about.hosts.indexOf(state.host ?? ""), can: false };

@@ -15,7 +15,7 @@ export const ROLL = "host.roll-maintenance";
  * @typedef {{ do: string, [key: string]: any }} Wanted
  * @typedef {{ id: string, kind: string, status: string, percent: number, reason: string, cancellable: boolean }} Task
  * @typedef {{ key: number, title: string, wanted: Wanted, state: "sent" | "waits" | "goes" | "done" | "warns" | "failed",
- *   text: string, tasks: Task[], ended: number, away: boolean }} Order
+ *   text: string, detail?: string, tasks: Task[], ended: number, away: boolean }} Order
  */
 
 /** @type {Order[]} */
@@ -55,9 +55,13 @@ export async function ask(wanted, waits = () => {}) {
     }
     const found = await answer.json().catch(() => ({}));
     if (answer.ok) return found;
-    throw new Refusal(sentence(found.problem ?? `The server refused it (${answer.status}).`), found.away === true);
+    throw new Refusal(sentence(withoutOptions(found.problem ?? `The server refused it (${answer.status}).`)), found.away === true);
   }
 }
+
+/** Refusals name options of the command line, for which the page has fields. @param {string} text */
+export const withoutOptions = (text) =>
+  text.replaceAll("add --at-restart", "choose “At the next restart”").replaceAll("with --with-disks", "with its local disks").replace(/^(--(vcpus|memory|count)|vcpus|memory_bytes): /, "");
 
 /** @param {string} text */
 export const sentence = (text) => `${text.slice(0, 1).toUpperCase()}${text.slice(1)}${/[.!?]$/.test(text) ? "" : "."}`;
@@ -83,7 +87,7 @@ async function send(one) {
       Object.assign(one, { state: "waits", text: "Waits for the server" });
       redraw();
     });
-    Object.assign(one, { state: tasks.length ? "goes" : "done", tasks, text: detail });
+    Object.assign(one, { state: tasks.length ? "goes" : "done", tasks, text: detail, detail });
   } catch (error) {
     const refusal = /** @type {Refusal} */ (error);
     Object.assign(one, { state: "failed", text: refusal.message, away: refusal.away === true });
@@ -134,8 +138,8 @@ function follow(one, { run }) {
   }
   one.ended = Date.now();
   const warnings = one.tasks.filter(({ status, reason }) => status === "succeeded" && reason).map(({ reason }) => reason).join("; ");
-  one.state = failed.length ? "failed" : warnings ? "warns" : "done";
-  one.text = failed.length ? failed.map(({ reason, status }) => sentence(reason || status)).join(" ") : warnings && `Done, with a warning: ${warnings}`;
+  one.state = failed.length ? "failed" : warnings || one.detail ? "warns" : "done";
+  one.text = failed.length ? failed.map(({ reason, status }) => sentence(withoutOptions(reason || status))).join(" ") : warnings ? `Done, with a warning: ${warnings}` : one.detail ?? "";
 }
 
 /** Orders of this page that go on, were refused, or have just been carried out. @param {Page} page */

@@ -138,7 +138,7 @@ const FAULTS = { host_crash: ["lost its power", "lost their power"], host_hang: 
 /** A fault with its targets: any kind has words. @param {Run} run @param {Outage["faults"][number]} fault */
 export function faultOf({ about }, { kind, targets }) {
   const words = kind.replaceAll("_", " ").replace(/\b(vrm|vlan)\b/, (word) => word.toUpperCase());
-  return `${words[0].toUpperCase()}${words.slice(1)}${targets.length ? `: ${whom(targets, about)}` : ""}`;
+  return `${words[0].toUpperCase()}${words.slice(1)}${targets.length && targets[0] !== "vrm" ? `: ${whom(targets, about)}` : ""}`;
 }
 
 /** What users lost in an outage until `time`, with its duration, as a sentence without an end. @param {Outage} outage @param {number} time */
@@ -150,7 +150,7 @@ export function lossOf({ worst, services, gaps, vms }, time) {
   if (worst.kind === "site") return said(worst.name, 1, "without power");
   const clients = new Set(gaps.map(([, { client }]) => client)).size;
   if (worst.kind === "client") return said(clients > 1 ? plural(clients, "client") : `The client of ${short(worst.name, 30)}`, clients, "without an answer");
-  return said(plural(vms, "VM"), vms, worst.kind === "freeze" ? "frozen" : worst.kind === "host" ? "silent" : "down");
+  return said(plural(vms, "VM"), vms, worst.kind === "freeze" ? "frozen" : worst.kind === "host" ? "silent" : "off");
 }
 
 /** What failed, as a sentence without an end. @param {Run} run @param {Outage} outage */
@@ -165,7 +165,7 @@ export function causeOf(run, { hosts: all, rows, silences, freezes, faults }) {
   const many = Number(hosts.length > 1), racks = new Set(hosts.map((host) => about.rack[about.hosts.indexOf(host)])), [rack] = racks,
     whole = racks.size === 1 && many && about.racks.length > 1 && about.rack.filter((/** @type {number} */ r) => r === rack).length === hosts.length;
   const words = (fault && FAULTS[/** @type {keyof typeof FAULTS} */ (fault.kind)]) ?? VERBS[/** @type {keyof typeof VERBS} */ (cause)]
-    ?? (rows.length ? ["failed", "failed"] : silences.some(({ ended }) => ended == null) ? ["is silent", "are silent"] : ["was silent", "were silent"]);
+    ?? (rows.length ? ["died", "died"] : silences.some(({ ended }) => ended == null) ? ["is silent", "are silent"] : ["was silent", "were silent"]);
   const who = whole ? `Rack ${about.racks[rack]}` : hosts.length > 2 ? `${hosts.length} hosts` : hosts.map((host) => short(host, 30)).join(" and ");
   return `${who} ${words[whole ? 0 : many]}`;
 }

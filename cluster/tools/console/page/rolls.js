@@ -4,7 +4,7 @@
  */
 import { Answers } from "./answers.js";
 import { number, percent, plural, seconds, short } from "./format.js";
-import { isPresent, may, order, ROLL, sentence } from "./orders.js";
+import { isPresent, may, order, ROLL, sentence, withoutOptions } from "./orders.js";
 import { h } from "./ui.js";
 
 /** Hosts and obstacles that a plan lists. */
@@ -25,7 +25,7 @@ const unprotected = ({ unprotected_s }) => unprotected_s > 0 && ` Protected VMs 
 export function RollPlan(plan, cluster) {
   if (!plan.passed)
     return [h("ul.problems", plan.obstacles.slice(0, LISTED).map((/** @type {any} */ { host, vm, reason }) =>
-      h("li", vm ? `${vm} cannot leave ${host}: ${reason}` : reason))), More(plan.obstacles)];
+      h("li", vm ? `${vm} cannot leave ${host}: ${withoutOptions(reason)}` : reason))), More(plan.obstacles)];
   return [
     h("p", `Patching ${plural(plan.hosts.length, "host")} of ${cluster} takes about ${seconds(plan.duration_s)}, with ${plural(plan.migrations, "migration")}.`,
       plan.throttle_share > 0 && ` Guests are slowed down by up to ${percent(plan.throttle_share)}.`,

@@ -2,7 +2,7 @@
  * A datacenter over time. A frame has a column for each figure, never an object per VM.
  * `cluster/telemetry/state_history/frames.py` has the format.
  * @typedef {{ time: number, gap: boolean, hostState: Uint8Array, hostLoad: Uint8Array, vmHost: Uint16Array,
- *   vmState: Uint8Array, vmLoad: Uint8Array, hostDemand: Uint8Array, count: Uint32Array }} Frame
+ *   vmState: Uint8Array, vmLoad: Uint8Array, hostDemand: Uint8Array, count: Uint32Array, unreachable?: number }} Frame
  *
  * Constant facts, and each table as a list; the sections in `cluster/telemetry/state_history/sections/` have their rows.
  * @typedef {{ datacenter: string, source: string, starts: number | null, interval: number, speed: number,
@@ -18,9 +18,9 @@
  * @typedef {{ bytes: Uint8Array, columns: number[][] }} Columns of a frame, each with its place and size
  */
 export const STATES = ["runs", "silent", "waits", "boots", "moves", "off", "gone", "paused", "hibernated", "protected",
-  "stays off", "frozen", "at other site"];
-export const [RUNS, LOST, WAITS, BOOTS, MOVES, OFF, GONE, PAUSED, HIBERNATED, PROTECTED, ABANDONED, FROZEN, ELSEWHERE] = STATES.keys();
-export const HOST_STATES = ["in use", "silent", "failed", "boots", "off", "in maintenance", "on standby", "cut off",
+  "stays off", "frozen", "at other site", "no answer"];
+export const [RUNS, LOST, WAITS, BOOTS, MOVES, OFF, GONE, PAUSED, HIBERNATED, PROTECTED, ABANDONED, FROZEN, ELSEWHERE, UNREACHABLE] = STATES.keys();
+export const HOST_STATES = ["in use", "silent", "dead", "boots", "off", "in maintenance", "on standby", "cut off",
   "without storage", "absent", "no quorum"];
 export const [IN_USE, SILENT, FAILED, HOST_BOOTS, HOST_OFF, MAINTENANCE, STANDBY, ISOLATED, STORAGE_LESS, ABSENT, NO_QUORUM] = HOST_STATES.keys();
 
@@ -30,8 +30,14 @@ export const working = (count) => count[RUNS] + count[MOVES] + count[PROTECTED];
 export const struck = (count) => count[LOST] + count[WAITS] + count[BOOTS] + count[ABANDONED] + count[FROZEN];
 /** Whether a failure keeps a host from its work. @param {number} look */
 export const isDown = (look) => look === SILENT || look === FAILED || look === ISOLATED || look === NO_QUORUM;
+/** Whether `fusion status` counts a host as normal. @param {number} look */
+export const isInUse = (look) => look === IN_USE || look === STORAGE_LESS;
+/** One word for the states of hosts that have trouble. @param {number[]} looks */
+export const troubleOf = (looks) => (new Set(looks).size > 1 ? "affected" : looks[0] === NO_QUORUM ? "without quorum" : HOST_STATES[looks[0]]);
 /** Whether a host says how much it has to do. @param {number} look */
 export const reports = (look) => look === IN_USE || look === MAINTENANCE || look === STORAGE_LESS;
+/** States that recorded frames have. `reachability.js` adds the last one. */
+const RECORDED_STATES = UNREACHABLE;
 const HEAD = 16;
 /** Frames of the last minutes in memory: as many as fit, and no more. Those around a playhead that went back come on top. */
 const KEPT = 900, KEPT_BYTES = 48e6;
@@ -63,7 +69,7 @@ export class Reader {
     const { buffer } = own, bytesOf = (/** @type {number} */ i) => new Uint8Array(buffer, columns[i][0], columns[i][1]), frame = {
       time: view.getFloat64(0, true), gap: view.getUint8(12) === 1, hostState: this.ofAll(bytesOf(0), ABSENT), hostLoad: this.ofAll(bytesOf(1), 0),
       vmHost: new Uint16Array(buffer, 2 * hosts, vms), vmState: bytesOf(3), vmLoad: bytesOf(4),
-      hostDemand: this.ofAll(bytesOf(5), 0), count: new Uint32Array(STATES.length),
+      hostDemand: this.ofAll(bytesOf(5), 0), count: new Uint32Array(RECORDED_STATES),
     };
     for (let vm = 0; vm < vms; vm++) frame.count[frame.vmState[vm]]++;
     this.before = { bytes: own, columns };

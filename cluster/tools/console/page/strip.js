@@ -3,14 +3,14 @@
  * @import { Look } from "./canvas.js"
  * @import { Run } from "./run.js"
  */
-import { colours, prepare } from "./canvas.js";
+import { colours, prepare, write } from "./canvas.js";
 import { labelsOf } from "./charts/axis.js";
 import { number, short } from "./format.js";
-import { againstObjective, downtimes, serviceRows, totalsOf } from "./health.js";
+import { downtimes, serviceRows, totalsOf } from "./health.js";
 import { ABANDONED, BOOTS, FROZEN, LOST, WAITS } from "./run.js";
 import { news } from "./words.js";
 
-const LEFT = 6, RIGHT = 58;
+const LEFT = 6, RIGHT = 96;
 /** Most lanes of services, and the height of one. */
 const LANES = 3, LANE = 14;
 
@@ -117,7 +117,8 @@ export function drawStrip(canvas, run, now, { title = "", ceiling = 0, branched 
 }
 
 /**
- * A lane for each service, those first that lose most; the last lane has all others. Returns the height of all.
+ * A lane for each service, those first that lose most; the last lane has all others. Names are beside the lanes, where
+ * they cover no bar. Returns the height of all.
  * @param {CanvasRenderingContext2D} c @param {Look} look @param {Run} run
  * @param {number} width @param {number} top @param {number} room lanes that fit @param {number} now
  */
@@ -142,15 +143,12 @@ function drawServices(c, look, run, width, top, room, now) {
       const from = Math.max(LEFT, x(run, width, began)), to = Math.min(end, x(run, width, ended ?? run.last));
       if (from > end) continue;
       c.fillStyle = share ? look.waits : look.lost;
-      c.globalAlpha = began > now ? .15 : .35;
-      c.fillRect(from, y, Math.max(2, to - from), LANE - 1);
       c.globalAlpha = began > now ? .3 : 1;
-      c.fillRect(from, y + LANE - 3, Math.max(2, to - from), 2);
+      c.fillRect(from, y + 2, Math.max(2, to - from), LANE - 5);
     }
     c.globalAlpha = 1;
-    c.fillStyle = lost ? look.ink : look.quiet;
-    const others = ours.length > 1 ? ` (and ${number(ours.length - 1)} more)` : "";
-    c.fillText(`${short(name, 20)}${others}${lost ? `: ${againstObjective(run, name, total, now)}` : ""}`, LEFT + 4, y + LANE / 2 - 1, width - LEFT - 8);
+    const label = ours.length > 1 ? (lane ? "any other" : "any service") : short(name, 13);
+    write(c, label, end + 10, y + LANE / 2 - 1, lost ? look.ink : look.quiet, `11px ${look.font}`, "left", RIGHT - 10);
   }
   return lanes * LANE;
 }
@@ -184,7 +182,7 @@ function drawGaps(c, look, run, width, top, bottom) {
   const gaps = [];
   for (let i = 0; i < counts.length; i++)
     if (counts[i][counts[i].length - 1]) {
-      const [time] = counts[i], to = counts[i + 1]?.[0] ?? time + 1, before = gaps.at(-1);
+      const [time] = counts[i], to = counts[i + 1]?.[0] ?? time, before = gaps.at(-1);
       if (before?.[1] === time) before[1] = to;
       else gaps.push([time, to]);
     }

@@ -3,7 +3,7 @@
  * @import { Look } from "./canvas.js"
  */
 import { box, LEVELS, LOOK_COLOURS, write } from "./canvas.js";
-import { ABANDONED, BOOTS, FROZEN, HIBERNATED, LOST, MOVES, OFF, PAUSED, PROTECTED, RUNS, STATES } from "./run.js";
+import { ABANDONED, BOOTS, FROZEN, HIBERNATED, LOST, MOVES, OFF, PAUSED, PROTECTED, RUNS, STATES, UNREACHABLE } from "./run.js";
 
 /**
  * @param {CanvasRenderingContext2D} c
@@ -15,7 +15,7 @@ export function drawTile(c, look, { x, y, w, h }, { name, state, load, from }) {
   const works = state === RUNS || state === PROTECTED, colour = look[LOOK_COLOURS[state]];
   c.lineWidth = 1;
   if (works) box(c, x, y, w, h, 4, look.ramp[load * (LEVELS - 1) + .5 | 0]);
-  else box(c, x + .75, y + .75, w - 1.5, h - 1.5, 4, look.card, colour);
+  else box(c, x + .75, y + .75, w - 1.5, h - 1.5, 4, state === UNREACHABLE ? look.dead : look.card, colour);
   c.fillStyle = colour;
   if (state === LOST) {
     c.fillRect(x, y, w, 3);
@@ -27,6 +27,7 @@ export function drawTile(c, look, { x, y, w, h }, { name, state, load, from }) {
   } else if (state === OFF) c.fillRect(x, y + h - 2, w, 2);
   else if (state === PROTECTED) box(c, x + 2.5, y + 2.5, w - 5, h - 5, 2.5, null, load > .5 === look.light ? "#ffffffb0" : look.accent);
   else if (state === FROZEN) for (let at = x + 4; at < x + w - 6; at += 8) c.fillRect(at, y + h - 4, 6, 3);
+  else if (state === UNREACHABLE) c.fillRect(x, y, w, 4);
   else if (state === ABANDONED) c.fillRect(x, y, 6, h);
   else if (state === PAUSED || state === HIBERNATED) for (let at = x + 4; at < x + w - 6; at += 8) c.fillRect(at, y + h - 3, state === PAUSED ? 6 : 2, 2);
   const bright = works && (look.light ? load > .76 : load > .56),

@@ -7,23 +7,23 @@
 /**
  * `one` and `many` follow a name or a number; `good` replaces them if the event says that it is over. Events of orders are
  * told only if they failed, with `bad`.
- * @typedef {{ what: string, one?: string, many?: string, good?: string, bad?: string, level?: "info" | "warn" | "error" }} Word
+ * @typedef {{ what: string, one?: string, many?: string, good?: [one: string, many: string], bad?: string, level?: "info" | "warn" | "error" }} Word
  */
 
 /** @type {{ [kind: string]: Word }} */
 const WORDS = {
   "host.disconnected": { what: "host", one: "is silent", many: "are silent", level: "warn" },
-  "host.dead": { what: "host", one: "sends no heartbeats, not even to storage", many: "send no heartbeats, not even to storage", level: "error" },
-  "host.faulty": { what: "host", one: "is faulty", many: "are faulty", level: "error" },
+  "host.dead": { what: "host", one: "is dead: not even storage gets its heartbeats", many: "are dead: not even storage gets their heartbeats", level: "error" },
+  "host.faulty": { what: "host", one: "is dead", many: "are dead", level: "error" },
   "host.no-quorum": { what: "host", one: "has no quorum", many: "have no quorum", level: "error" },
   "host.watchdog-reset": { what: "host", one: "was reset by its watchdog", many: "were reset by their watchdogs", level: "error" },
   "host.reconnected": { what: "host", one: "is back", many: "are back" },
   "host.storage-less": { what: "host", one: "lost its storage", many: "lost their storage", level: "error" },
   "host.storage-back": { what: "host", one: "reaches its storage again", many: "reach their storage again" },
-  "host.uplink": { what: "host", one: "lost an uplink", many: "lost uplinks", good: "has all uplinks again", level: "warn" },
+  "host.uplink": { what: "host", one: "lost an uplink", many: "lost uplinks", good: ["has all uplinks again", "have all uplinks again"], level: "warn" },
   "host.power-off": { what: "host", one: "was powered off", many: "were powered off", bad: "could not be powered off" },
   "host.power-on": { what: "host", one: "was powered on", many: "were powered on", bad: "could not be powered on" },
-  "host.add": { what: "host", one: "was added", many: "were added", bad: "was added, and did not come on" },
+  "host.add": { what: "host", one: "was added", many: "were added", bad: "did not come on after being added" },
   "host.remove": { what: "host", one: "was removed", many: "were removed", bad: "could not be removed" },
   "host.enter-maintenance": { what: "host", one: "entered maintenance", many: "entered maintenance", bad: "could not enter maintenance" },
   "host.exit-maintenance": { what: "host", one: "exited maintenance", many: "exited maintenance", bad: "could not exit maintenance" },
@@ -47,13 +47,13 @@ const WORDS = {
   "vm.delete": { what: "VM", one: "was deleted", many: "were deleted", bad: "could not be deleted" },
   "program.started": { what: "VM", one: "has started its program", many: "have started their programs" },
   "program.ready": { what: "VM", one: "has a program that is ready", many: "have programs that are ready" },
-  "service.down": { what: "service", one: "is down", many: "are down", good: "answers all users again", level: "error" },
-  "service.degraded": { what: "service", one: "is degraded", many: "are degraded", good: "is not degraded any more", level: "warn" },
-  "datastore.space": { what: "datastore", one: "is nearly full", many: "are nearly full", good: "has room again", level: "warn" },
+  "service.down": { what: "service", one: "is down", many: "are down", good: ["answers all users again", "answer all users again"], level: "error" },
+  "service.degraded": { what: "service", one: "is degraded", many: "are degraded", good: ["is not degraded any more", "are not degraded any more"], level: "warn" },
+  "datastore.space": { what: "datastore", one: "is nearly full", many: "are nearly full", good: ["has room again", "have room again"], level: "warn" },
   "datastore.healthy": { what: "datastore", one: "is healthy again", many: "are healthy again" },
-  "datastore.degraded": { what: "datastore", one: "is degraded", many: "are degraded", good: "is not degraded any more", level: "warn" },
-  "datastore.blocked": { what: "datastore", one: "is blocked", many: "are blocked", good: "is not blocked any more", level: "error" },
-  "datastore.lost": { what: "datastore", one: "has lost volumes", many: "have lost volumes", good: "has no lost volumes any more", level: "error" },
+  "datastore.degraded": { what: "datastore", one: "is degraded", many: "are degraded", good: ["is not degraded any more", "are not degraded any more"], level: "warn" },
+  "datastore.blocked": { what: "datastore", one: "is blocked", many: "are blocked", good: ["is not blocked any more", "are not blocked any more"], level: "error" },
+  "datastore.lost": { what: "datastore", one: "has lost volumes", many: "have lost volumes", good: ["has no lost volumes any more", "have no lost volumes any more"], level: "error" },
   "datastore.create": { what: "datastore", one: "was created", many: "were created", bad: "could not be created" },
   "datastore.expand": { what: "datastore", one: "has grown", many: "have grown", bad: "could not grow" },
   "datastore.delete": { what: "datastore", one: "was deleted", many: "were deleted", bad: "could not be deleted" },
@@ -99,7 +99,7 @@ function inWords({ about }) {
     if (partly || !Object.hasOwn(WORDS, all[0][2])) return asWritten(all);
     const [time, severity, kind, who] = all[0], { what, one = "", many = "", good, bad, level = "info" } = WORDS[kind], over = severity === "info",
       names = new Set(all.map(([, , , name]) => name)), several = names.size > 1;
-    const text = over && good ? good : !over && bad ? bad : several ? many : one;
+    const text = over && good ? good[Number(several)] : !over && bad ? bad : several ? many : one;
     return [time, over && good ? "info" : !over && bad ? "warn" : level, several ? `${names.size.toLocaleString("en")} ${what}s` : who || `The ${what}`, text];
   });
 }

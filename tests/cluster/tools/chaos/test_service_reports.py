@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from cluster.cli.chaos.words import lines_of
 from cluster.tools.chaos.report.page import page
 from cluster.tools.chaos.report.service_lanes import periods
+from fusion.availability.services.outages import Step
 from tests.support.chaos_evidence import passed, with_services
 
 WHEN = (
@@ -17,6 +20,11 @@ def test_the_periods_name_the_group_that_was_missing() -> None:
     shop, login, _ = with_services().run.services
     assert periods(shop) == WHEN
     assert periods(login) == ""
+
+
+def test_a_short_period_has_its_duration_and_a_single_vm_only_its_name() -> None:
+    brief = replace(with_services().run.services[1], outages=(Step(110.0, 110.3, 0.0, "any db"),))
+    assert periods(brief) == "at 1m50s for 300ms (db)"
 
 
 def test_a_page_shows_services_and_names_stay_text() -> None:

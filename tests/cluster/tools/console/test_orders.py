@@ -111,6 +111,16 @@ def test_a_host_is_emptied_and_used_again(operator: Operator) -> None:
     assert operator.host("cna-05")["state"] == "normal"
 
 
+def test_a_clone_is_made_once_and_resized(operator: Operator) -> None:
+    for _ in range(2):
+        operator.ask("vm.clone", vm="web-06", name="copy", linked=True, request="clone")
+    operator.wait(10)
+    assert not operator.ask("vm.resize", vm="copy", vcpus=3, memory="1GiB")["detail"]
+    assert operator.vm("copy")["size"] == {"vcpus": 3, "memory": 2**30}
+    assert operator.ask("vm.resize", vm="web-06", vcpus=1, at_restart=True)["detail"]
+    assert operator.vm("web-06")["size_at_restart"] == {"vcpus": 1}
+
+
 def test_snapshots_have_any_name(operator: Operator) -> None:
     name = "<b>\"before\" & 'after'</b> " + "x" * 20
     operator.ask("snapshot.create", vm="web-03", name=name, memory=True)

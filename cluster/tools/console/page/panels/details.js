@@ -22,9 +22,9 @@ export const Facts = (...facts) =>
 /** A line of a value, with a quiet one below. @param {Child} first @param {Child[]} more */
 export const Line = (first, ...more) => h("div", first, more.some(Boolean) && h("small", more.filter(Boolean).join(" · ")));
 
-/** On phones, the panel is out of sight. Scrolls to a section when it gets another subject. @param {string} subject */
+/** Scrolls to a section when it gets another subject. On phones, the whole panel is out of sight. @param {string} subject */
 export const reveal = (subject) => (/** @type {HTMLElement} */ section) => {
-  if (section.dataset.subject !== subject && matchMedia("(max-width: 760px)").matches) section.scrollIntoView();
+  if (section.dataset.subject !== subject) section.scrollIntoView({ block: matchMedia("(max-width: 760px)").matches ? "start" : "nearest" });
   section.dataset.subject = subject;
 };
 

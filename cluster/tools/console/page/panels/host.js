@@ -4,7 +4,7 @@ import { clock, number, percent, plural, seconds } from "../format.js";
 import { HostActions } from "../host_actions.js";
 import { movesUntil, stateAt } from "../migrations.js";
 import { gapOf, takeovers } from "../outages.js";
-import { byHost, GONE, HOST_STATES, MOVES, NO_QUORUM, PROTECTED, reports, RUNS, STATES } from "../run.js";
+import { byHost, GONE, HOST_STATES, MOVES, NO_QUORUM, PROTECTED, reports, RUNS, STATES, UNREACHABLE } from "../run.js";
 import { h } from "../ui.js";
 import { VmActions } from "../vm_actions.js";
 import { HostDetails, reveal, VmDetails } from "./details.js";
@@ -13,7 +13,7 @@ import { VmProgram } from "./programs.js";
 const SHOWN = 8;
 
 /** @param {number} look */
-const works = (look) => look === RUNS || look === PROTECTED || look === MOVES;
+const works = (look) => look === RUNS || look === PROTECTED || look === MOVES || look === UNREACHABLE;
 
 /** @param {Page} page */
 export function Host(page) {
@@ -45,7 +45,7 @@ export function Vm(page) {
   if (row < 0) return null;
   const look = frame.vmState[row], host = run.about.hosts[frame.vmHost[row]], ways = waysOf(page, state.vm ?? "");
   return h("section", { key: "vm", paint: reveal(state.vm ?? "") },
-    h("h2", state.vm, h("small", [host ? `on ${host}` : "on no host", look === undefined ? "not created yet" : STATES[look], works(look) && `CPU ${percent(frame.vmLoad[row] / 255)}`]
+    h("h2", state.vm, h("small", [host ? `on ${host}` : "on no host", look === undefined ? "not created yet" : look === UNREACHABLE ? `${frame.gap ? "" : "runs, but "}gives no answer` : STATES[look], works(look) && `CPU ${percent(frame.vmLoad[row] / 255)}`]
       .filter(Boolean).join(" · "))),
     VmActions(page, state.vm ?? ""),
     VmProgram(page, state.vm ?? ""),
@@ -75,7 +75,7 @@ function waysOf({ run, time }, vm) {
     const gap = gapOf(run, row), back = row.running != null && row.running <= time, to = row.placed != null && row.placed <= time ? row.to : "…",
       took = gap?.ended != null ? gap.ended - gap.began : row.running - (row.last_seen ?? row.detected);
     found.push({ at: row.last_seen ?? row.detected, from: row.from, to, level: "error",
-      why: back ? `after a failure; ${gap ? "no answer" : "down"} for ${seconds(took)}` : row.ended != null && row.ended <= time ? row.outcome : "lost its host" + (to === "…" ? "" : ", boots there") });
+      why: back ? `after a failure; ${gap ? "no answer" : "off"} for ${seconds(took)}` : row.ended != null && row.ended <= time ? row.outcome : "lost its host" + (to === "…" ? "" : ", boots there") });
   }
   for (const { at, vm: who, from, to } of takeovers(run.about))
     if (who === vm && at <= time) found.push({ at, from, to, level: "warn", why: "failed over to its standby" });

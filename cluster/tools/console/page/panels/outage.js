@@ -29,6 +29,13 @@ export function Trouble(page) {
         h("span.push", clock(each.at, run.about.starts)), h("small", lossOf(each, time))))))];
 }
 
+/** An outage in one line, above details that push its description out of sight. @param {Page} page */
+export function Headline({ run, time, go }) {
+  const { level, summary } = healthAt(run, time);
+  return level === "outage" && h("section.headline", { key: "headline" }, h("b.bad", summary),
+    h("button.link.push", { onclick: () => go({ host: null, vm: null, party: null }) }, "Show"));
+}
+
 /** @param {Page} page @param {Outage} outage */
 function Failure({ run, time, go }, outage) {
   const { at, rows, key } = outage, counts = new Map(PHASES.map(([phase]) => [phase, 0]));

@@ -2,7 +2,7 @@
 /** @import { Playback } from "../playback.js" */
 /** @import { Run } from "../run.js" */
 import { clock, plural } from "../format.js";
-import { BOOTS, FROZEN, GONE, LOST, MOVES, STATES, WAITS } from "../run.js";
+import { BOOTS, FROZEN, GONE, LOST, MOVES, STATES, UNREACHABLE, WAITS } from "../run.js";
 import { drawStrip, timeAt } from "../strip.js";
 import { h } from "../ui.js";
 import { strips } from "../views/runs.js";
@@ -43,7 +43,7 @@ export function Time({ run, other, frame, time, state, go }, playback) {
       state.at != null
         && h("button.button", { onclick: () => playback.stop(null) }, run.live ? "Now" : "End"),
       h("div.key", map ? h("span", h("i.ramp"), "load of a VM") : "VMs that do not run:",
-        STATES.filter((_, look) => (map ? look > 0 && look !== GONE && (look <= MOVES || frame.count[look]) : OUT.includes(look))).map(sign))),
+        STATES.filter((_, look) => (map ? look > 0 && look !== GONE && (look <= MOVES || (look === UNREACHABLE ? frame.unreachable : frame.count[look])) : OUT.includes(look))).map(sign))),
     h("div.strip",
       h("canvas", { role: "slider", tabindex: 0, "aria-label": "Time", "aria-valuemin": Math.floor(run.first),
         "aria-valuemax": Math.ceil(run.last), "aria-valuenow": Math.round(time),

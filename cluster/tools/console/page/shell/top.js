@@ -1,7 +1,8 @@
 /** @import { Page } from "../types.js" */
 import { number, plural } from "../format.js";
+import { healthAt } from "../health.js";
 import { answers, servicesAt } from "../panels/services.js";
-import { ABSENT, ELSEWHERE, isDown, struck, working } from "../run.js";
+import { ABANDONED, ABSENT, BOOTS, ELSEWHERE, FROZEN, HIBERNATED, isDown, isInUse, LOST, OFF, PAUSED, STORAGE_LESS, struck, troubleOf, WAITS, working } from "../run.js";
 import { isLight, switchTheme } from "../theme.js";
 import { h } from "../ui.js";
 import { Find } from "./find.js";
@@ -9,13 +10,9 @@ import { Pace } from "./pace.js";
 
 /** @param {Page} page */
 export function Top(page) {
-  const { run, frame, go } = page, { about } = run, all = frame.hostState.filter((look) => look !== ABSENT).length;
-  const hosts = frame.hostState.reduce((n, look) => n + Number(isDown(look)), 0), running = working(frame.count), missing = struck(frame.count),
-    starting = run.about.launch_end == null || page.time < run.about.launch_end, services = servicesAt(run, page.time), other = isLight() ? "dark" : "light";
-  const away = frame.count[ELSEWHERE] > 0 ? `${number(frame.count[ELSEWHERE])} at ${about.other_site || "the other site"}` : "";
+  const { run, go } = page, { about } = run, other = isLight() ? "dark" : "light";
   return h("header", h("h1", { title: about.datacenter }, about.datacenter), When(page), Pace(page),
-    h("div.figures", Figure("Hosts", all - hosts, all, hosts), Figure("VMs", running, running + missing, starting ? 0 : missing, away),
-      services.length > 0 && Figure("Services", services.filter(answers).length, services.length, services.filter(({ state }) => state.endsWith("down")).length)),
+    h("div.figures", Hosts(page), Vms(page), Services(page)),
     Find(page),
     run.live && h("button.theme", { "aria-label": "User and login", title: "User and login",
       onclick: () => location.assign(`login.html${location.hash}`) },
@@ -29,8 +26,39 @@ export function Top(page) {
       h("path", { d: "M12 4a8 8 0 1 0 0 16a8 8 0 1 0 0-16z" }), h("path", { d: "M12 4a8 8 0 0 1 0 16z" }))));
 }
 
-/** Only what is missing is red. @param {string} name @param {number} up @param {number} all @param {number} down */
-const Figure = (name, up, all, down, more = "") => h("span.figure", name, h("b", `${number(up)}/${number(all)}`), down > 0 && h("em", `${number(down)} down`), more && h("small", more));
+/** Only trouble is red. @param {string} name @param {number | null} up `null` if unknown @param {number} all @param {string | false} [trouble] */
+const Figure = (name, up, all, trouble = false, more = "") =>
+  h("span.figure", name, h("b", `${up == null ? "?" : number(up)}/${number(all)}`), trouble && h("em", { title: trouble }, trouble), more && h("small", more));
+
+/** Without the VRM, hosts may have died since the last sample. The state of a site without power is known. @param {Page} page */
+const isUnknown = ({ run, frame, time }) => frame.gap && !healthAt(run, time).lost_site;
+
+/** @param {Page} page */
+function Hosts(page) {
+  const all = [...page.frame.hostState].filter((look) => look !== ABSENT), troubled = all.filter((look) => isDown(look) || look === STORAGE_LESS);
+  if (isUnknown(page)) return Figure("Hosts", null, all.length);
+  const resting = all.filter((look) => !isInUse(look) && !isDown(look)).length;
+  return Figure("Hosts", all.filter(isInUse).length, all.length, troubled.length > 0 && `${number(troubled.length)} ${troubleOf(troubled)}`,
+    resting ? `${number(resting)} not in use` : "");
+}
+
+/** @param {Page} page */
+function Vms(page) {
+  const { run: { about }, frame: { count, unreachable = 0 }, time } = page, resting = count[OFF] + count[PAUSED] + count[HIBERNATED],
+    all = working(count) + struck(count) + resting;
+  if (isUnknown(page)) return Figure("VMs", null, all, unreachable > 0 && `${number(unreachable)} unreachable`);
+  const launches = about.launch_end == null || time < about.launch_end,
+    troubles = Object.entries({ silent: count[LOST], frozen: count[FROZEN], waiting: count[WAITS], booting: count[BOOTS], off: count[ABANDONED], unreachable }).filter(([, n]) => n);
+  return Figure("VMs", working(count), all, !launches && troubles.length > 0 && `${number(struck(count) + unreachable)} ${troubles.length > 1 ? "affected" : troubles[0][0]}`,
+    count[ELSEWHERE] > 0 ? `${number(count[ELSEWHERE])} at ${about.other_site || "the other site"}` : resting ? `${number(resting)} not in use` : "");
+}
+
+/** @param {Page} page */
+function Services({ run, time }) {
+  const all = servicesAt(run, time), down = all.filter(({ state }) => state.endsWith("down")).length, unknown = all.filter(({ state }) => state === "unknown").length;
+  return all.length > 0 && Figure("Services", unknown === all.length ? null : all.filter(answers).length, all.length, down > 0 && `${number(down)} down`,
+    unknown ? `${number(unknown)} not measured` : "");
+}
 
 /** Whether the present or a past second is shown. @param {Page} page */
 function When({ run, frame, time, state, trouble, go }) {

@@ -3,7 +3,7 @@
  * @import { Page } from "../types.js"
  * @import { Failover, Gap, Outage } from "../outages.js"
  */
-import { clock, number, plural, short } from "../format.js";
+import { clock, groupInWords, number, plural, short } from "../format.js";
 import { nothing } from "../notes.js";
 import { againstObjective, downtimes, healthAt, totalsOf } from "../health.js";
 import { causeOf, exact, faultOf, gapOf, lasted, lossOf, outageAt, outages, phaseAt, phasesOf, takeovers } from "../outages.js";
@@ -60,7 +60,7 @@ export function main(page) {
         const { name, began, ended } = period, own = down.get(name) ?? [], said = againstObjective(run, name, totals(name, time), time);
         return h("div.row", { key: `${name} ${began}`, title: `${name}: ${said}` }, h("span", short(name, NAME)),
           lane(own.filter((step) => step.began >= began && step.began < (ended ?? Infinity)).map((step) => part(step.share ? "partly" : "down", step.began, step.ended))),
-          h("em", began > time ? "…" : exact(lasted(period, time))), h("em.way", own.find((step) => step.began === began)?.reason));
+          h("em", began > time ? "…" : exact(lasted(period, time))), h("em.way", groupInWords(own.find((step) => step.began === began)?.reason ?? "")));
       }),
       outage.services.length > SERVICES && !state.all && h("button.button", { onclick: () => go({ all: "yes" }) }, `Show all ${number(outage.services.length)} services`),
       gaps.length > 0 && Services(page, now, lane),
@@ -127,7 +127,7 @@ function Services({ run, time }, { gaps, first, span }, lane) {
       lane(heights.map((share, i) =>
         share > 0 && h("i.bar", { style: `left:${i / bars * 100}%;width:calc(${100 / bars}% - 1px);height:${Math.min(1, share) * 100}%` })
       )), h("em", `${number(clients)} of ${number(all)}`));
-  }), hit.length > SERVICES && h("p.quiet", `${hit.length - SERVICES} more services were less affected.`)];
+  }), hit.length > SERVICES && h("p.quiet", `${plural(hit.length - SERVICES, "more service was", "more services were")} less affected.`)];
 }
 
 /** The reason that all VMs share which are not started again. @param {Line[]} lines */
@@ -145,8 +145,14 @@ const ticks = (span) => {
   return Array.from({ length: Math.floor((span - 1) / step) + 1 }, (_, i) => i * step);
 };
 
+/** A failover whose present phase ends at `time`, so that a long wait counts before it is over. @param {Failover} row @param {number} time */
+function untilNow(row, time) {
+  const phase = phaseAt(row, time);
+  return phase === "waits" ? { ...row, started: time } : phase === "boots" ? { ...row, running: time } : row;
+}
+
 /** The phases of `fusion failover list`, in three steps. @type {[kind: string, name: string, phases: number[], why: string][]} */
-const STEPS = [["silent", "Silent", [0], "Heartbeats are missing, and storage confirms that the host is down."],
+const STEPS = [["silent", "Silent", [0], "Heartbeats are missing, and storage confirms that the host is dead."],
   ["waits", "Waits", [1, 2, 3], "Storage fences the old instances, so that they cannot write. Then each VM gets a new host."],
   ["boots", "Boots", [4, 5], "The VM starts, and its clients get answers."]];
 
@@ -155,7 +161,7 @@ export function side(page) {
   const now = read(page), { time, run, state, go } = page;
   if (!now) return null;
   const { lines, over, outage } = now, chosen = lines.find(({ row }) => row.vm === state.vm), of = chosen ? [chosen] : lines,
-    phases = of.map(({ row, gap }) => phasesOf(row, gap, time)), others = outages(run).filter(({ at }) => at <= time).reverse();
+    phases = of.map(({ row, gap }) => phasesOf(untilNow(row, time), gap, time)), others = outages(run).filter(({ at }) => at <= time).reverse();
   /** @param {number[]} which */
   const mean = (which) => {
     const ended = phases.filter((all) => which.some((i) => all[i] != null));

@@ -8,7 +8,7 @@ import { drawMap, hostAt, vmAt } from "../map.js";
 import { nothing } from "../notes.js";
 import { Events } from "../panels/events.js";
 import { Host, rowOf, Vm } from "../panels/host.js";
-import { Trouble } from "../panels/outage.js";
+import { Headline, Trouble } from "../panels/outage.js";
 import { Party } from "../panels/party.js";
 import { Programs } from "../panels/programs.js";
 import { Services } from "../panels/services.js";
@@ -71,5 +71,8 @@ function RackTable({ about }, frame) {
       h("tr", h("th", { scope: "row" }, names[i]), h("td", `${up} of ${hosts}`), h("td", `CPU ${percent(load / Math.max(1, up))}`))));
 }
 
-/** @param {Page} page */
-export const side = (page) => page.run.about.hosts.length > 0 && [Trouble(page), Services(page), Programs(page), page.state.party && Party(page), page.state.vm && Vm(page), page.host >= 0 && Host(page), Events(page)];
+/** The selection comes first, so that its details are in sight at once. @param {Page} page */
+export function side(page) {
+  const { run, state, host } = page, selected = [state.party && Party(page), state.vm && Vm(page), host >= 0 && Host(page)];
+  return run.about.hosts.length > 0 && [selected.some(Boolean) && Headline(page), selected, Trouble(page), Services(page), Programs(page), Events(page)];
+}

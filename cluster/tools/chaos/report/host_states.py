@@ -1,0 +1,66 @@
+"""States of hosts as far as they are known. A run has only those that the VRM reported last."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import groupby, pairwise
+
+from fusion.chaos.experiment.evidence import HEALTHY_STATES, Run, Span
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.hosts.states import HostState
+
+#: State of a host that a fault has stopped, or that the VRM has declared ``faulty``.
+DEAD = "dead"
+
+#: State of a host while the VRM does not answer.
+UNMEASURED = "not measured"
+
+OF_HOSTS = frozenset(HostState)
+STOPPING = frozenset(kind for kind in FaultKind if kind.spec.stops_vms)
+
+
+def unmeasured_periods(run: Run) -> list[tuple[float, float]]:
+    """Return the periods without states. A VRM whose management is down still has them."""
+    found = []
+    for is_missing, group in groupby(
+        pairwise(run.looks),
+        lambda pair: pair[0].values.get("vrm_up") == 0 and "hosts_normal" not in pair[0].values,
+    ):
+        if is_missing:
+            pairs = list(group)
+            found.append((pairs[0][0].at_s, pairs[-1][1].at_s))
+    return found
+
+
+def host_states(run: Run) -> list[Span]:
+    """Return the periods of all hosts. None is healthy while it is stopped, or not measured."""
+    unmeasured, found = unmeasured_periods(run), []
+    for span in run.states:
+        if span.state not in OF_HOSTS:
+            continue
+        known = [
+            Span(span.entity, DEAD, fault.began_s, fault.ended_s)
+            for fault in run.faults
+            if fault.kind in STOPPING
+            and span.entity in fault.targets
+            and fault.began_s >= span.from_s  # else the host has reported since
+        ]
+        parts = [replace(span, state=DEAD) if span.state == HostState.FAULTY else span]
+        for cover in (*known, *(Span(span.entity, UNMEASURED, *each) for each in unmeasured)):
+            parts = [piece for part in parts for piece in _covered(part, cover)]
+        found += parts
+    return found
+
+
+def _covered(span: Span, cover: Span) -> Iterator[Span]:
+    """Yield the pieces of a healthy ``span``, with ``cover`` where both overlap."""
+    from_s, to_s = max(span.from_s, cover.from_s), min(span.to_s, cover.to_s)
+    if span.state not in HEALTHY_STATES or from_s >= to_s:
+        yield span
+        return
+    if span.from_s < from_s:
+        yield replace(span, to_s=from_s)
+    yield replace(cover, from_s=from_s, to_s=to_s)
+    if to_s < span.to_s:
+        yield replace(span, from_s=to_s)
