@@ -240,7 +240,7 @@ ALARMS.register(
 ALARMS.register(
     "vm.held",
     ERROR,
-    "a host froze a VM whose lease ended, or whose swapped pages cannot be read back",
+    "a host froze a VM that lacks its lease, space on its datastore, or its swapped pages",
     source=AGENT,
     cleared_by=("vm.resumed", "vm.start", "vm.stop", "vm.hibernate", "vm.failover.running"),
 )

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from cluster.api.operations.hosts import host_row
 from cluster.api.operations.rows import Row
-from cluster.api.operations.vms import vm_row
+from cluster.api.operations.vms import vm_row, vm_state
 from cluster.cli.terminal.columns import GAP, Column, joined, layout
 from cluster.cli.terminal.text import wrapped
 from cluster.rpc.v1 import vrm_pb2 as vrm
@@ -44,6 +44,7 @@ COLOURS = {
     "no quorum": "bold red",
     "faulty": "bold red",
     "failed": "bold red",
+    "frozen": "bold red",
     "late": "bold red",
     "overtaken": "bold red",
     "stayed": "bold red",
@@ -163,13 +164,20 @@ def standby(cluster: vrm.Cluster) -> str:
     return f", {cluster.hosts_standby} on standby" if cluster.hosts_standby else ""
 
 
+def vm_phrase(vm: vrm.Vm) -> str:
+    """Return the state of a VM; one that is paused for lack of storage is frozen."""
+    return "frozen" if vm_state(vm) == "paused" and vm.held else vm_state(vm)
+
+
 def vm_columns(vms: Iterable[vrm.Vm]) -> list[Column]:
-    rows = [vm_row(vm) for vm in vms]
+    found = list(vms)
+    rows = [vm_row(vm) for vm in found]
+    states = ["copy" if row["copy"] else vm_phrase(vm) for row, vm in zip(rows, found, strict=True)]
     disks = [_disk(row) for row in rows]
     return [
         Column("ID", [row["id"] for row in rows], dispensable=2),
         Column("NAME", [row["name"] for row in rows]),
-        Column("STATE", ["copy" if row["copy"] else row["state"] for row in rows], coloured=True),
+        Column("STATE", states, coloured=True),
         Column("CLUSTER", [row["cluster"] for row in rows], dispensable=3),
         Column("HOST", [row["host"] or "-" for row in rows]),
         Column("VCPUS", [str(row["vcpus"]) for row in rows], right=True, dispensable=1),

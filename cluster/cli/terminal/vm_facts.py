@@ -6,7 +6,8 @@ from typing import Any
 
 from cluster.api.operations.rows import Row
 from cluster.api.operations.vm_details import used_bytes, workload_row
-from cluster.api.operations.vms import has_disk_load, vm_state
+from cluster.api.operations.vms import has_disk_load
+from cluster.cli.terminal.tables import vm_phrase
 from cluster.rpc.convert import numa_from_message, plan_from_message, vm_from_message
 from cluster.rpc.enumerations import GUEST_FAULT_RESPONSE_OF, VNIC_KIND_OF
 from cluster.rpc.v1 import common_pb2 as common
@@ -49,7 +50,7 @@ def vm_facts(vm: vrm.Vm) -> dict[str, str]:
     bound = {"Pinned to": spec.pinned_to, "GPU": spec.gpu and f"{spec.gpu}{share}"}
     return {
         "VM": f"{spec.name} ({vm.id})",
-        "State": vm_state(vm),
+        "State": vm_phrase(vm),
         "Cluster": spec.cluster,
         "Host": vm.host or "none",
         "Group": vm.group or "none",

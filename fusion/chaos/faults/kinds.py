@@ -147,7 +147,7 @@ class FaultKind(StrEnum):
     HOST_HANG = (
         "host_hang",
         FaultSpec(
-            effect="a host freezes, and continues with everything that was queued when the fault "
+            effect="a host hangs, and continues with everything that was queued when the fault "
             "ends",
             details="Hosts that share a process hang together.",
             stops_target=True,
@@ -290,7 +290,7 @@ class FaultKind(StrEnum):
     VRM_HANG = (
         "vrm_hang",
         FaultSpec(
-            effect="the VRM freezes until the fault ends",
+            effect="the VRM hangs until the fault ends",
             details=_OF_MANAGEMENT,
             targets=(PartyRole.VRM,),
             stops_target=True,
@@ -321,7 +321,7 @@ class FaultKind(StrEnum):
     ARRAY_HANG = (
         "array_hang",
         FaultSpec(
-            effect="a storage array freezes, and continues with everything that was queued when "
+            effect="a storage array hangs, and continues with everything that was queued when "
             "the fault ends",
             targets=(PartyRole.ARRAY,),
             stops_target=True,
@@ -339,7 +339,7 @@ class FaultKind(StrEnum):
     GATEWAY_HANG = (
         "gateway_hang",
         FaultSpec(
-            effect="the gateway freezes with all clients until the fault ends",
+            effect="the gateway hangs with all clients until the fault ends",
             targets=(PartyRole.GATEWAY,),
             stops_target=True,
             in_plans=False,
@@ -480,7 +480,7 @@ class FaultKind(StrEnum):
     VRM_NODE_HANG = (
         "vrm_node_hang",
         FaultSpec(
-            effect="the active or the standby node of the VRM freezes until the fault ends",
+            effect="the active or the standby node of the VRM hangs until the fault ends",
             targets=(PartyRole.VRM_NODE,),
             stops_target=True,
         ),
@@ -527,7 +527,7 @@ class FaultKind(StrEnum):
     ARRAY_NODE_HANG = (
         "array_node_hang",
         FaultSpec(
-            effect="the active or the standby node of an array freezes until the fault ends",
+            effect="the active or the standby node of an array hangs until the fault ends",
             targets=(PartyRole.ARRAY_NODE,),
             stops_target=True,
         ),

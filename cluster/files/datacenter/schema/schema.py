@@ -126,7 +126,7 @@ class Cluster(Entry):
     while another host is normal, even if that has no room. Default: the host stops all its VMs at
     once."""
     storage_fault: Literal["wait", "restart"] = "wait"
-    """VMs whose host has lost their storage pause when their lease ends. Then they `wait` for the
+    """VMs whose host has lost their storage freeze when their lease ends. Then they `wait` for the
     storage, or `restart` on another host."""
     storage_fault_delay: DurationOrZero = 0.0
     """With `storage_fault: restart`: time without the storage before VMs restart."""

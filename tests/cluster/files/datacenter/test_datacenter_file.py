@@ -543,8 +543,8 @@ def test_huge_values_from_aliases_are_shown_briefly(write: Write) -> None:
         ),
         ("nics: [{link: 1Gbit/s}]", "nics[0].name: missing; write for example name: eth0"),
         ("rack: 5", "rack: 5 is not text; put it in quotes"),
-        ("rack: a/b", "rack: 'a/b' is not a name; use letters, digits, - _ . and start with"),
-        ("name: ..", "name: '..' is not a name; use letters, digits, - _ . and start with"),
+        ("rack: a/b", "rack: 'a/b' is not a name; write for example a-b (up to 63"),
+        ("name: ..", "name: '..' is not a name; write for example name-1 (up to 63"),
         (f"name: {'x' * 64}", "name: a name of 64 characters is too long; at most 63"),
         ("name: 'h-{:5d}'", "name: 'h-    1' is not a name"),
         ("name: 'h-{}-{}'", "name: 'h-{}-{}' is not a pattern of names; write one {} or {:02d}"),
@@ -673,7 +673,7 @@ def test_invalid_values_of_vms(write: Write, vm: str, mistake: str) -> None:
         ("clusters: [{name: a, ha: maybe}]", "clusters[0].ha: 'maybe' is neither true nor false"),
         (
             "flavours: {'a b': {vcpus: 1, mhz: 1, memory: 1}}",
-            "flavours.a b: 'a b' is not a name; use letters, digits",
+            "flavours.a b: 'a b' is not a name; write for example a-b",
         ),
         (
             "flavours: {a: {vcpus: 1, mhz: 1, memry: 1}}",

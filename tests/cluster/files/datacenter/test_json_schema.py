@@ -175,7 +175,7 @@ hypotheses: [{that: vms_running_share >= 95%, when: edge}]
         ("slow_host", "host_slow"),
         ("percent: 50", "percent: 50, latency: 1s"),
         (", percent: 50", ""),
-        ("lasts: 20s, ", ""),
+        ("lasts: 20s, ", "lasts: soon, "),
         ("role: host", "role: server"),
         ("vms_running_share", "uptime"),
         (" >= 95%", ""),

@@ -232,8 +232,8 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
             {"faults": [a_fault(targets={"role": "host", "count": 9})]},
             "faults[0].targets.count: 9 are wanted, but only 8 match; write at most 8",
         ),
-        ({"faults": [a_fault(lasts="55s")]}, "faults[0].lasts: ends at 1m, but faults must end"),
-        ({"faults": [a_fault(lasts="0s")]}, "faults[0].lasts: missing; write how long"),
+        ({"faults": [a_fault(lasts="55s")]}, "faults[0].lasts: it would be healed at 1m, when"),
+        ({"faults": [a_fault(lasts="0s")]}, "faults[0].lasts: must be above 0"),
         ({"faults": [a_fault(latency="1s")]}, "faults[0].latency: unknown key; possible for host"),
         ({"faults": [a_fault(peers="vrm")]}, "faults[0].peers: host_crash is not a fault of links"),
         ({"faults": [a_fault(kind="slow_link")]}, "faults[0]: slow_link impairs nothing; write"),
@@ -582,8 +582,9 @@ def test_entries_with_mistakes_hide_no_others(tmp_path: Path) -> None:
         *("expectations[0]", "faults[0].kind", "faults[1].targets", "faults[2].at"),
         *("orders[0]", "orders[1].migrate"),
     ]
-    assert "expectations[0]: downtime is not a known figure; did you mean longest_gap_s?" in str(
-        refused.value
+    assert (
+        "expectations[0]: downtime is not a known figure; write service_lost_s for a service"
+        in str(refused.value)
     )
 
 
