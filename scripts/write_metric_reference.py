@@ -12,7 +12,8 @@ from prometheus_client.core import Metric
 from cluster import Datacenter
 from cluster.simulated.runs.targets import SiteTargets
 from cluster.telemetry.metrics.programs import ProgramMetrics
-from cluster.telemetry.metrics.vrm_entities import MovingVm, moving_vms
+from cluster.telemetry.metrics.vrm import VrmMetrics, VrmView
+from cluster.telemetry.metrics.vrm_entities import EndedMigration, MovingVm, moving_vms
 
 PAGE = Path(__file__).parent.parent / "docs" / "reference/metrics.md"
 
@@ -155,7 +156,10 @@ NOTES = {
     "both, it can be `agent`",
     "fusion_datastore_guest_wanted_iops": "`kind` is `read` or `write`",
     "fusion_array_guest_wait_seconds": "The queue model gives this time",
-    "fusion_port_refused_requests_total": "`reason` is `security-rule`, `port-down` and so on",
+    "fusion_vrm_vm_restarted_seconds": "It was lost on `source`, and restarted on `host`",
+    "fusion_port_refused_requests_total": "`reason` is `security-rule`, `port-down` or "
+    "`other-vlan`. Series of further reasons and network cards appear when needed, with 0 in "
+    "their first scrape",
     "fusion_uplink_up": "It is also 0 while its physical switch is down",
     "fusion_host_dom0_demand_cores": "That is switching, I/O and compression",
     "fusion_node_state": "`state` is `paired`, `alone` or `arming` on the active node, and "
@@ -222,8 +226,10 @@ def _simulated() -> Iterator[Metric]:
 
 
 def _from_examples() -> Iterator[Metric]:
-    """Yield metrics that exist only during a migration, or only with real programs."""
+    """Yield metrics that exist only with a migration, or only with real programs."""
     yield from moving_vms("", [MovingVm("", "", "", "", 1, 0, 0.0, 0.0, 0.0)])
+    ended = VrmView(migrations_ended_s={EndedMigration("", "", "", "", ""): 0.0})
+    yield from (it for it in VrmMetrics("", lambda: ended).collect() if "_ended_" in it.name)
     anything = defaultdict[str, int](lambda: 1)
     yield from ProgramMetrics("", lambda: ([anything], [anything])).collect()
 

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import product
 from pathlib import Path
 
 import pytest
 
 from cluster.files.datacenter import load
+from fusion.availability.services.error_budget import error_budget, format_budget
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.spec import Datacenter
 from tests.browser import recorded
@@ -88,3 +90,22 @@ def test_the_leader_and_unmeasured_time_are_shown(page: Page, tmp_path: Path) ->
         page.shows("not measured", "aside")
         page.lacks("leader", "aside")
         page.leave()
+
+
+def test_error_budgets_are_those_of_the_other_views(page: Page, tmp_path: Path) -> None:
+    cases = [*product((0.9, 0.99999), (0.2, 21.0, 9e4), (0, 3), (1e5, 2_592_000, 4e6))]
+    script = """
+        const [cases, done] = arguments;
+        import("./health.js").then((health) => done(cases.map(([objective, lost, unmeasured, at]) =>
+          health.againstObjective({ about: { service_specs: [{ name: "a", objective }] } },
+            "a", { from: 0, lost, unmeasured }, at))), (error) => done([`${error}`]));
+    """
+    with launched(with_services(tmp_path, 2), for_s=5) as live:
+        page.open(live.url)
+        texts = page.driver.execute_async_script(script, cases)
+        page.leave()
+    for (objective, lost_s, unmeasured_s, at_s), text in zip(cases, texts, strict=True):
+        budget = error_budget(objective, lost_s, at_s)
+        used, period_s = budget["error_budget_used"], budget["error_budget_period_s"]
+        expected = format_budget(used, period_s, at_least=unmeasured_s > 0)
+        assert f"({expected})" in text.replace("\xa0", " ")

@@ -105,6 +105,7 @@ Values = dict[str, str]
 CALM = {"Alerts", "Alarms of the VRM", "Moves of volumes"}
 
 #: Panels that must stay empty here: the datacenter has no pool, no quorum and no VRM in a VM.
+#: ``tests/cluster/tools/observe/test_panels.py`` fills them.
 ABSENT = {
     "availability": {"Management and quorum"},
     "storage": {"Condition", "Missing hosts", "Rebuild"},
@@ -309,7 +310,7 @@ def test_faults_are_marked(story: Story, dashboard: Dashboard) -> None:
         for values in choices(story.prometheus, dashboard, story.began_s)
         if story.prometheus.numbers(filled(each.expression, values), **over)
     }
-    befell = {"Experiment", "Fault", "Host down", "VM restarted", "Migration"}
+    befell = {"Experiment", "Fault", "Host unreachable", "VM restarted", "Migration"}
     # Time is slow if the machine is busy.
     assert marked - {"Time"} == {each.name for each in dashboard.annotations} & befell
 

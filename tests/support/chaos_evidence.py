@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
+from fusion.availability.services.error_budget import error_budget
 from fusion.availability.services.outages import Step
 from fusion.chaos.experiment.evidence import (
     BlastRadius,
@@ -336,6 +337,13 @@ def violated() -> Evidence:
     return replace(evidence, run=replace(evidence.run, violations=(broken,)))
 
 
+def service_result(name, lost_s, *others, period_s=100.0, objective=0.999, **keys) -> ServiceResult:
+    budget = error_budget(objective, lost_s, period_s)
+    return ServiceResult(
+        name, lost_s, *others, period_s=period_s, objective=objective, **budget, **keys
+    )
+
+
 def with_services() -> Evidence:
     """Return one with services: one was down and degraded, one answered, one is unknown."""
     evidence = passed()
@@ -343,9 +351,9 @@ def with_services() -> Evidence:
     outages = (Step(23.0, 26.0, 0.75, reason), Step(26.0, 41.0, 0.0, reason))
     degraded = (Step(60.0, 70.0, 1.0, "any cache-*"),)
     services = (
-        ServiceResult("shop", 15.75, 18.0, 10.0, outages, degraded),
-        ServiceResult("login", 0.0, 0.0, 0.0),
-        ServiceResult("search", 0.0, 0.0, 0.0, unknown="for a time, probe sent no requests"),
+        service_result("shop", 15.75, 18.0, 10.0, outages, degraded),
+        service_result("login", 0.0, 0.0, 0.0),
+        service_result("search", 0.0, 0.0, 0.0, unknown="for a time, probe sent no requests"),
     )
     outcomes = {**evidence.run.outcomes, "service_lost_s@shop": 15.75}
     return replace(evidence, run=replace(evidence.run, services=services, outcomes=outcomes))

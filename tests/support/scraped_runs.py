@@ -15,6 +15,7 @@ from cluster.telemetry.metrics.discovery import SCRAPE_S
 from cluster.telemetry.observe.alert_rules import alert_rules, condition_ages
 from cluster.telemetry.observe.recordings import recordings
 from cluster.telemetry.observe.timing import Timing
+from tests.support.scrape_check import ScrapeCheck
 from tests.support.simulations import world_of
 
 _NAME = re.compile(r"[\w:]+(?=\{)")
@@ -36,6 +37,7 @@ class ScrapedRun:
         self._rules = [*(it.document() for it in recorded), *alerts]
         self._needed = set(_NAME.findall(str(self._rules)))
         self._series: dict[str, dict[int, float]] = defaultdict(dict)
+        self._check = ScrapeCheck()
         self.outages: list[list[str]] = []
         self.each_second: list[list[str]] = []
 
@@ -81,10 +83,11 @@ class ScrapedRun:
             own = {"job": f"fusion-{self._dc.name}", "role": target.role}
             own |= {"process": target.process, "instance": target.node or target.process}
             yield "up", own, target.collectors is not None
-            for family in (it for each in target.collectors or () for it in each.collect()):
-                for sample in family.samples:
+            for collector in target.collectors or ():
+                for sample in self._check.scrape(collector):
                     if sample.name in self._needed:
                         yield sample.name, {**sample.labels, **own}, sample.value
+        assert self._check.late == []
 
     def _present_outages(self) -> list[str]:
         if not any(it.role == "vrm" and it.collectors for it in self._targets.present()):

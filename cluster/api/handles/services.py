@@ -70,6 +70,12 @@ class ServiceFields(Fields):
     leader: str | None
     #: The leaders of all its groups; none while its state is unknown.
     leaders: Records[ServiceLeader]
+    #: Lost time that its objective allows in ``error_budget_period_s``.
+    error_budget_s: float
+    #: 30 days, or the time since the launch if that is longer.
+    error_budget_period_s: float
+    #: ``lost_s`` as a share of ``error_budget_s``; it can exceed 1.
+    error_budget_used: float
 
 
 class ServiceSummary(ServiceFields, Record):

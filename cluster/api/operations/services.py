@@ -6,6 +6,7 @@ from cluster.api.connection import Connection
 from cluster.api.operations.rows import Row
 from cluster.rpc.v1 import services_pb2 as pb
 from cluster.rpc.v1.services_pb2_grpc import ServicesStub
+from fusion.availability.services.error_budget import error_budget
 from fusion.base.names import suggestion
 from fusion.errors import NotFound, Refused
 
@@ -13,7 +14,7 @@ from fusion.errors import NotFound, Refused
 async def list_services(connection: Connection) -> list[Row]:
     stub = ServicesStub(connection.channel)
     answer = await connection.call(stub.ListServices, pb.ListServicesRequest())
-    return [service_row(each) for each in answer.services]
+    return [service_row(each, answer.now_s) for each in answer.services]
 
 
 async def find_leader(connection: Connection, service: str) -> Row:
@@ -30,7 +31,7 @@ async def find_leader(connection: Connection, service: str) -> Row:
     return leaders[0]
 
 
-def service_row(service: pb.Service) -> Row:
+def service_row(service: pb.Service, now_s: float) -> Row:
     leaders = [{"group": it.group, "vm": it.vm, "host": it.host or None} for it in service.leaders]
     return {
         "name": service.name,
@@ -44,6 +45,7 @@ def service_row(service: pb.Service) -> Row:
         "unmeasured_s": service.unmeasured_s,
         "leader": leaders[0]["vm"] if len(leaders) == 1 else None,
         "leaders": leaders,
+        **error_budget(service.objective, service.lost_s, now_s),
     }
 
 

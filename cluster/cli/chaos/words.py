@@ -37,6 +37,7 @@ from fusion.chaos.experiment.formatting import (
 )
 from fusion.chaos.experiment.program_evidence import ProgramEvidence
 from fusion.chaos.experiment.selection import Parties
+from fusion.chaos.experiment.service_figures import budget_use
 from fusion.chaos.experiment.spec import Hypothesis
 from fusion.chaos.experiment.verdict import explain_waits
 from fusion.chaos.faults.kinds import PartyRole
@@ -128,7 +129,8 @@ def _finding(finding: Finding, widest: int) -> Iterator[str]:
 
 def _downtime(service: ServiceResult) -> str:
     least = "at least " if service.unknown else ""
-    return f"down for {least}{format_seconds(service.lost_s)}, " if service.outages else ""
+    lost = f"{least}{format_seconds(service.lost_s)} ({budget_use(service)})"
+    return f"down for {lost}, " if service.outages else ""
 
 
 def _fault(fault: ObservedFault) -> str:

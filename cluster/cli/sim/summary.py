@@ -9,6 +9,7 @@ from cluster.simulated.runs.availability import Availability
 from cluster.simulated.runs.meter import ClusterMeasures
 from cluster.simulated.runs.outcome import RunOutcome
 from cluster.simulated.runs.service_measures import ServiceMeasures
+from fusion.availability.services.error_budget import format_budget
 from fusion.base.names import format_names
 from fusion.base.shared_reasons import sentences
 from fusion.base.skipped_time import SkippedTime
@@ -128,7 +129,9 @@ def _services(measures: Sequence[ServiceMeasures]) -> str:
 
 
 def _trouble(service: ServiceMeasures) -> str:
-    parts = [f"down for {_time(service.lost_s)}"] if service.lost_s else []
+    used, period_s = service.error_budget_used, service.error_budget_period_s
+    share = format_budget(used, period_s, at_least=service.unmeasured_s > 0)
+    parts = [f"down for {_time(service.lost_s)} ({share})"] if service.lost_s else []
     if service.unmeasured_s:
         parts.append(f"not measured for {_time(service.unmeasured_s)}")
     return " and ".join(parts) or ("not up yet" if service.state == "unknown" else "")

@@ -7,6 +7,7 @@ from collections.abc import Iterable, Sequence
 from cluster.api.operations.services import state_of
 from cluster.cli.terminal.columns import Column
 from cluster.rpc.v1 import services_pb2 as pb
+from fusion.availability.services.error_budget import error_budget, format_budget
 from fusion.availability.services.spec import format_group
 from fusion.base.names import format_names
 from fusion.units import format_duration
@@ -40,18 +41,22 @@ def leaders_of(services: Iterable[pb.Service]) -> str:
     return format_names(leaders, LISTED)
 
 
-def totals_of(services: Sequence[pb.Service]) -> dict[str, str]:
+def totals_of(services: Sequence[pb.Service], now_s: float) -> dict[str, str]:
     """Return the services with lost and with unmeasured time, the worst first, by a label."""
-    totals_s = {
-        "lost time": {each.name: each.lost_s for each in services if each.lost_s},
-        "not measured": {each.name: each.unmeasured_s for each in services if each.unmeasured_s},
+    lost = sorted((it for it in services if it.lost_s), key=lambda it: -it.lost_s)
+    unmeasured = sorted((it for it in services if it.unmeasured_s), key=lambda it: -it.unmeasured_s)
+    totals = {
+        "lost time": [_lost(each, now_s) for each in lost],
+        "not measured": [f"{it.name} {format_duration(it.unmeasured_s)}" for it in unmeasured],
     }
-    return {label: _worst_first(own) for label, own in totals_s.items() if own}
+    return {label: format_names(own, LISTED) for label, own in totals.items() if own}
 
 
-def _worst_first(totals_s: dict[str, float]) -> str:
-    names = sorted(totals_s, key=lambda name: -totals_s[name])
-    return format_names([f"{name} {format_duration(totals_s[name])}" for name in names], LISTED)
+def _lost(service: pb.Service, now_s: float) -> str:
+    budget = error_budget(service.objective, service.lost_s, now_s)
+    used, period_s = budget["error_budget_used"], budget["error_budget_period_s"]
+    share = format_budget(used, period_s, at_least=service.unmeasured_s > 0)
+    return f"{service.name} {format_duration(service.lost_s)} ({share})"
 
 
 def _silent(service: pb.Service) -> str:

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from cluster.roles.vrm.services.watch import PATIENCE, ServiceWatch
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.availability.services.error_budget import error_budget
 from fusion.availability.services.states import ServiceState
 
 
@@ -18,7 +19,11 @@ class ServiceMeasures:
     name: str
     state: str
     lost_s: float
-    unmeasured_s: float = 0.0
+    unmeasured_s: float
+    #: As in ``ErrorBudget``.
+    error_budget_s: float
+    error_budget_period_s: float
+    error_budget_used: float
 
 
 def service_measures(world: SimulatedWorld) -> tuple[ServiceMeasures, ...]:
@@ -41,7 +46,14 @@ def service_measures(world: SimulatedWorld) -> tuple[ServiceMeasures, ...]:
         }
     else:
         states = {each.name: ServiceState().at(now_s) for each in world.datacenter.services}
-    found = ((each.name, states[each.name]) for each in world.datacenter.services)
+    found = ((each, states[each.name]) for each in world.datacenter.services)
     return tuple(
-        ServiceMeasures(name, str(it.state), it.lost_s, it.unmeasured_s) for name, it in found
+        ServiceMeasures(
+            spec.name,
+            str(it.state),
+            it.lost_s,
+            it.unmeasured_s,
+            **error_budget(spec.objective, it.lost_s, now_s),
+        )
+        for spec, it in found
     )

@@ -7,7 +7,7 @@ from bisect import bisect_left
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from enum import StrEnum
-from itertools import accumulate
+from itertools import accumulate, product
 
 from prometheus_client.core import (
     CounterMetricFamily,
@@ -30,6 +30,16 @@ DOWNTIME_BOUNDS_S = (0.05, 0.1, 0.15, 0.2, 0.3, 0.4, 0.5, 1.0, 2.5, 5.0, 10.0, 2
 NOTICES = (
     *("vm.held", "vm.resumed", "vm.discarded", "vm.guest-fault"),
     *("host.isolated", "host.rejoined", "host.clock", "host.error"),
+    *("host.memory", "host.swapping", "host.uplink"),
+    *("guest-cluster.active", "guest-cluster.takeover", "guest-cluster.refused"),
+)
+
+#: Kinds of requests of the VRM, which are counted from the start for the same reason.
+ORDERS = (
+    *("start", "stop", "reboot", "pause", "resume", "discard", "set-cpu"),
+    *("hibernate", "wake", "cancel-image-order", "migrate", "cancel-migration"),
+    *("protect", "switch-pair", "end-pair"),
+    *("set-volumes", "move-volume", "restore-volumes", "reservation"),
 )
 
 
@@ -99,6 +109,11 @@ class AgentCounters:
         self.migrations = MigrationCounters()
         self.snapshots = SnapshotCounters()
 
+    def add_array(self, array: str) -> None:
+        """Count the renewals on ``array`` from 0, so that the first failure is an increase."""
+        for outcome in (CallOutcome.DONE, CallOutcome.FAILED):
+            self.renewals.setdefault((array, outcome), 0)
+
 
 class AgentMetrics(Collector):
     """Renders the counters of the process ``agent``; safe in any thread."""
@@ -112,11 +127,12 @@ class AgentMetrics(Collector):
         yield self._calls(
             "registrations", "Registrations of hosts at the VRM", self._counters.registrations
         )
+        orders = product(ORDERS, (CallOutcome.DONE, CallOutcome.REFUSED))
         yield self._by(
             "orders",
             "Requests of the VRM that were executed, by kind",
             "kind",
-            self._counters.orders,
+            {**dict.fromkeys(orders, 0), **self._counters.orders},
         )
         yield self._by("renewals", "Renewals of leases, by array", "array", self._counters.renewals)
         yield self._answers()
@@ -133,7 +149,11 @@ class AgentMetrics(Collector):
         return family
 
     def _by(
-        self, name: str, documentation: str, label: str, counts: Counter[tuple[str, CallOutcome]]
+        self,
+        name: str,
+        documentation: str,
+        label: str,
+        counts: Mapping[tuple[str, CallOutcome], int],
     ) -> Metric:
         family = CounterMetricFamily(f"fusion_agent_{name}", documentation)
         for (value, outcome), count in dict(counts).items():

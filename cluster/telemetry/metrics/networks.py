@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 import numpy as np
@@ -17,6 +17,9 @@ from fusion.networks.switching.trace import Reason
 from fusion.spec import HostSpec
 from fusion.vms.states import vm_id
 
+#: Number of a VM, its network card, and the reason.
+_Refusal = tuple[int, int, str]
+
 
 @dataclass(frozen=True, slots=True)
 class NetworkView:
@@ -26,7 +29,7 @@ class NetworkView:
     latest: int = 0
     keys: Ints = field(default_factory=lambda: np.zeros(0, np.int64))  # of ports with traffic
     totals: Floats = field(default_factory=lambda: np.zeros((5, 0)))  # as in ``PortTotals``
-    refused: Mapping[tuple[int, int, str], int] = field(default_factory=dict)  # VM, card, reason
+    refused: Mapping[_Refusal, int] = field(default_factory=dict)
     #: Yields host, network card, and bits sent, received and possible per second.
     uplinks: Callable[[], Iterable[tuple[str, str, Sequence[float]]]] = tuple
     dom0: Sequence[tuple[str, float, float]] = ()  # host, cores that it needs, cores that it has
@@ -41,7 +44,9 @@ _PORT_SERIES = (
     ("fusion_port_dropped_packets_total", "Packets beyond the bandwidth of the port"),
 )
 _REFUSED = "fusion_port_refused_requests_total"
-_BY_RULE = Reason.RULE.value
+
+#: Reasons that the settings of a port cause. Every VM has their series.
+_USUAL_REASONS = (Reason.RULE.value, Reason.PORT_DOWN.value, Reason.OTHER_VLAN.value)
 
 #: Metrics of uplinks, and their values from the bits sent, received and possible per second.
 _UPLINK_SERIES: tuple[tuple[str, str, Callable[[float, float, float], float]], ...] = (
@@ -89,6 +94,8 @@ class NetworkMetrics(Collector):
             for host in hosts
         }
         self._ports: dict[tuple[str, str, int, int, str], LabelSet] = {}  # those of the last scrape
+        self._reasons: dict[tuple[str, str], LabelSet] = {}  # likewise, by port and reason
+        self._scraped: set[_Refusal] | None = None  # None before the first scrape
 
     def collect(self) -> Iterator[Metric]:
         view = self._view()
@@ -134,15 +141,24 @@ class NetworkMetrics(Collector):
         labels = [labels_of(vm, vnic) for vm, vnic in zip(vms, vnics, strict=True)]
         for (name, documentation), totals in zip(_PORT_SERIES, view.totals.tolist(), strict=True):
             yield _metric(name, documentation, _present(zip(labels, totals, strict=True)))
-        refused = []
-        # Prometheus sees the first increase of a counter only if it has scraped it before.
-        unrefused = {(vm, 0, _BY_RULE): 0 for vm in places}
-        for (vm, vnic, reason), requests in (unrefused | dict(view.refused)).items():
-            port = labels_of(vm, vnic)
-            refused.append((port and LabelSet({**port, "reason": reason}), float(requests)))
-        yield _metric(
-            _REFUSED, "Requests that the switch did not let through to the port", _present(refused)
-        )
+        refused, known, self._reasons = [], self._reasons, {}
+        for (vm, vnic, reason), requests in self._refused_from_zero(view, places).items():
+            if port := labels_of(vm, vnic):
+                key = port.text, reason
+                own = self._reasons[key] = known.get(key) or LabelSet({**port, "reason": reason})
+                refused.append((own, float(requests)))
+        yield _metric(_REFUSED, "Requests that the switch did not let through to the port", refused)
+
+    def _refused_from_zero(self, view: NetworkView, vms: Collection[int]) -> dict[_Refusal, int]:
+        """Return the refused requests of ``vms``, with 0 for a series that the last scrape lacked.
+
+        Prometheus sees an increase only between two samples. A series for every reason and network
+        card would double the size of a scrape, so rare ones show their count one scrape late.
+        """
+        counts = {(vm, 0, reason): 0 for vm in vms for reason in _USUAL_REASONS}
+        counts |= {key: count for key, count in view.refused.items() if key[0] in vms}
+        scraped, self._scraped = self._scraped, set(counts)
+        return counts if scraped is None else counts | dict.fromkeys(counts.keys() - scraped, 0)
 
     def _labels(self, host: str, vm_name: str, vm: int, vnic: int, group: str) -> LabelSet:
         return LabelSet(

@@ -20,6 +20,8 @@ from prometheus_client.registry import Collector
 from cluster.telemetry.metrics.discovery import Target
 from cluster.telemetry.metrics.failures import collect_all
 from cluster.telemetry.metrics.vrm_entities import (
+    LATEST_MIGRATIONS,
+    EndedMigration,
     KnownHost,
     KnownHosts,
     MovingVm,
@@ -156,6 +158,11 @@ class VrmView:
     )
     migrations_under_way: int = _gauge(
         "fusion_vrm_migrations_under_way", "Live migrations in progress"
+    )
+    migrations_ended_s: Mapping[EndedMigration, float] = _gauge(
+        "fusion_vrm_migration_ended_seconds",
+        f"End of the last {LATEST_MIGRATIONS} live migrations (emulated seconds since the launch)",
+        *EndedMigration._fields,
     )
     generation: int = _gauge("fusion_vrm_generation", "Number of starts of the VRM")
     started_s: float = _gauge(

@@ -8,10 +8,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
 from prometheus_client.core import Metric, Sample
 
 from cluster.telemetry.metrics.exposition import LabelSet
+
+#: Ended migrations that have a series. Balancing would otherwise add series without end.
+LATEST_MIGRATIONS = 100
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,13 +30,24 @@ class KnownHost:
 
 @dataclass(frozen=True, slots=True)
 class RestartedVm:
-    """A VM that was lost for ``cause``, and ran again on ``host`` at ``at_s``."""
+    """A VM that was lost on ``source`` for ``cause``, and ran again on ``host`` at ``at_s``."""
 
     vm: str
     vm_name: str
     host: str
     cause: str
     at_s: float
+    source: str
+
+
+class EndedMigration(NamedTuple):
+    """Labels of a migration that has ended; one that never started may lack a destination."""
+
+    vm: str
+    vm_name: str
+    source: str
+    destination: str
+    outcome: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -119,6 +134,7 @@ def restarted_vms(datacenter: str, restarts: Sequence[RestartedVm]) -> Metric:
     )
     for each in restarts:
         labels = {"vm": each.vm, "vm_name": each.vm_name, "host": each.host, "cause": each.cause}
+        labels["source"] = each.source
         family.add_sample(family.name, {"datacenter": datacenter, **labels}, each.at_s)
     return family
 

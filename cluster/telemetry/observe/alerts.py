@@ -79,7 +79,7 @@ def _of_hosts(of: str, times: RuleTimes, past: LastKnown) -> tuple[Alert, ...]:
             "FusionHostDown",
             AlertSeverity.CRITICAL,
             past.condition(HOST_DOWN),
-            "Host {{ $labels.host }} is down",
+            "Host {{ $labels.host }} is dead or cut off",
             "It sends no heartbeats to the VRM, or is cut off. If its storage heartbeats "
             "ended too, its VMs are fenced and restarted elsewhere once their leases have ended; "
             "see 'fusion failover list'.",
@@ -196,7 +196,7 @@ def _of_pairs(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             f'max by (datacenter, pair) (fusion_node_state{{{of},state="paired"}}) == 0',
             "{{ $labels.pair }} has no standby",
             "Only the active node has the current data, so it must not be lost. The other node is "
-            "down, cut off or too slow; it rejoins automatically when it recovers.",
+            "dead, cut off or too slow; it rejoins automatically when it recovers.",
             times.settled,
         ),
         Alert(

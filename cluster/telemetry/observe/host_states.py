@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.telemetry.observe.panels import FULLNESS, Colour, Palette, States, Unit
-from cluster.telemetry.observe.queries import HERE, Query, numbered
+from cluster.telemetry.observe.queries import HERE, Query
 from cluster.telemetry.observe.tables import Column, Table
 from fusion.hosts.states import HostState
 
@@ -22,17 +22,28 @@ HOST_COLOURS: Palette = (
     (HostState.FAULTY.value, Colour.BAD),
 )
 
+#: As in ``fusion status``, the lack of a quorum is shown in place of the state that it causes.
+SHOWN_STATES: Palette = (*HOST_COLOURS, ("no quorum", Colour.BAD))
+
+
+def _series_by_state(selector: str) -> list[str]:
+    """Return the series of the selected hosts for each of ``SHOWN_STATES``."""
+    states = (f'fusion_vrm_host_state{{{selector}, state="{name}"}}' for name, _ in HOST_COLOURS)
+    return [*states, f"fusion_vrm_host_no_quorum{{{selector}}}"]
+
 
 def state_numbers(selector: str) -> str:
-    """Return the states of the selected hosts as places in ``HOST_COLOURS``."""
-    return numbered("fusion_vrm_host_state", selector, "state", [name for name, _ in HOST_COLOURS])
+    """Return the states of hosts as places in ``SHOWN_STATES``. Of two, the higher one counts."""
+    # The common state comes last, since each ``or`` copies all series before it.
+    numbered = reversed(list(enumerate(_series_by_state(selector))))
+    return "\nor ".join(f"{series} * {number}" for number, series in numbered)
 
 
 class _WorstHosts(Query):
     """States of hosts, limited in a way that computes nothing for each normal host at each step."""
 
     def limited(self, series: int, lowest: bool = False) -> str:
-        of = [f'fusion_vrm_host_state{{{HERE}, state="{name}"}}' for name, _ in HOST_COLOURS]
+        of = _series_by_state(HERE)
         ranks = " or ".join(
             f"max_over_time({each}[$__range] @ end()) * {number}" for number, each in enumerate(of)
         )
@@ -51,7 +62,7 @@ def host_states(width: int, height: int = 8) -> States:
         Unit.STATE,
         width=width,
         height=height,
-        states=HOST_COLOURS,
+        states=SHOWN_STATES,
     )
 
 
@@ -59,7 +70,7 @@ HOSTS_NOW = Table(
     "Hosts",
     "All hosts now, those in the worst state first. A name leads to the dashboard of its host.",
     (
-        Column(state_numbers(HERE), "state", states=HOST_COLOURS),
+        Column(state_numbers(HERE), "state", states=SHOWN_STATES),
         Column(f"fusion_host_vms{{{HERE}}}", "VMs"),
         *(
             Column(

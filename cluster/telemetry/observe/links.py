@@ -28,3 +28,7 @@ def details_link(label: str, value: str) -> dict[str, str]:
     """Return the link to the dashboard of the host or VM ``value``."""
     name = DETAILS[label]
     return data_link(f"Show {value}", name, f"var-{name}={value}")
+
+
+#: Link of a column that has names of hosts under another label than ``host``.
+TO_HOST = details_link("host", "${__value.raw}")

@@ -40,7 +40,7 @@ def _on(dashboard: str, **texts: str) -> dict[str, Section]:
 SECTIONS = {
     **_on(
         "host",
-        HostDown="A host is disconnected, isolated or faulty. If its storage heartbeats have ended "
+        HostDown="A host is dead, disconnected or isolated. If its storage heartbeats have ended "
         "too, its VMs are restarted elsewhere after `storage.lease`, which can be minutes: see "
         "`fusion failover list`. `fusion host on` starts a dead host again. An empty host in "
         "maintenance mode does not count.",
@@ -101,7 +101,7 @@ SECTIONS = {
         VrmRestarted="The VRM has recently restarted, and resumes operations from its store. Its "
         "log has the reason.",
         ProcessDown="A process does not respond to scrapes: it is dead, hangs, or is cut off from "
-        "Prometheus. `fusion chaos status` shows whether a fault keeps it down. Hosts that the "
+        "Prometheus. `fusion chaos status` shows whether a fault is the cause. Hosts that the "
         "VRM has switched off do not count.",
         NoStandby=(
             "A VRM or an array that is configured with a standby has lost it, so its active node "
@@ -113,7 +113,7 @@ SECTIONS = {
         "answers wait with it. Check the link between the nodes.",
         Takeover=(
             "A standby has recently taken over from a node that stopped responding. Nothing that "
-            "was acknowledged is lost. Find out why that node failed."
+            "was acknowledged is lost. Find out why that node stopped."
         ),
         NodeDiskFailed=(
             "A node cannot write to its disk. Free space on its machine; the node then rejoins "

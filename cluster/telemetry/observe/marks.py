@@ -53,10 +53,10 @@ FAULTS = (
         "{{kind}} of {{targets}}",
     ),
     Annotation(
-        "Host down",
+        "Host unreachable",
         f'max by (host) (fusion_vrm_host_state{{{HERE}, state=~"disconnected|isolated|faulty"}})',
         Colour.BAD,
-        "{{host}} is down",
+        "{{host}} is dead or cut off",
     ),
     Annotation(
         "VRM restarted",
@@ -87,11 +87,15 @@ def restarts(selector: str) -> Annotation:
 
 
 def migrations(*selectors: str) -> Annotation:
-    """Return the marks of migrations that match any of ``selectors``."""
+    """Return the marks of migrations that match any of ``selectors``, also between scrapes."""
+    by = "vm_name, source, destination"
     moving = " or ".join(f"fusion_vrm_migration_round{{{each}}}" for each in selectors)
+    moved = " or ".join(
+        f'fusion_vrm_migration_ended_seconds{{{each}, outcome="moved"}}' for each in selectors
+    )
     return Annotation(
         "Migration",
-        f"count by (vm_name, source, destination) ({moving})",
+        f"count by ({by}) ({moving} or {_since_last_step(moved, by)})",
         Colour.PLAIN,
         "{{vm_name}} migrates from {{source}} to {{destination}}",
     )

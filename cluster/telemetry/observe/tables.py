@@ -22,6 +22,9 @@ from cluster.telemetry.observe.queries import Query
 #: Titles of columns where the name of the label is not one.
 _TITLES = {"vm_name": "VM", "alertname": "alert", "core_mhz": "MHz", "cpu_generation": "CPU"}
 
+#: Pixels of a column. In a narrow window, a table then scrolls sideways and cuts no digits off.
+_LEAST_WIDTH = 120
+
 
 @dataclass(frozen=True, slots=True)
 class Column(Query):
@@ -49,7 +52,7 @@ class Column(Query):
                 "custom.cellOptions": gauge,
             }
             if self.unit is Unit.RATIO:
-                found |= {"max": 1, "decimals": 1}
+                found |= {"max": 1, "decimals": found.get("decimals", 1)}
         elif self.states or self.thresholds:
             found["custom.cellOptions"] = {"type": "color-text"}
         return found
@@ -70,6 +73,7 @@ class Table(Panel):
     order: tuple[str, ...] = ()
     links: Mapping[str, dict[str, str]] = field(default_factory=dict)
     widths: Mapping[str, int] = field(default_factory=dict)  # pixels
+    titles: Mapping[str, str] = field(default_factory=dict)  # of labels, where the name misleads
     instant = True
     kind = "table"
 
@@ -78,6 +82,9 @@ class Table(Panel):
 
     def _expression(self, query: Query) -> str:
         return f"max by ({', '.join((*self.labels, *self.hidden))}) ({query.expression})"
+
+    def _title(self, name: str) -> str:
+        return self.titles.get(name) or _TITLES.get(name, name)
 
     def _links(self) -> list[dict[str, str]]:
         return []
@@ -95,13 +102,13 @@ class Table(Panel):
         columns |= dict.fromkeys(self.hidden, unseen)
         columns |= {column.legend: column.properties() for column in self.queries}
         for name, width in self.widths.items():
-            columns[name]["custom.width"] = width
-        return [override(_TITLES.get(name, name), each) for name, each in columns.items()]
+            columns[name] |= {"custom.width": width, "custom.minWidth": width}
+        return [override(self._title(name), each) for name, each in columns.items()]
 
     def _field_defaults(self) -> dict[str, Any]:
         return {
             **Panel._field_defaults(self),
-            "custom": {"align": "auto", "cellOptions": {"type": "auto"}, "minWidth": 60},
+            "custom": {"align": "auto", "cellOptions": {"type": "auto"}, "minWidth": _LEAST_WIDTH},
         }
 
     def _options(self) -> dict[str, Any]:
@@ -115,10 +122,10 @@ class Table(Panel):
         organized = {
             "excludeByName": {"Time": True},
             "indexByName": {name: place for place, name in enumerate(names)},
-            "renameByName": {**{it: _TITLES[it] for it in names if it in _TITLES}, **values},
+            "renameByName": {it: self._title(it) for it in names if self._title(it) != it} | values,
         }
         # Each step sorts by one column, and keeps the order of equal rows.
-        keys = (_TITLES.get(self.labels[0], self.labels[0]), *reversed(self.order))
+        keys = (self._title(self.labels[0]), *reversed(self.order))
         sorts = [{"field": key.removeprefix("-"), "desc": key.startswith("-")} for key in keys]
         return [
             {"id": "merge", "options": {}},

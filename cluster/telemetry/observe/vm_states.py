@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from cluster.telemetry.observe.links import TO_HOST
 from cluster.telemetry.observe.panels import Colour, Palette, Unit
-from cluster.telemetry.observe.queries import NOW, numbered
+from cluster.telemetry.observe.queries import HERE, NOW, numbered
 from cluster.telemetry.observe.tables import Column, Table
 from fusion.vms.states import VmState
 
@@ -18,6 +19,9 @@ VM_COLOURS: Palette = (
     (VmState.UNKNOWN.value, Colour.BAD),
 )
 
+#: A VM that its host has frozen is in the state paused, like one that an operator has paused.
+SHOWN_VM_STATES: Palette = (*VM_COLOURS, ("frozen", Colour.BAD))
+
 #: Outcomes of requests of clients.
 OUTCOMES: Palette = (
     ("answered", Colour.GOOD),
@@ -30,8 +34,14 @@ OUTCOMES: Palette = (
 
 
 def vm_states(selector: str) -> str:
-    """Return the states of the selected VMs as places in ``VM_COLOURS``."""
-    return numbered("fusion_vm_state", selector, "state", [name for name, _ in VM_COLOURS])
+    """Return the states of the selected VMs as places in ``SHOWN_VM_STATES``."""
+    frozen = (
+        f'fusion_vm_state{{{selector}, state="paused"}} * {len(VM_COLOURS)}'
+        f' and on (vm) fusion_vrm_vm_down{{{HERE}, reason="frozen"}}'
+    )
+    return f"{frozen}\nor " + numbered(
+        "fusion_vm_state", selector, "state", [name for name, _ in VM_COLOURS]
+    )
 
 
 def vms_now(title: str, selector: str, absent: str) -> Table:
@@ -40,7 +50,7 @@ def vms_now(title: str, selector: str, absent: str) -> Table:
         title,
         "VMs as their hosts report them now. A name leads to its dashboard.",
         (
-            Column(vm_states(selector), "state", states=VM_COLOURS),
+            Column(vm_states(selector), "state", states=SHOWN_VM_STATES),
             Column(f"fusion_vm_vcpus{{{selector}}}", "vCPUs"),
             Column(f"fusion_vm_cpu_demand_mhz{{{selector}}} * 1e6", "demand", Unit.HERTZ),
             Column(f"fusion_vm_cpu_used_mhz{{{selector}}} * 1e6", "used", Unit.HERTZ),
@@ -58,9 +68,12 @@ def restarted_vms(selector: str) -> Table:
     """Return the table with the last restart of each selected VM."""
     return Table(
         "Restarts by high availability",
-        "Last restart after a loss, with the new host, the cause, and the time since (emulated).",
+        "Last restart of each VM: the host on which it was lost and why, its new host, and the "
+        "time since (emulated).",
         (Column(f"{NOW} - fusion_vrm_vm_restarted_seconds{{{selector}}}", "ago", Unit.DURATION),),
         absent="No restart, or the VRM does not respond",
-        labels=("vm_name", "host", "cause"),
+        labels=("vm_name", "source", "cause", "host"),
         order=("ago",),
+        titles={"source": "lost on", "host": "restarted on"},
+        links={"source": TO_HOST},
     )

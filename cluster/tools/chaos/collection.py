@@ -44,8 +44,8 @@ from fusion.chaos.experiment.evidence import (
 )
 from fusion.chaos.experiment.formatting import FigureKey
 from fusion.chaos.experiment.reaction_times import alarmed_after_s
+from fusion.chaos.experiment.service_figures import service_outcomes
 from fusion.chaos.experiment.service_outages import (
-    service_outcomes,
     with_doubts,
     with_final_gauges,
 )

@@ -14,6 +14,7 @@ from fusion.availability.services.spec import vms_of
 from fusion.availability.timers import timers_of
 from fusion.base.names import format_names
 from fusion.chaos.experiment.formatting import format_count
+from fusion.chaos.faults.uplinks import physical_switches_of
 from fusion.policy.planned_pools import pools_at_launch
 from fusion.spec import Datacenter
 from fusion.storage.pool_notes import pool_notes
@@ -39,6 +40,7 @@ def assumptions_of(
         *_rates(rates),
         *([_operator(rates)] if operator else []),
         *_single_parts(datacenter),
+        *_switches(datacenter),
         "Not counted: three failures at once, planned work, defects in the software of services, "
         "and the loss of a site.",
     )
@@ -118,4 +120,19 @@ def _single_parts(datacenter: Datacenter) -> Iterator[str]:
         yield (
             f"Up to {datacenter.hosts_per_actor} hosts share a process, so they hang and are "
             "isolated together; lower hosts_per_process (or hosts_per_actor) to separate them."
+        )
+
+
+def _switches(datacenter: Datacenter) -> Iterator[str]:
+    """Yield the physical switches, which the result names although the file may not."""
+    if not (switches := physical_switches_of(datacenter)):
+        return
+    first, *others = switches
+    racks = list(dict.fromkeys(host.rack for host in datacenter.hosts))
+    yield f"All users are assumed to come through switch {first}, which is not redundant."
+    if racks == (others or [first]):
+        joined = f", and switch {first} connects them" if others else ""
+        yield (
+            f"Each rack is assumed to have one switch with the name of the rack{joined}; "
+            "networks.physical_switches in the file sets the switches."
         )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from cluster.tools.survey.sorts import Reason, Sort
+from fusion.chaos.faults.uplinks import physical_switches_of
 from fusion.policy.availability.lost_votes import more_votes
 from fusion.spec import AdmissionKind, Datacenter, RestartPriority
 
@@ -49,7 +50,7 @@ REMEDIES: Mapping[Sort, str] = {
     Sort.GUEST: "set on_guest_fault of the VM to restart",
     Sort.SLOW: "shorten the boot or the takeover, or add a VM that answers meanwhile",
     Sort.ALONE: "add a second VM that can answer in its place",
-    Sort.NO_VRM: "shorten the repair of the VRM, or add a VM on another host",
+    Sort.NO_VRM: "give the VRM a standby (vrm: {standby: true}), or add a VM on another host",
 }
 
 #: It prevents the failure, so it also helps VMs that nothing would restart.
@@ -94,11 +95,31 @@ def _is_applied(reason: Reason, datacenter: Datacenter) -> bool:
     return False
 
 
+def _for_restarts(role: str, datacenter: Datacenter) -> str:
+    """Return what helps if restarts wait for a dead part with that ``role``."""
+    autonomy = "switch host autonomy on (vrm: {needed_for_ha: false})"
+    if role == "array":
+        return "give the array a standby, or add a VM on another host"
+    if datacenter.standby_vrm:
+        return "add a VM on another host"
+    if datacenter.manager.vms:  # a VRM in VMs cannot have the key standby
+        return autonomy
+    if datacenter.platform == "fusioncompute":
+        return f"{autonomy}, or give the VRM a standby (vrm: {{standby: true}})"
+    return REMEDIES[Sort.NO_VRM]
+
+
 def remedy_for(reason: Reason, datacenter: Datacenter) -> str:
     """Return what helps against ``reason``."""
     sort = reason.sort
-    if sort is Sort.NO_VRM and reason.about == "VRM" and datacenter.platform == "fusioncompute":
-        return "switch host autonomy on (vrm: {needed_for_ha: false})"
+    if sort is Sort.NO_VRM:
+        return _for_restarts(reason.about, datacenter)
+    if sort is Sort.SWITCH and reason.about in physical_switches_of(datacenter)[:1]:
+        # A second switch would not help, since the gateway is connected to the first one only.
+        return (
+            f"make sure that the real switch {reason.about} is redundant, such as a stack: in the "
+            "emulator, all users come through this one switch"
+        )
     remedy = _OF_PLATFORMS.get(datacenter.platform, {}).get(sort) or REMEDIES.get(sort, "")
     if _is_applied(reason, datacenter):
         remedy = _FURTHER[sort]

@@ -36,6 +36,12 @@ class Figure:
 #: Figure of checks.
 EXIT_CODE = "exit_code"
 
+#: The only figure of services that an outage lowers.
+SERVICE_AVAILABILITY = "service_availability"
+
+#: The only share that can exceed 100 %.
+ERROR_BUDGET_USED = "service_error_budget_used"
+
 FIGURES: dict[str, Figure] = {
     figure.name: figure
     for figure in (
@@ -235,6 +241,20 @@ FIGURES: dict[str, Figure] = {
             FigureKind.OUTCOME,
             "s",
             "downtime, weighted by the share of users affected, for the worst service",
+            by=FigureScope.SERVICE,
+        ),
+        Figure(
+            SERVICE_AVAILABILITY,
+            FigureKind.OUTCOME,
+            "share",
+            "share of the experiment's duration that was not downtime, for the worst service",
+            by=FigureScope.SERVICE,
+        ),
+        Figure(
+            ERROR_BUDGET_USED,
+            FigureKind.OUTCOME,
+            "share",
+            "downtime as a share of what the objective allows in 30 days, for the worst service",
             by=FigureScope.SERVICE,
         ),
         Figure(

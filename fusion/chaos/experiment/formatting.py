@@ -6,8 +6,14 @@ import math
 from dataclasses import dataclass
 
 from fusion.availability.alarms import ALARMS
+from fusion.availability.services.error_budget import format_used
 from fusion.chaos.experiment.evidence import Finding, Judgement
-from fusion.chaos.experiment.figures import FIGURES, FigureScope
+from fusion.chaos.experiment.figures import (
+    ERROR_BUDGET_USED,
+    FIGURES,
+    SERVICE_AVAILABILITY,
+    FigureScope,
+)
 from fusion.chaos.experiment.spec import Comparison, Condition, Hypothesis, When
 from fusion.units import format_count as format_count  # noqa: PLC0414  # for importers
 from fusion.units import format_duration
@@ -40,6 +46,7 @@ _COMPARISONS = {
 _PHRASES = {
     "given_up": "unfinished failovers",
     "service_lost_s": "service downtime",
+    ERROR_BUDGET_USED: "error budget use",
     "service_longest_outage_s": "longest service outage",
     "service_degraded_s": "degraded service",
     "service_unmeasured_s": "unmeasured time",
@@ -114,6 +121,10 @@ class FigureKey:
         match self.unit:
             case "s":
                 return format_seconds(value)
+            case "share" if self.figure == ERROR_BUDGET_USED:
+                return format_used(value)
+            case "share" if self.figure == SERVICE_AVAILABILITY:
+                return _rounded_down(value)
             case "share":
                 return format_share(value)
             case unit:
@@ -181,7 +192,26 @@ def format_bound(condition: Condition) -> str:
     key = FigureKey.of(condition)
     counts = key.unit not in {"s", "share"}
     value = f"{condition.bound:,.5g}" if counts else key.shown(condition.bound)
+    if key.unit == "share":  # with all the nines that were asked for
+        value = f"{100 * condition.bound:.13g} %"
     return f"{_COMPARISONS[condition.comparison]} {value}"
+
+
+def format_measured(value: float | None, condition: Condition) -> str:
+    """Return a value of the figure of ``condition``; counts have no unit.
+
+    A share gets further digits while rounding would put it on the wrong side of the bound.
+    """
+    text = FigureKey.of(condition).shown_bare(value)
+    if value is None or not text.endswith("%"):
+        return text
+    holds, bound = condition.comparison.holds, condition.bound
+    for digits in range(4, 18):
+        shown = round(float(text.split()[-2].replace(",", "")) / 100, 15)
+        if holds(shown, bound) == holds(value, bound):
+            break
+        text = f"{100 * value:.{digits}g} %"
+    return text
 
 
 def format_seconds(value_s: float) -> str:
@@ -209,6 +239,13 @@ def format_share(value: float) -> str:
     if 0 < value < 1e-6:
         return "< 0.0001 %"
     return f"{text} %"
+
+
+def _rounded_down(share: float) -> str:
+    """Return an availability in per cent, without a nine that it has not reached."""
+    decimals = 6 if share > 0.9999 else 3
+    units = math.floor(round(share * 10 ** (decimals + 2), 6))
+    return f"{units / 10**decimals:.9g} %"
 
 
 def _one(nouns: str) -> str:

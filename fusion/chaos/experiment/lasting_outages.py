@@ -10,10 +10,10 @@ from itertools import chain
 from fusion.availability.services.clients import own_clients
 from fusion.chaos.experiment.evidence import UNDER_WAY, Run
 from fusion.chaos.experiment.order_times import least_duration_s
+from fusion.chaos.experiment.service_figures import OF_OUTAGES, matching
 from fusion.chaos.experiment.spec import Condition
 
 _OF_FAILOVERS = ("rto_s", "detection_s", "failovers", "given_up")
-_OF_SERVICES = ("service_lost_s", "service_longest_outage_s", "service_degraded_s")
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,7 +48,7 @@ def lasting_outage(condition: Condition, run: Run) -> LastingOutage | None:
             )
         case "orders_s":
             found = _orders(run, lasts_s)
-        case figure if figure in _OF_SERVICES:
+        case figure if figure in OF_OUTAGES:
             found = _services(run, figure, pattern, lasts_s)
         case _:
             return None
@@ -99,13 +99,11 @@ def why_incomplete(condition: Condition, run: Run) -> str:
 
 
 def _services(run: Run, figure: str, pattern: str, lasts_s: float) -> Iterator[LastingOutage]:
-    for each in run.services:
+    for each in matching(run.services, pattern):
         steps, state = each.outages, "down"
         if figure == "service_degraded_s":
             steps, state = each.degraded, "degraded"
-        if not fnmatchcase(each.name, pattern):
-            continue
-        value_s = getattr(each, figure.removeprefix("service_"))
+        value_s = OF_OUTAGES[figure](each, 0.0) if figure.endswith("_s") else each.lost_s
         if steps and steps[-1].to_s >= lasts_s:
             yield LastingOutage(value_s, f"{each.name} was still {state}")
 
@@ -116,12 +114,3 @@ def _gaps(
     for name, gaps in parties:
         if gaps and gaps[-1][1] >= lasts_s:
             yield LastingOutage(gaps[-1][1] - gaps[-1][0], f"{name} still had no answer")
-
-
-def least_of_services(condition: Condition, run: Run) -> float | None:
-    """Return the figure of ``condition`` in the measured time, if it is an outcome of services."""
-    if condition.figure not in _OF_SERVICES:
-        return None
-    ours = (each for each in run.services if fnmatchcase(each.name, condition.pattern or "*"))
-    name = condition.figure.removeprefix("service_")
-    return max((getattr(each, name) for each in ours), default=None)

@@ -1,16 +1,17 @@
-"""Outages of services in a run, as evidence and as figures."""
+"""Outages of services in a run, as evidence and as gauges."""
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase
 
 from fusion.availability.services.clients import frequent
+from fusion.availability.services.error_budget import error_budget
 from fusion.availability.services.outages import Outage, Step
 from fusion.availability.services.silences import LONGEST_WAIT_S, Asked
-from fusion.availability.services.spec import in_order
+from fusion.availability.services.spec import ServiceSpec, in_order
 from fusion.availability.services.states import ServiceState, State
 from fusion.availability.services.tracker import Changes
 from fusion.chaos.experiment.evidence import Measurement, Run, ServiceLeader, ServiceResult
@@ -22,8 +23,11 @@ from fusion.spec import Datacenter
 SERVICE_GAUGE = "service_up_share"
 
 
-def service_results(states: Changes, zero_s: float, lasts_s: float) -> tuple[ServiceResult, ...]:
+def service_results(
+    services: Sequence[ServiceSpec], states: Changes, zero_s: float, lasts_s: float
+) -> tuple[ServiceResult, ...]:
     """Return the result of each service in the run of ``lasts_s`` that began at ``zero_s``."""
+    objectives = {each.name: each.objective for each in services}
     outages = {name: Outage.of(own, zero_s, lasts_s) for name, own in states.items()}
     return tuple(
         ServiceResult(
@@ -37,6 +41,9 @@ def service_results(states: Changes, zero_s: float, lasts_s: float) -> tuple[Ser
             unmeasured_s=outage.unmeasured_s,
             unmeasured=outage.unmeasured,
             leaders=_leaders(states[name], zero_s, lasts_s),
+            period_s=lasts_s,
+            objective=objectives[name],
+            **error_budget(objectives[name], outage.lost_s, lasts_s),
         )
         for name, outage in outages.items()
     )
@@ -115,22 +122,6 @@ def missable_s(condition: Condition, run: Run) -> float:
         return 0.0
     ours = (each for each in run.services if fnmatchcase(each.name, condition.pattern or "*"))
     return max((each.missable_s for each in ours), default=0.0)
-
-
-def service_outcomes(results: Sequence[ServiceResult], pattern: str) -> Iterator[tuple[str, float]]:
-    """Yield the outcomes of services that match ``pattern`` (empty: all): those of the worst one.
-
-    If one of them was not measured all the time, there is only that time.
-    """
-    ours = [each for each in results if not pattern or fnmatchcase(each.name, pattern)]
-    suffix = f"@{pattern}" if pattern else ""
-    if ours:
-        yield f"service_unmeasured_s{suffix}", max(each.unmeasured_s for each in ours)
-    if not ours or any(each.unknown for each in ours):
-        return
-    yield f"service_lost_s{suffix}", max(each.lost_s for each in ours)
-    yield f"service_longest_outage_s{suffix}", max(each.longest_outage_s for each in ours)
-    yield f"service_degraded_s{suffix}", max(each.degraded_s for each in ours)
 
 
 def _why_unknown(name: str, outage: Outage) -> str:

@@ -18,21 +18,22 @@ from fusion.chaos.experiment.evidence import (
     Run,
     Verdict,
 )
-from fusion.chaos.experiment.figures import EXIT_CODE
+from fusion.chaos.experiment.figures import EXIT_CODE, SERVICE_AVAILABILITY
 from fusion.chaos.experiment.formatting import (
     UNMEASURED,
     FigureKey,
     explain_finding,
     format_condition,
+    format_measured,
     format_outcome,
     format_seconds,
 )
 from fusion.chaos.experiment.lasting_outages import (
     lasting_outage,
-    least_of_services,
     why_incomplete,
 )
 from fusion.chaos.experiment.missing_requests import OF_LEDGERS, missing_requests, unanswered
+from fusion.chaos.experiment.service_figures import period_of, worst_of
 from fusion.chaos.experiment.service_outages import SERVICE_GAUGE, exact_looks, missable_s
 from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis, When
 
@@ -272,15 +273,16 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
     value, beside = run.outcomes.get(key), control.outcomes.get(key)
     if value is None and _proves_no_alarm(condition, run):
         value = math.inf
-    shown = figure.shown_bare(value) if value != math.inf else "no alarm was raised"
-    least = least_of_services(condition, run) if value is None else None
-    if least is not None and _decides(condition, least):
-        value, shown = least, f"at least {figure.shown_bare(least)}"
+    shown = format_measured(value, condition) if value != math.inf else "no alarm was raised"
+    at_best = worst_of(run.services, figure.figure, figure.pattern) if value is None else None
+    if at_best is not None and _decides(condition, at_best):
+        limit = "at most" if condition.figure == SERVICE_AVAILABILITY else "at least"
+        value, shown = at_best, f"{limit} {format_measured(at_best, condition)}"
     elif (lasting := lasting_outage(condition, run)) is not None:
-        still = f"after {figure.shown(lasting.lasts_s)}, {lasting.sentence}"
-        if value is None or lasting.lasts_s >= value:
+        still = f"after {format_seconds(lasting.lasts_s)}, {lasting.sentence}"
+        if figure.unit == "s" and (value is None or lasting.lasts_s >= value):
             value, shown = lasting.lasts_s, still
-        if not _decides(condition, value):
+        if value is None or not _decides(condition, value):
             return Finding(condition, INCONCLUSIVE, f"{UNMEASURED}: {still}.", value, beside)
     if value is None:
         missing = (
@@ -292,18 +294,21 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
         )
         sentence = f"{UNMEASURED}: {missing}."
         return Finding(condition, INCONCLUSIVE, sentence, None, beside)
-    sentence = format_outcome(shown, condition)
+    sentence = format_outcome(f"{shown} {period_of(figure.figure, run)}".rstrip(), condition)
     if condition.comparison.holds(value, condition.bound):
         if not _decides(condition, value) and (why := why_incomplete(condition, run)):
             return Finding(condition, INCONCLUSIVE, f"{UNMEASURED}: {why}.", value, beside)
         rare_s = missable_s(condition, run)
-        most = value + rare_s * (len(run.faults) + len(run.orders))  # each may hide an outage
-        if not condition.comparison.holds(most, condition.bound):
+        missed = len(run.faults) + len(run.orders)  # each may hide an outage
+        at_worst = worst_of(run.services, figure.figure, figure.pattern, missed) if rare_s else None
+        if at_worst is None:
+            at_worst = value + rare_s * missed
+        if not condition.comparison.holds(at_worst, condition.bound):
             sentence = f"{UNMEASURED}: {_too_rare(rare_s)}."
             return Finding(condition, INCONCLUSIVE, sentence, value, beside)
         return Finding(condition, PASS, f"{sentence}.", value, beside)
     if beside is not None and not condition.comparison.holds(beside, condition.bound):
-        sentence += f", but {figure.shown_bare(beside)} without faults."
+        sentence += f", but {format_measured(beside, condition)} without faults."
         return Finding(condition, INCONCLUSIVE, sentence, value, beside)
     return Finding(condition, FAIL, f"{sentence}.", value, beside)
 
@@ -312,10 +317,11 @@ def _too_rare(every_s: float) -> str:
     return f"its requests are {format_seconds(every_s)} apart, and may have missed an outage"
 
 
-def _decides(condition: Condition, least: float) -> bool:
-    """Return whether ``condition`` has the same result for all values from ``least`` on."""
+def _decides(condition: Condition, at_best: float) -> bool:
+    """Return whether ``condition`` has the same result for ``at_best`` and all worse values."""
     holds, bound = condition.comparison.holds, condition.bound
-    return len({holds(value, bound) for value in (least, max(least, bound), math.inf)}) == 1
+    low, high = (0.0, at_best) if condition.figure == SERVICE_AVAILABILITY else (at_best, math.inf)
+    return len({holds(value, bound) for value in (low, min(max(low, bound), high), high)}) == 1
 
 
 def _unread_ledgers(condition: Condition, run: Run) -> str:

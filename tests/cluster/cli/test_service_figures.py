@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import xml.etree.ElementTree as ET
 from pathlib import Path
 
 import pytest
@@ -93,3 +94,17 @@ def test_without_services_their_figures_are_refused(fusion: Fusion, file: Path) 
     assert (
         "service_lost_s measures services, but the datacenter has none; add services" in found.err
     )
+
+
+def test_availability_and_error_budget_are_judged_for_each_seed(fusion: Fusion, file: Path) -> None:
+    wanted = "[service_availability of shop >= 99.9%, service_error_budget_used <= 5%]"
+    file.write_text(f"{EXPERIMENT.partition('hypotheses')[0]}expectations: {wanted}\n", "utf-8")
+    junit = file.with_name("junit.xml")
+    found = fusion(
+        "chaos", "run", str(file), "--seeds", "1..2", "--jobs", "1", "--junit", str(junit)
+    )
+    assert found.code == 1, found.err
+    assert "service_error_budget_used of shop" in found.out
+    messages = [each.attrib["message"] for each in ET.parse(junit).iter("failure")]
+    assert len(messages) >= 2
+    assert all("% over 50s (expected ≥ 99.9 %)" in each for each in messages)

@@ -67,12 +67,17 @@ def test_a_datacenter_without_services_says_nothing_about_them(
 def test_leaders_and_totals_are_named(served: ServedVrm, fusion: Fusion) -> None:
     leaders = [pb.Service.Leader(group="primary db-*", vm="db-2", host="cna-01")]
     served.vrm.services = [
-        pb.Service(name="data", state=pb.SERVICE_STATE_UP, lost_s=15, leaders=leaders),
-        pb.Service(name="web", state=pb.SERVICE_STATE_UP, lost_s=20, unmeasured_s=4),
+        pb.Service(
+            name="data", state=pb.SERVICE_STATE_UP, lost_s=15, objective=0.999, leaders=leaders
+        ),
+        pb.Service(
+            name="web", state=pb.SERVICE_STATE_UP, lost_s=20, objective=0.9999, unmeasured_s=4
+        ),
     ]
     assert fusion("status").out.splitlines()[-3:] == [
         "leaders: db-2 (cna-01) of data",
-        "lost time since the launch: web 20s, data 15s",
+        "lost time since the launch: web 20s (at least 7.72 % of its 30-day error budget), "
+        "data 15s (0.58 % of its 30-day error budget)",
         "not measured since the launch: web 4s",
     ]
     rows = fusion("status", "--json").document["services"]

@@ -27,15 +27,19 @@ VIEW = NetworkView(
 )
 
 
-@pytest.fixture
-def samples() -> dict[str, list[tuple[dict[str, str], float]]]:
-    """Return all samples by name, of a host with VM 7. VM 8 has left it."""
+def with_vm() -> Fleet:
     fleet = Fleet([SPEC])
     fleet.power_on("cna-01")
     cpu = CpuQos(1000)
     spec = VmSpec("web", "production", 1, 2000.0, GIB, cpu, Constant(10.0), boot_s=0.0)
     fleet.start("cna-01", 7, spec, seed=1)
-    registry = CollectorRegistry()
+    return fleet
+
+
+@pytest.fixture
+def samples() -> dict[str, list[tuple[dict[str, str], float]]]:
+    """Return all samples by name, of a host with VM 7. VM 8 has left it."""
+    fleet, registry = with_vm(), CollectorRegistry()
     registry.register(
         NetworkMetrics("demo", [SPEC], lambda: VIEW, fleet.view, lambda vm, vnic: "office")
     )
@@ -54,8 +58,9 @@ def test_ports_have_the_labels_of_their_vms(samples) -> None:  # type: ignore[no
         assert samples[f"fusion_port_{what}_total"] == [(PORT, value)]
     rule = {"reason": "security-rule"}
     # A counter exists before its first increase, which Prometheus would miss otherwise.
-    refused = [({**PORT, **rule, "port": "web.0"}, 0), ({**PORT, **rule}, 6)]
-    assert samples["fusion_port_refused_requests_total"] == refused
+    usual = ("security-rule", "port-down", "other-vlan")
+    zeros = [({**PORT, "reason": reason, "port": "web.0"}, 0) for reason in usual]
+    assert samples["fusion_port_refused_requests_total"] == [*zeros, ({**PORT, **rule}, 6)]
 
 
 def test_hosts_show_their_uplinks_and_dom0(samples) -> None:  # type: ignore[no-untyped-def]
@@ -68,3 +73,16 @@ def test_hosts_show_their_uplinks_and_dom0(samples) -> None:  # type: ignore[no-
     assert samples["fusion_host_dom0_capacity_cores"] == [(HOST, 2)]
     assert samples["fusion_host_network_revision"] == [(HOST, 3)]
     assert samples["fusion_host_network_latest_revision"] == [(HOST, 4)]
+
+
+def test_a_rare_refusal_is_scraped_as_0_before_its_count() -> None:
+    views = [VIEW]
+    metrics = NetworkMetrics("demo", [SPEC], lambda: views[-1], with_vm().view, lambda *_: "office")
+
+    def scrape() -> list[float]:
+        found = (sample for family in metrics.collect() for sample in family.samples)
+        return [each.value for each in found if each.labels.get("reason") == "no-path"]
+
+    assert scrape() == []
+    views.append(NetworkView(refused={(7, 1, "no-path"): 3}))
+    assert [scrape(), scrape()] == [[0], [3]]

@@ -15,6 +15,7 @@ from cluster.tools.chaos.simulated_experiment import carry_out
 from fusion.availability.services.states import ServiceState
 from fusion.availability.services.traffic import TrafficSilences
 from fusion.errors import InvalidInput
+from tests.support.generated.views import Views
 
 
 def vm(name, host, boot=2, **keys):
@@ -185,6 +186,7 @@ def test_the_leader_stays_in_forecasts_and_saved_states(tmp_path):
             "db-2",
             pytest.approx(5),
         )
+        assert dc.services["data"].error_budget_used == pytest.approx(5 / 1296)
 
 
 def test_a_forecast_ends_no_outage_of_a_deleted_vm():
@@ -328,3 +330,22 @@ def test_the_invariant_finds_a_missed_outage(bug, monkeypatch):
         dc.vms["db"].stop("force")
         with pytest.raises(SimulationFailed, match=r"11 \(services\)"):
             dc.run(10)
+
+
+def test_the_error_budget_is_that_of_30_days_until_the_run_is_longer():
+    with Datacenter.simulate(PAIR | {"networks": {}}) as dc:
+        with dc.fault("closed_port", "db-1"):
+            dc.run(10)
+        data = dc.services["data"]
+        for days, period_s in ((29, 30 * 86_400), (31, 60 * 86_400)):
+            dc.run(f"{days}d", skip_quiet=True)
+            metrics = {
+                it.sample.name: it.sample.value for it in Views(dc._simulation.world).scrape()
+            }
+            assert data.error_budget_period_s == pytest.approx(period_s, abs=60)
+            assert data.error_budget_used == pytest.approx(5 / (0.0005 * period_s), rel=1e-3)
+            for used in (
+                dc.status().services[0].error_budget_used,
+                metrics["fusion_service_error_budget_used_ratio"],
+            ):
+                assert used == pytest.approx(data.error_budget_used)

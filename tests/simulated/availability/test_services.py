@@ -249,7 +249,11 @@ def test_a_run_has_the_downtime_of_each_service(tmp_path: Path) -> None:
         place.world.kill_host("a1")
         place.wait(25.0)
         web, data = service_measures(place.world)
-    assert (web.name, web.state, data) == ("web", "up", ServiceMeasures("data", "up", 0.0))
+    assert (web.name, web.state, data) == (
+        "web",
+        "up",
+        ServiceMeasures("data", "up", 0, 0, 1296, 2_592_000, 0),
+    )
     assert web.lost_s == pytest.approx(13.0, abs=1.5)
 
     outcome = run(RunRequest(load(str(tmp_path / "shop.yaml")), 20.0))
@@ -258,10 +262,14 @@ def test_a_run_has_the_downtime_of_each_service(tmp_path: Path) -> None:
         "state": "up",
         "lost_s": 0.0,
         "unmeasured_s": 0.0,
+        "error_budget_s": 1296.0,
+        "error_budget_period_s": 2_592_000.0,
+        "error_budget_used": 0.0,
     }
     assert list(outcome_lines(outcome))[-3] == "services      no downtime"
     struck = replace(outcome, services=(web, data))
     assert list(outcome_lines(struck))[-3].startswith("services      web was down for 1")
+    assert f"({web.lost_s / 12.96:.2f} % of its 30-day" in list(outcome_lines(struck))[-3]
 
 
 @pytest.mark.parametrize(

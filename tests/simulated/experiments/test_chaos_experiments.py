@@ -11,6 +11,7 @@ from typing import Any
 from unittest.mock import patch
 
 import pytest
+import yaml
 
 from cluster.runtime.injector import Health
 from cluster.runtime.network import Plane
@@ -427,25 +428,15 @@ def share_one_launch() -> None:
 
 
 @cache
-def documented_alarms(columns: int = 2) -> dict[str, set[str]]:
-    """Return the alarms of each packaged experiment by a table in ``docs/guides/alarms.md``.
-
-    That with three columns has those that depend on the seed.
-    """
-    page = (
-        Path(__file__).parents[3].joinpath("docs", "guides/alarms.md").read_text(encoding="utf-8")
-    )
-    found: dict[str, set[str]] = {}
-    for row in re.findall(r"^\| (`.*) \|$", page.partition("## Alarms of")[2], re.MULTILINE):
-        name, alarms, *conditions = row.split(" | ")
-        if len(conditions) == columns - 2:
-            found.setdefault(name.strip("`"), set()).update(re.findall("`([^`]+)`", alarms))
-    return found
+def listed_alarms(which: str = "raised") -> dict[str, set[str]]:
+    """Return the alarms of each packaged experiment; ``varying`` ones depend on the seed."""
+    listed = yaml.safe_load(Path(__file__).with_name("packaged_alarms.yaml").read_text("utf-8"))
+    return {name: set(alarms) for name, alarms in listed[which].items()}
 
 
-def test_the_alarms_of_each_packaged_experiment_are_documented() -> None:
-    assert set(documented_alarms()) == {*experiments()}
-    assert set(documented_alarms(3)) <= {*experiments()}
+def test_the_alarms_of_each_packaged_experiment_are_listed() -> None:
+    assert set(listed_alarms()) == {*experiments()}
+    assert set(listed_alarms("varying")) <= {*experiments()}
 
 
 #: These run at the speed of the wall clock.
@@ -473,8 +464,8 @@ def test_packaged_experiments_pass(name: str, seed: int, is_listed: bool) -> Non
     with raised_alarms() as alarms:
         evidence = carry_out(loaded.with_seed(seed), control=NOTHING)
     assert_held(evidence)
-    varying = documented_alarms(3).get(name, set()) if seed != loaded.experiment.seed else set()
-    assert alarms.names - varying == documented_alarms()[name] - varying
+    varying = listed_alarms("varying").get(name, set()) if seed != loaded.experiment.seed else set()
+    assert alarms.names - varying == listed_alarms()[name] - varying
     assert alarms.active == set()
     assert all(not fault.unhealed for fault in evidence.run.faults)
     if is_listed and name.startswith("a-host-dies-while-"):  # it is timed to hit the moves

@@ -15,6 +15,7 @@ from cluster.tools.chaos.repetition import read_repetition, write_repetition
 from cluster.tools.chaos.simulated_experiment import carry_out
 from fusion.chaos.experiment.evidence import NO_CONTROL
 from tests.support.every_order import SCRIPTS, STEP_S, experiment_of
+from tests.support.scrape_check import ScrapeCheck
 
 
 class Scrapes:
@@ -22,9 +23,8 @@ class Scrapes:
 
     def __init__(self) -> None:
         self.count = 0
-        self.mistakes: list[str] = []
+        self.check = ScrapeCheck()
         self._sites: list[SiteTargets] = []
-        self._counters: dict[object, float] = {}
 
     def observe(self, world: SimulatedWorld) -> None:
         if world.loop.now_s < self.count * STEP_S:
@@ -32,15 +32,8 @@ class Scrapes:
         self.count += 1
         self._sites = self._sites or [SiteTargets(site, STEP_S, str) for site in world.sites]
         targets = [target for site in self._sites for target in site.present()]
-        before, self._counters = self._counters, {}
         for collector in (each for target in targets for each in target.collectors or ()):
-            for sample in (each for family in collector.collect() for each in family.samples):
-                key = collector, sample.name, *sample.labels.values()
-                if key in self._counters:
-                    self.mistakes.append(f"{sample} is there twice")
-                if sample.name.endswith("_total") and sample.value < before.get(key, 0.0):
-                    self.mistakes.append(f"{sample} has fallen from {before.get(key, 0.0)}")
-                self._counters[key] = sample.value
+            self.check.scrape(collector)
 
 
 def test_the_scripts_have_every_order() -> None:
@@ -64,4 +57,4 @@ def test_orders_are_done_reported_read_back_and_scraped(subject: str, tmp_path: 
     assert repetition.loaded.experiment == loaded.experiment
     assert repetition.run([scrapes], lambda: False) == evidence.digest
     assert scrapes.count > len(run.orders)
-    assert scrapes.mistakes == []
+    assert scrapes.check.mistakes == scrapes.check.late == []

@@ -34,7 +34,7 @@ def check_services(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistak
             mistakes.add(
                 f"{place}.objective",
                 f"{100 * entry.objective:g}% is not a possible objective; write one below 100%, "
-                "such as 99.95%",
+                "such as 99.95%, which leaves an error budget",
             )
         for key, groups in {"needs": entry.needs, "wants": entry.wants}.items():
             for row, group in enumerate(groups):

@@ -9,13 +9,19 @@ from dataclasses import dataclass
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Failover, FailoverLog
 from cluster.roles.vrm.inventory.inventory import Inventory
-from cluster.roles.vrm.inventory.migration_log import Migration
+from cluster.roles.vrm.inventory.migration_log import Migration, MigrationLog
 from cluster.roles.vrm.inventory.records import name_of
 from cluster.runtime.parties import VRM
 from cluster.runtime.role import Endpoint
 from cluster.telemetry.metrics.discovery import Target
 from cluster.telemetry.metrics.vrm import VrmView
-from cluster.telemetry.metrics.vrm_entities import KnownHost, MovingVm, RestartedVm
+from cluster.telemetry.metrics.vrm_entities import (
+    LATEST_MIGRATIONS,
+    EndedMigration,
+    KnownHost,
+    MovingVm,
+    RestartedVm,
+)
 from fusion.hosts.states import HostState
 from fusion.vms.states import VmState
 
@@ -50,6 +56,23 @@ class RestartedVms:
         return tuple(self._seen.values())
 
 
+class EndedMigrations:
+    """The latest migrations for metrics: most are too short for a scrape to see them under way."""
+
+    def __init__(self, migrations: MigrationLog) -> None:
+        self._migrations = migrations
+        self._ends_s: dict[EndedMigration, float] = {}
+        self._total = -1  # of ended migrations, when ``_ends_s`` was built
+
+    def ends_s(self) -> Mapping[EndedMigration, float]:
+        """Return the instants of their ends; of those with equal labels, the last."""
+        if self._total != (total := self._migrations.totals.total()):
+            ended = (each for each in self._migrations.all() if each.ended)
+            latest = sorted(ended, key=lambda each: each.ended_s)[-LATEST_MIGRATIONS:]
+            self._total, self._ends_s = total, {_ended(each): each.ended_s for each in latest}
+        return self._ends_s
+
+
 class Observation:
     """Present figures of the VRM, for scrapes."""
 
@@ -59,6 +82,7 @@ class Observation:
         self._started_s = core.clock.now()
         self._census = self._take_census()
         self._restarted = RestartedVms(core.failovers)
+        self._ended = EndedMigrations(core.migrations)
 
     def view(self) -> VrmView:
         """Return the metrics and scrape targets as they are now."""
@@ -86,6 +110,7 @@ class Observation:
             migrations=dict(migrations.totals),
             migrations_waiting=len(migrations.waiting()),
             migrations_under_way=len(migrations.under_way()),
+            migrations_ended_s=self._ended.ends_s(),
             declared=core.published.figures(),
             targets=census.targets,
         )
@@ -157,7 +182,13 @@ def _restarted(failover: Failover) -> RestartedVm:
         host=name_of(failover.to_host),
         cause=failover.cause.value,
         at_s=failover.running_s,
+        source=name_of(failover.from_host),
     )
+
+
+def _ended(migration: Migration) -> EndedMigration:
+    hosts = name_of(migration.source), name_of(migration.destination)
+    return EndedMigration(migration.vm.id, migration.vm.name, *hosts, migration.state)
 
 
 def _moving(migration: Migration) -> MovingVm:

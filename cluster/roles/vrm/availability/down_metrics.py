@@ -25,7 +25,7 @@ class DownMetrics:
             "1 for a VM that should run, but is frozen, silent, restarting, or off after a failure"
         )
         gauge("fusion_vrm_vm_down", text, self._vms, "cluster", "vm", "vm_name", "reason")
-        text = "1 for a host in maintenance mode that has no VMs, also while it is down"
+        text = "1 for a host in maintenance mode that has no VMs, also while it is dead"
         gauge("fusion_vrm_host_out_of_service", text, self._hosts, "cluster", "host")
 
     def _vms(self) -> dict[tuple[str, ...], int]:

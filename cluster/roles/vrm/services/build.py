@@ -31,3 +31,11 @@ def build(core: Core, datacenter: Datacenter) -> None:
     published.gauge("fusion_service_leader", text, watch.leaders, "service", "vm")
     text = "Availability objective of a service, as a share of the time"
     published.gauge("fusion_service_objective_ratio", text, watch.objectives, "service")
+    text = "Error budget: downtime that the objective allows in its period (emulated seconds)"
+    published.gauge("fusion_service_error_budget_seconds", text, watch.budgets_s, "service")
+    text = "Period of the error budget: 30 days, or the time since the launch if that is longer"
+    published.gauge(
+        "fusion_service_error_budget_period_seconds", text, watch.budget_periods_s, "service"
+    )
+    text = "Downtime since the launch as a share of the error budget; it can exceed 1"
+    published.gauge("fusion_service_error_budget_used_ratio", text, watch.budgets_used, "service")

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from cluster.roles.vrm.core import Core
 from cluster.runtime.quiet import Skip
+from fusion.availability.services.error_budget import ErrorBudget, error_budget
 from fusion.availability.services.spec import ServiceSpec
 from fusion.availability.services.states import ServiceState, State
 
@@ -144,3 +145,16 @@ class ServiceWatch:
 
     def objectives(self) -> Mapping[tuple[str], float]:
         return {(name,): service.objective for name, service in self.services.items()}
+
+    def budgets_s(self) -> Mapping[tuple[str], float]:
+        return {(name,): self._budget(name)["error_budget_s"] for name in self.services}
+
+    def budget_periods_s(self) -> Mapping[tuple[str], float]:
+        return {(name,): self._budget(name)["error_budget_period_s"] for name in self.services}
+
+    def budgets_used(self) -> Mapping[tuple[str], float]:
+        return {(name,): self._budget(name)["error_budget_used"] for name in self.services}
+
+    def _budget(self, name: str) -> ErrorBudget:
+        objective = self.services[name].objective
+        return error_budget(objective, self._states[name].lost_s, self._core.clock.now())

@@ -273,9 +273,10 @@ _PLATFORM = PanelRow(
         ),
         Bars(
             "Automatic actions of hosts",
-            "VMs frozen, resumed and discarded, and isolation, in the selected time range.",
-            (Query(counted(f"fusion_agent_notices_total{{{HERE}}}", "kind"), "{{kind}}"),),
+            "Events that hosts have reported in the selected time range, such as frozen VMs.",
+            (Query(counted(f"fusion_agent_notices_total{{{HERE}}}", "kind") + " > 0", "{{kind}}"),),
             Unit.NUMBER,
+            absent="None",
             height=6,
             width=8,
         ),
@@ -295,7 +296,7 @@ _PAIRS = PanelRow(
     (
         States(
             "Roles of nodes",
-            "Role of each node over time; gaps show that it was down.",
+            "Role of each node over time; gaps show that it did not respond.",
             (
                 Query(
                     f'sum by (node) (fusion_node_state{{{HERE}, state="standby"}})'
@@ -391,7 +392,7 @@ _SITES = PanelRow(
     (
         States(
             "Roles for groups",
-            "Role of each site for each group; gaps show that its VRM was down.",
+            "Role of each site for each group; gaps show that its VRM did not respond.",
             (
                 Query(
                     " or ".join(

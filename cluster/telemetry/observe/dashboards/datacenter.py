@@ -39,7 +39,7 @@ from cluster.telemetry.observe.vm_states import VM_COLOURS
 
 #: Without the launcher's metrics, the VRM's clock has the speed.
 _SPEED = f"(max(fusion_time_speed{{{HERE}}}) or {CLOCK_RATE})"
-_RUNNING_TIME = relabelled(_SPEED, "time", "runs")
+_RUNNING_TIME = relabelled(_SPEED, "time", "normal")
 
 _FLEET = PanelRow(
     "Now",
@@ -53,8 +53,8 @@ _FLEET = PanelRow(
             absent=NO_VRM,
         ),
         Stat(
-            "Hosts down",
-            "Hosts that are disconnected, isolated or faulty.",
+            "Hosts unreachable",
+            "Hosts that are dead, disconnected or isolated.",
             (
                 Query(
                     f'sum(fusion_vrm_hosts{{{HERE}, state=~"disconnected|isolated|faulty"}})',
@@ -71,6 +71,21 @@ _FLEET = PanelRow(
             "VMs with a running guest, also while they migrate, in the VRM's records.",
             (Query(f'sum(fusion_vrm_vms{{{HERE}, state=~"running|migrating"}})', "VMs"),),
             Unit.NUMBER,
+            width=3,
+            absent=NO_VRM,
+        ),
+        Stat(
+            "VMs lost or frozen",
+            "VMs that should run, but are frozen, silent, restarting, or off after a failure.",
+            (
+                Query(
+                    f"count(max by (vm) (fusion_vrm_vm_down{{{HERE}}}))"
+                    f" or 0 * max(fusion_vrm_generation{{{HERE}}})",
+                    "VMs",
+                ),
+            ),
+            Unit.NUMBER,
+            thresholds=ANY_IS_BAD,
             width=3,
             absent=NO_VRM,
         ),
@@ -113,13 +128,13 @@ _FLEET = PanelRow(
             width=3,
         ),
         Stat(
-            "Time",
+            "Emulated time",
             "Emulated seconds per second. Time that is paused or slow causes no alert.",
             (Query(f"{HELD_TIME} or on () {_RUNNING_TIME}", "{{time}}"),),
             Unit.SPEED,
-            width=6,
+            width=3,
             absent=NO_VRM,
-            colours=(("runs", Colour.PLAIN), ("slow", Colour.WARN), ("paused", Colour.WARN)),
+            colours=(("normal", Colour.PLAIN), ("slow", Colour.WARN), ("paused", Colour.WARN)),
         ),
         FAULTS_NOW,
         ALERTS_NOW,
@@ -293,13 +308,15 @@ _CONTROL = PanelRow(
             (
                 Query(
                     "sum by (kind, outcome)"
-                    f" (rate(fusion_agent_orders_total{{{HERE}}}[$__rate_interval]))",
+                    f" (rate(fusion_agent_orders_total{{{HERE}}}[$__rate_interval]))"
+                    " and sum by (kind, outcome)"  # most kinds never occur
+                    f" (increase(fusion_agent_orders_total{{{HERE}}}[$__range] @ end())) > 0",
                     "{{kind}} {{outcome}}",
                 ),
             ),
             Unit.PER_SECOND,
             width=24,
-            absent="The VRM has sent none",
+            absent="The VRM has sent none in this time",
         ),
     ),
 )

@@ -5,8 +5,8 @@ from __future__ import annotations
 from cluster.telemetry.observe import features, variables
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
 from cluster.telemetry.observe.host_states import (
-    HOST_COLOURS,
     HOSTS_NOW,
+    SHOWN_STATES,
     state_numbers,
 )
 from cluster.telemetry.observe.marks import FAULTS, migrations
@@ -40,7 +40,7 @@ _STATE = PanelRow(
             (Query(state_numbers(OF_HOST), "{{host}}"),),
             Unit.STATE,
             height=4,
-            states=HOST_COLOURS,
+            states=SHOWN_STATES,
         ),
         Table(
             "Hardware",

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from cluster.telemetry.metrics.vrm_entities import LATEST_MIGRATIONS
 from cluster.telemetry.observe import variables
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
 from cluster.telemetry.observe.host_states import (
     NO_VRM,
 )
+from cluster.telemetry.observe.links import TO_HOST
 from cluster.telemetry.observe.marks import FAULTS, migrations
 from cluster.telemetry.observe.panels import (
     ANY_IS_WORTH_A_LOOK,
@@ -16,10 +18,12 @@ from cluster.telemetry.observe.panels import (
 )
 from cluster.telemetry.observe.queries import (
     HERE,
+    NOW,
     Query,
     counted,
     emulated_rate,
 )
+from cluster.telemetry.observe.tables import Column, Table
 
 
 def _quantiles(metric: str) -> tuple[Query, ...]:
@@ -67,17 +71,34 @@ _NUMBERS = PanelRow(
         ),
         Stat(
             "Duration",
-            "Duration of successful migrations in the selected time range (emulated seconds).",
+            "Duration of successful migrations in the selected time range (emulated seconds), "
+            "estimated from a histogram.",
             _quantiles("fusion_migration_duration_seconds"),
             Unit.SECONDS,
             absent="None moved",
         ),
         Stat(
             "Downtime",
-            "Downtime of guests that migrated in the selected time range (emulated seconds).",
+            "Downtime of guests that migrated in the selected time range (emulated seconds), "
+            "estimated from a histogram.",
             _quantiles("fusion_migration_downtime_seconds"),
             Unit.SECONDS,
             absent="None moved",
+        ),
+        Table(
+            "Latest migrations",
+            f"The last {LATEST_MIGRATIONS} migrations that have ended, however short they were, "
+            "with the time since (emulated). Of equal ones, only the last is listed.",
+            (
+                Column(
+                    f"{NOW} - fusion_vrm_migration_ended_seconds{{{HERE}}}", "ago", Unit.DURATION
+                ),
+            ),
+            width=24,
+            absent="None has ended, or the VRM does not respond",
+            labels=("vm_name", "source", "destination", "outcome"),
+            order=("ago",),
+            links={"source": TO_HOST, "destination": TO_HOST},
         ),
     ),
 )

@@ -26,16 +26,6 @@ from cluster.telemetry.observe.queries import (
 from cluster.telemetry.observe.tables import Bars
 
 _REFUSED = f"fusion_port_refused_requests_total{{{ON_HOSTS}}}"
-_OTHERWISE_REFUSED = f'fusion_port_refused_requests_total{{{ON_HOSTS}, reason!="security-rule"}}'
-
-#: ``increase`` misses the first sample of a series. That of security rules begins when a VM arrives
-#: on a host, so a series with fewer samples has begun later, from 0.
-_REFUSED_IN_RANGE = (
-    f"max_over_time({_OTHERWISE_REFUSED}[$__range])"
-    f" and (count_over_time({_OTHERWISE_REFUSED}[$__range])"
-    f" < on (host, vm) group_left () max by (host, vm) (count_over_time({_REFUSED}[$__range])))"
-    f" or increase({_REFUSED}[$__range])"
-)
 _UPLINK = "{{host}} {{nic}}"
 
 
@@ -189,7 +179,7 @@ _PORTS = PanelRow(
             "such as a security rule or a closed port.",
             (
                 Query(
-                    f"round(sum by (vm_name, port, reason) ({_REFUSED_IN_RANGE})) > 0",
+                    counted(_REFUSED, "vm_name, port, reason") + " > 0",
                     "{{vm_name}} ({{port}}): {{reason}}",
                 ),
             ),

@@ -18,23 +18,39 @@ from cluster.telemetry.observe.queries import (
     SCRAPED,
     Query,
     counted,
+    relabelled,
 )
 from cluster.telemetry.observe.tables import Bars
 from fusion.storage.conditions import FULL, NEARLY_FULL
 from fusion.storage.pool_spec import Condition
 
 _OF_DATASTORE = "{{array}} {{datastore}}"
+_UP = f'up{{{SCRAPED}, role="array"}}'
+
+#: The process of a blocked pool still responds to scrapes.
+_UNSERVED = relabelled(
+    f'fusion_datastore_condition{{{HERE}, condition=~"stalled|blocked|lost"}}',
+    "process",
+    "${1}",
+    "datastore",
+    "(.+)",
+)
 
 _NOW = PanelRow(
     "Now",
     (
         States(
             "Arrays",
-            "Whether each array, or each of its nodes, responds to scrapes.",
-            (Query(f'1 - up{{{SCRAPED}, role="array"}}', "{{process}}"),),
+            "Whether each array, or each of its nodes, responds to scrapes, and whether a pool "
+            "serves all its volumes.",
+            (Query(f"1 - {_UP} or (2 * {_UNSERVED} and on (process) {_UP})", "{{process}}"),),
             Unit.STATE,
             height=6,
-            states=(("answers", Colour.GOOD), ("silent", Colour.BAD)),
+            states=(
+                ("answers", Colour.GOOD),
+                ("silent", Colour.BAD),
+                ("does not serve", Colour.BAD),
+            ),
         ),
         Bars(
             "Datastore utilisation",
@@ -229,8 +245,8 @@ _LEASES = PanelRow(
     (
         Lines(
             "Renewals of leases",
-            "Renewals that agents' processes requested of arrays, by outcome. They are refused to "
-            "hosts whose VMs were given to others.",
+            "Renewals that agents' processes requested of arrays, by outcome. They fail while "
+            "the array does not answer.",
             (
                 Query(
                     "sum by (array, outcome)"

@@ -67,7 +67,7 @@ def _faults(found: str) -> str:
 
 FAULTS_NOW = Table(
     "Injected faults",
-    "Faults of experiments and operators: those that last, and the last ones that have ended, "
+    "Faults of experiments and operators: those that last, and the last ones that were healed, "
     "with the time since they began (emulated). A target leads to its dashboard.",
     (
         Column(
@@ -78,7 +78,7 @@ FAULTS_NOW = Table(
                 + f" or {_of_faults('fusion_fault_active')}"
             ),
             "state",
-            states=(("ended", Colour.IDLE), ("lasts", Colour.BAD), ("lasts", Colour.BAD)),
+            states=(("healed", Colour.IDLE), ("lasts", Colour.BAD), ("lasts", Colour.BAD)),
         ),
         Column(
             _faults(f"{NOW} - {_of_faults('fusion_fault_began_seconds')}"), "ago", Unit.DURATION
@@ -100,7 +100,8 @@ SEVERITIES: Palette = (("info", Colour.BUSY), ("warning", Colour.WARN), ("critic
 #: Labels that can name the subject of an alert. Of those that it has, the last one counts.
 _SUBJECTS = (
     *("datacenter", "process", "experiment", "cluster", "pair", "node", "site", "group"),
-    *("service", "guest_cluster", "array", "datastore", "host", "uplink", "vm_name", "port"),
+    *("service", "guest_cluster", "array", "datastore", "host", "uplink"),
+    *("probe", "vm", "vm_name", "port"),
 )
 _ONE_HOST = "[^.]+(?:[.][^.]+)*"
 
@@ -147,7 +148,7 @@ ALERTS_NOW = Table(
         "alertname": data_link("Show the manual", "alerts", "viewPanel=${__data.fields.section}"),
         "about": _TO_CAUSE,
     },
-    widths={"severity": 90},
+    widths={"alertname": 240, "severity": 90},
 )
 
 # Alarms
@@ -194,20 +195,16 @@ ALARMS_NOW = Table(
     hidden=_WAY,
     order=("-level", "ago"),
     links={"object": _TO_CAUSE},
-    widths={"level": 80, "ago": 90},
+    widths={"alarm": 200, "level": 80, "ago": 90},
 )
 
 # Services
 
-_OBJECTIVE = f"max by (service) (fusion_service_objective_ratio{{{HERE}}})"
-_LOST = f"max by (service) (fusion_service_lost_seconds_total{{{HERE}}})"
-_UNMEASURED = f"max by (service) (fusion_service_unmeasured_seconds_total{{{HERE}}})"
-_ALLOWED = f"(1 - {_OBJECTIVE}) * {NOW}"
-
 OBJECTIVES = Table(
     "Services and their objectives",
-    "Users without answers now, the downtime and the unmeasured time of each service since the "
-    "launch, and the downtime that its objective allows so far (emulated).",
+    "Users without answers now, and the downtime and unmeasured time of each service since the "
+    "launch (emulated). The error budget is the downtime that the objective allows in 30 days, or "
+    "in the whole run if that is longer. With unmeasured time, its use is a lower bound.",
     (
         Column(
             f"1 - fusion_service_up{{{HERE}}}",
@@ -216,24 +213,43 @@ OBJECTIVES = Table(
             (Threshold(1e-6, Colour.BAD),),
             decimals=0,
         ),
-        Column(_OBJECTIVE, "objective", Unit.RATIO, decimals=3),
-        Column(_LOST, "lost", Unit.SECONDS, decimals=1),
-        Column(_UNMEASURED, "not measured", Unit.SECONDS, decimals=1),
-        Column(_ALLOWED, "allowed", Unit.SECONDS, decimals=1),
         Column(
-            f"{_LOST} / ({_ALLOWED} > 0)",
-            "allowance used",
+            f"fusion_service_lost_seconds_total{{{HERE}}}", "downtime", Unit.SECONDS, decimals=1
+        ),
+        Column(
+            f"fusion_service_error_budget_used_ratio{{{HERE}}}",
+            "error budget used",
             Unit.RATIO,
             (Threshold(0.5, Colour.WARN), Threshold(1, Colour.BAD)),
+            decimals=2,
             bar=True,
+        ),
+        Column(
+            f"fusion_service_error_budget_seconds{{{HERE}}}",
+            "error budget",
+            Unit.SECONDS,
+            decimals=1,
+        ),
+        Column(
+            f"fusion_service_error_budget_period_seconds{{{HERE}}} / 86400",
+            "period (days)",
+            decimals=0,
+        ),
+        Column(f"fusion_service_objective_ratio{{{HERE}}}", "objective", Unit.RATIO, decimals=4),
+        Column(
+            f"fusion_service_unmeasured_seconds_total{{{HERE}}}",
+            "not measured",
+            Unit.SECONDS,
+            decimals=1,
         ),
     ),
     width=24,
     height=4,
     absent="The VRM does not respond",
     labels=("service",),
-    order=("-users without answers",),
+    order=("-users without answers", "-error budget used"),
     links={"service": data_link("Show availability", "availability", "var-from=datacenter")},
+    widths={"service": 180, "users without answers": 175, "error budget used": 200},
 )
 
 SERVICES_NOW = PanelRow("Services", (OBJECTIVES,), SERVICES)

@@ -20,7 +20,7 @@ from cluster.telemetry.observe.queries import (
 )
 from cluster.telemetry.observe.vm_states import (
     OUTCOMES,
-    VM_COLOURS,
+    SHOWN_VM_STATES,
     restarted_vms,
     vm_states,
     vms_now,
@@ -38,7 +38,7 @@ _WHERE = PanelRow(
             (Query(vm_states(OF_VM), "{{host}}"),),
             Unit.STATE,
             height=6,
-            states=VM_COLOURS,
+            states=SHOWN_VM_STATES,
         ),
         replace(restarted_vms(OF_VM), height=6),
     ),

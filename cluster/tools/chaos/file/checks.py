@@ -13,7 +13,13 @@ from cluster.tools.chaos.file.contradictions import check_contradictions
 from cluster.tools.chaos.file.mistakes import TO_THE_END
 from fusion.availability.alarms import ALARMS
 from fusion.base.names import some_of, suggestion
-from fusion.chaos.experiment.figures import EXIT_CODE, FIGURES, FigureKind, FigureScope
+from fusion.chaos.experiment.figures import (
+    ERROR_BUDGET_USED,
+    EXIT_CODE,
+    FIGURES,
+    FigureKind,
+    FigureScope,
+)
 from fusion.chaos.experiment.links import check_links
 from fusion.chaos.experiment.missing_requests import OF_LEDGERS
 from fusion.chaos.experiment.selection import Parties, candidates, size_of
@@ -53,7 +59,7 @@ OF_TRAFFIC = (
     *("traffic_availability", "traffic_errors", "traffic_longest_gap_s"),
 )
 OF_SERVICES = (
-    "service_unmeasured_s",
+    *("service_unmeasured_s", "service_availability", "service_error_budget_used"),
     *("service_up_share", "service_lost_s", "service_longest_outage_s", "service_degraded_s"),
 )
 OF_RECOVERIES = ("site_rto_s", "site_overrun_s", "starts_out_of_order")
@@ -408,7 +414,7 @@ class _Conditions:
         comparison, bound = condition.comparison, condition.bound
         if comparison is Comparison.BELOW and bound <= 0:
             return " is never below 0; write = 0"
-        share = FIGURES[condition.figure].unit == "share"
+        share = FIGURES[condition.figure].unit == "share" and condition.figure != ERROR_BUDGET_USED
         if comparison is Comparison.ABOVE and share and bound >= 1:
             return " is never above 100 %; write = 100%"
         match condition.figure:

@@ -7,7 +7,7 @@ from typing import Annotated
 
 from cluster.files.datacenter.schema.mistakes import did_you_mean, shown
 from cluster.files.datacenter.schema.readers import Matching
-from fusion.chaos.experiment.figures import FIGURES, Figure
+from fusion.chaos.experiment.figures import ERROR_BUDGET_USED, FIGURES, Figure
 from fusion.chaos.experiment.spec import Comparison, Condition
 from fusion.errors import InvalidInput
 from fusion.units import decimal_comma, parse_duration, parse_percent, parse_share
@@ -85,8 +85,10 @@ def _bound(written: str, figure: Figure) -> float:
         match figure.unit:
             case "s":
                 return parse_duration(written)
+            case "share" if figure.name == ERROR_BUDGET_USED and parse_percent(written) > 100:
+                return round(parse_percent(written) / 100, 15)
             case "share":
-                return _share(written)
+                return round(_share(written), 15)  # 99.9 / 100 is a little more than 0.999
             case unit:
                 return _count(written, unit)
     except InvalidInput:

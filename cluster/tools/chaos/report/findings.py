@@ -14,6 +14,7 @@ from fusion.chaos.experiment.formatting import (
     FigureKey,
     format_bound,
     format_count,
+    format_measured,
     format_moment,
     format_outcome,
     format_seconds,
@@ -24,6 +25,7 @@ from fusion.chaos.experiment.reaction_times import (
     first_alert,
     recovered_after_s,
 )
+from fusion.chaos.experiment.service_figures import period_of
 from fusion.chaos.experiment.spec import Hypothesis
 from fusion.chaos.experiment.verdict import explain_waits
 
@@ -143,12 +145,13 @@ def measures(evidence: Evidence) -> list[Markup]:
         (
             name,
             FigureKey(figure).shown(run.outcomes[figure]),
-            note or _without_faults(evidence, figure),
+            note or period_of(figure, run) or _without_faults(evidence, figure),
         )
         for name, figure, note in _OUTCOMES
         if figure in run.outcomes
     ]
-    tiles = [*measured[:1], *asked[:1], *measured[1:], *asked[1:]]
+    first = 2 if "service_error_budget_used" in run.outcomes else 1  # it stays beside the downtime
+    tiles = [*measured[:1], *asked[:first], *measured[1:], *asked[first:]]
     if not tiles:
         return []
     in_a_row = len(tiles) if len(tiles) <= _MOST_IN_A_ROW else -(-len(tiles) // 2)
@@ -191,10 +194,11 @@ _ALARM_AND_DETECT = (
 
 _OUTCOMES = (
     ("Service downtime", "service_lost_s", ""),
+    ("Error budget used", "service_error_budget_used", ""),
     (_DETECT, "detection_s", "from the last heartbeat until the failure was confirmed"),
     ("Longest failover", "rto_s", "from the last heartbeat until the VM ran again"),
     ("Longest gap", "longest_gap_s", ""),
-    ("Availability", "availability", ""),
+    ("Availability for clients", "availability", ""),
     ("Lost durable entries", "lost_durable_entries", ""),
     ("Unfinished failovers", "given_up", ""),
 )
@@ -242,7 +246,7 @@ def summary(evidence: Evidence) -> str:
 def _says_more(finding: Finding) -> bool:
     """Return whether the sentence has more content than the judgement and the value beside it."""
     condition = condition_of(finding)
-    outcome = format_outcome(FigureKey.of(condition).shown_bare(finding.value), condition)
+    outcome = format_outcome(format_measured(finding.value, condition), condition)
     return finding.sentence not in {"Held.", f"{outcome}."}
 
 
@@ -253,8 +257,12 @@ def _finding(finding: Finding) -> Markup:
     name = finding.of.name if isinstance(finding.of, Hypothesis) else key.title
     of = finding.of
     note = f"{key.phrase}, {format_moment(of)}" if isinstance(of, Hypothesis) else key.meaning
+    value = finding.value
     facts = (
-        ("measured", key.shown(finding.value)),
+        (
+            "measured",
+            format_measured(value, condition) if key.unit == "share" else key.shown(value),
+        ),
         ("bound", format_bound(condition)),
         ("without faults", key.shown(finding.control)),
     )

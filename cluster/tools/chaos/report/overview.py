@@ -21,6 +21,8 @@ from fusion.chaos.experiment.statistics import Difference, Distribution
 #: Figures that come first.
 _FIRST = (
     "service_lost_s",
+    "service_availability",
+    "service_error_budget_used",
     "rto_s",
     "longest_gap_s",
     "availability",

@@ -10,6 +10,7 @@ from cluster.tools.chaos.report.order_lanes import ORDERS, order_cells
 from cluster.tools.chaos.report.phases import lasting_s
 from cluster.tools.chaos.report.service_lanes import periods
 from fusion.chaos.experiment.evidence import Evidence, Run
+from fusion.chaos.experiment.figures import SERVICE_AVAILABILITY
 from fusion.chaos.experiment.formatting import (
     NOTHING,
     FigureKey,
@@ -17,6 +18,7 @@ from fusion.chaos.experiment.formatting import (
     format_seconds,
     format_share,
 )
+from fusion.chaos.experiment.service_figures import availability, budget_use
 
 _FOLDED = 12
 
@@ -44,7 +46,10 @@ def tables(evidence: Evidence) -> list[Markup]:
 # A heading that begins with # is that of a numeric column.
 _FAULTS = ("Fault", "Kind", "Targets", "Peers", "#Began", "#Until", "Observed", "Healed")
 _OUTCOMES = ("Figure", "#This run", "#Without faults", "Meaning")
-_SERVICES = ("Service", "#Downtime", "#Longest outage", "#Degraded", "Periods and causes")
+_SERVICES = (
+    *("Service", "#Downtime", "#Longest outage", "#Degraded", "#Availability", "Error budget used"),
+    "Periods and causes",
+)
 _CLIENTS = (
     "Client",
     "VM",
@@ -99,6 +104,10 @@ def _services(run: Run) -> list[Cells]:
                 ("at least " if each.unknown else "") + format_seconds(value_s)
                 for value_s in (each.lost_s, each.longest_outage_s, each.degraded_s)
             ),
+            ("at most " if each.unknown else "")
+            + FigureKey(SERVICE_AVAILABILITY).shown(availability(each.lost_s, each.period_s)),
+            f"{budget_use(each)} "
+            f"({format_seconds(each.error_budget_s)} at {100 * each.objective:.10g} %)",
             periods(each) or NOTHING,
         )
         for each in run.services

@@ -7,7 +7,6 @@
  *   unanswered: number, lost_site: string }} Health
  * @typedef {{ name: string, began: number, ended: number | null, share: number, reason: string }} Downtime `share` of the users had answers
  */
-import { percent } from "./format.js";
 import { exact } from "./outages.js";
 import { isOver, knownAt } from "./past.js";
 
@@ -45,12 +44,19 @@ export function totalsOf(run) {
   };
 }
 
-/** Time lost, and what the objective allows in the same period. @param {Run} run @param {string} name @param {Totals} totals @param {number} time */
+const DAY = 86400, HUNDREDTHS = new Intl.NumberFormat("en-US", { minimumFractionDigits: 2, maximumFractionDigits: 2 });
+
+/**
+ * Lost time, and the share of the error budget that it has used, by the rules of `fusion/availability/services/error_budget.py`.
+ * @param {Run} run @param {string} name @param {Totals} totals @param {number} time
+ */
 export function againstObjective({ about }, name, { from, lost, unmeasured }, time) {
   const objective = about.service_specs?.find((/** @type {{ name: string }} */ spec) => spec.name === name)?.objective,
     unknown = `${exact(unmeasured)} not measured`;
   if (unmeasured && !lost) return unknown;
   if (objective == null) return `${exact(lost)} lost`;
-  const share = objective > .99 ? `${Number((objective * 100).toFixed(4))}\u00a0%` : percent(objective);
-  return `${exact(lost)} of downtime${unmeasured ? `, ${unknown}` : ""}; its objective of ${share} allows ${exact((1 - objective) * Math.max(0, time - from))}`;
+  const period = Math.max(30 * DAY, time - from), used = lost / ((1 - objective) * period),
+    tiny = unmeasured ? "more than 0" : lost ? "< 0.01" : "0",
+    share = used < .00005 ? tiny : `${unmeasured ? "at least " : ""}${HUNDREDTHS.format(100 * used)}`;
+  return `${exact(lost)} of downtime (${share}\u00a0% of its ${Math.round(period / DAY)}-day error budget)${unmeasured ? `, ${unknown}` : ""}`;
 }

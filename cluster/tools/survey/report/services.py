@@ -68,11 +68,15 @@ def _card(year: ServiceYear) -> Markup:
         element(
             "p",
             badge(_JUDGEMENTS[year.verdict], str(year.verdict)),
-            element("small", f"{_kept(objective(year.objective))} allows {span(year.allowed_s)}"),
+            element("small", f"{_kept(objective(year.objective))}: {_budget(year)}"),
             class_="objective",
         ),
         element("ol", causes) if causes else None,
     )
+
+
+def _budget(year: ServiceYear) -> str:
+    return f"error budget of {span(year.allowed_s)} a year"
 
 
 def _scale(year: ServiceYear) -> Markup:
@@ -91,7 +95,7 @@ def _scale(year: ServiceYear) -> Markup:
     ]
     words = (
         f"{span(year.expected_s)} expected, {span(year.low_s)} to {span(year.high_s)}; "
-        f"the objective allows {span(year.allowed_s)}"
+        f"{_budget(year)}"
     )
     return picture(words, 18, drawn)
 
@@ -106,7 +110,7 @@ def _key() -> Markup:
         ),
         (
             element("line", x1="50%", x2="50%", y1=0, y2=14, class_="allowed"),
-            "downtime that the objective allows",
+            "error budget: downtime that the objective allows",
         ),
     )
     return element(

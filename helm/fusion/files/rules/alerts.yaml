@@ -15,7 +15,7 @@ groups:
       severity: critical
       datacenter: '@datacenter@'
     annotations:
-      summary: Host {{ $labels.host }} is down
+      summary: Host {{ $labels.host }} is dead or cut off
       description: It sends no heartbeats to the VRM, or is cut off. If its storage heartbeats ended too,
         its VMs are fenced and restarted elsewhere once their leases have ended; see 'fusion failover
         list'.
@@ -193,7 +193,7 @@ groups:
     annotations:
       summary: '{{ $labels.pair }} has no standby'
       description: Only the active node has the current data, so it must not be lost. The other node is
-        down, cut off or too slow; it rejoins automatically when it recovers.
+        dead, cut off or too slow; it rejoins automatically when it recovers.
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=22'
       manual: docs/guides/alerts.md#fusionnostandby

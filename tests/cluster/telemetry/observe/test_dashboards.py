@@ -152,7 +152,15 @@ def test_availability_is_marked_with_faults() -> None:
     availability = next(dashboard for dashboard in ALL if dashboard.name == "availability")
     names = [each.name for each in availability.annotations]
     assert names == [
-        *("Experiment", "Fault", "Host down", "VRM restarted", "Takeover", "Time", "VM restarted")
+        *(
+            "Experiment",
+            "Fault",
+            "Host unreachable",
+            "VRM restarted",
+            "Takeover",
+            "Time",
+            "VM restarted",
+        )
     ]
 
 

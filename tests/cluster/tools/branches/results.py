@@ -10,6 +10,7 @@ from cluster.simulated.runs.journal import WORLD, JournalEntry
 from cluster.simulated.runs.outcome import RunOutcome
 from cluster.simulated.runs.service_measures import ServiceMeasures
 from cluster.tools.branches.result import BranchResult, FinalVm
+from fusion.availability.services.error_budget import error_budget
 
 
 def fault(time_s: float, target: str, what: str = "begins") -> JournalEntry:
@@ -29,7 +30,10 @@ def vrm_event(time_s: float, kind: str, text: str, **facts: str) -> JournalEntry
 def outcome(
     failovers_s: Sequence[float] = (), lost_s: Mapping[str, float] | None = None
 ) -> RunOutcome:
-    services = tuple(ServiceMeasures(name, "up", lost) for name, lost in (lost_s or {}).items())
+    services = tuple(
+        ServiceMeasures(name, "up", lost, 0.0, **error_budget(0.999, lost, 0.0))
+        for name, lost in (lost_s or {}).items()
+    )
     measures = Availability(
         failover_s=tuple(failovers_s),
         gave_up=0,

@@ -31,6 +31,8 @@ def test_a_page_shows_services_and_names_stay_text() -> None:
     markup = page(with_services())
     assert "1 other answered all the time" in markup
     assert "any &lt;b&gt;web&lt;/b&gt;-*" in markup
+    assert "0.61 % of its 30-day error budget (43m12s at 99.9 %)" in markup
+    assert "84.25 %" in markup
     assert "<b>" not in markup
     assert "for a time, probe sent no requests" in markup
     assert "Services" not in page(passed())
@@ -38,6 +40,6 @@ def test_a_page_shows_services_and_names_stay_text() -> None:
 
 def test_a_terminal_shows_those_that_were_down_or_are_unknown() -> None:
     words = " ".join(" ".join(lines_of(with_services())).split())
-    assert f"shop: down for 15.8s, {WHEN}" in words
+    assert f"shop: down for 15.8s (0.61 % of its 30-day error budget), {WHEN}" in words
     assert "search: for a time, probe sent no requests" in words
     assert "login" not in words

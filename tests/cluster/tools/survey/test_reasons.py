@@ -9,15 +9,17 @@ import pytest
 import yaml
 
 from cluster.files import datacenter as datacenter_file
+from cluster.tools.survey.assumptions import assumptions_of
 from cluster.tools.survey.failures import Failure, failures_of
 from cluster.tools.survey.harm import FIRST_S, Case, Harm, Result
 from cluster.tools.survey.outlook import Outlook
 from cluster.tools.survey.reasons import LATE_S, Reasons
-from cluster.tools.survey.remedies import REMEDIES
+from cluster.tools.survey.remedies import REMEDIES, remedy_for
+from cluster.tools.survey.services import Basis
 from cluster.tools.survey.sorts import Reason, Sort
 from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.chaos.experiment.evidence import ObservedFailover
-from fusion.spec import Datacenter
+from fusion.spec import Datacenter, Manager
 
 PLACEMENT = {"db": "h1", "web-1": "h2", "web-2": "h2", "batch": "h1"}
 NO_MEMORY = "no host of cluster default fits: 2 lack memory (at most 1 GiB free, 4 GiB needed)"
@@ -207,3 +209,30 @@ def test_the_vrm_is_not_blamed_for_a_vm_that_needs_no_restart(datacenter: Datace
 def test_no_rack_is_blamed_for_vms_that_wait_for_their_array(datacenter: Datacenter) -> None:
     found = reason(datacenter, "web", "any web-*", "rack r1 loses power", "array san-1 dies")
     assert (found.sort, found.text) == (Sort.ONE_ARRAY, "all VMs of web-* are on array san-1")
+
+
+@pytest.mark.parametrize(
+    ("keys", "is_advised"),
+    [
+        ({}, True),
+        ({"platform": "fusioncompute"}, True),
+        ({"standby_vrm": True}, False),
+        ({"manager": Manager(vms=("batch",))}, False),
+    ],
+)
+def test_a_standby_vrm_is_advised_where_one_can_be_added(datacenter, keys, is_advised) -> None:
+    remedy = remedy_for(Reason(Sort.NO_VRM, "VRM", ""), replace(datacenter, **keys))
+    assert ("vrm: {standby: true}" in remedy) == is_advised
+
+
+def test_switches_that_the_file_does_not_name_are_assumptions(datacenter) -> None:
+    assumed = " ".join(assumptions_of(datacenter, Basis.FILE, ()))
+    assert "switch core connects them; networks.physical_switches" in assumed
+    without = assumptions_of(replace(datacenter, network=None), Basis.FILE, ())
+    assert "switch" not in " ".join(without)
+
+
+@pytest.mark.parametrize(("switch", "helps"), [("core", False), ("r1", True)])
+def test_a_second_switch_is_advised_only_where_it_helps(datacenter, switch, helps) -> None:
+    remedy = remedy_for(Reason(Sort.SWITCH, switch, ""), datacenter)
+    assert (remedy == REMEDIES[Sort.SWITCH]) == helps

@@ -91,7 +91,7 @@ def test_a_scrape_shows_what_the_vrm_knows_of_single_hosts_vms_and_migrations() 
                 KnownHost("production", "r2", "cna-02", "powered-off"),
             ),
             heard_s=(12.0, -1.0),
-            restarted_vms=(RestartedVm("i-00000001", "web", "cna-02", "dead", 9.5),),
+            restarted_vms=(RestartedVm("i-00000001", "web", "cna-02", "dead", 9.5, "cna-01"),),
             moving_vms=(MovingVm("i-00000002", "db", "cna-01", "cna-02", 3, 4096, 1e6, 2e5, 0.25),),
         )
     )
@@ -106,7 +106,7 @@ def test_a_scrape_shows_what_the_vrm_knows_of_single_hosts_vms_and_migrations() 
         f'fusion_vrm_host_state{{{on_second},state="powered-off"}} 1.0',
         f"fusion_vrm_host_last_heartbeat_seconds{{{on_first}}} 12.0",
         'fusion_vrm_vm_restarted_seconds{cause="dead",'
-        f'{of},host="cna-02",vm="i-00000001",vm_name="web"}} 9.5',
+        f'{of},host="cna-02",source="cna-01",vm="i-00000001",vm_name="web"}} 9.5',
         f"fusion_vrm_migration_round{{{moving}}} 3.0",
         f"fusion_vrm_migration_remaining_bytes{{{moving}}} 4096.0",
         f"fusion_vrm_migration_rate_bytes_per_second{{{moving}}} 1e+06",
