@@ -71,7 +71,7 @@ def headline(found: Relocation, tolerated: int | None) -> str:
     if tolerated == 0:
         return f"{whose} {where}; {limit}"
     if found.survives:
-        return f"{whose} {where}, even if any one host fails; {limit}"
+        return f"{whose} {where}, even if any one host dies; {limit}"
     bad = [each.filled.cluster for each in found.destinations if not each.filled.survives]
     return (
         f"{whose} {where}, but {format_names(bad, _MOST_NAMED)} could not tolerate a host failure"
@@ -90,10 +90,10 @@ def details(found: Relocation, tolerated: int | None) -> Iterator[str]:
         after = each.filled
         told = not (each.left_out or after.survives) and after.loss.resource.startswith(POOL)
         for clause in after.pools[told:] if tolerated != 0 else ():
-            yield f"{after.cluster}: if a host fails, {clause}"
+            yield f"{after.cluster}: if a host dies, {clause}"
     good = _good_waves(found, tolerated)
     if 0 < good < len(found.steps):
-        spare = "" if tolerated == 0 else ", even if any one host fails"
+        spare = "" if tolerated == 0 else ", even if any one host dies"
         yield f"up to wave {found.steps[good - 1].wave.name}, all VMs fit{spare}"
 
 
@@ -127,7 +127,7 @@ def _lacking(found: Destination, tolerated: int | None) -> str:
     elif tolerated == 0:
         parts.append("the others fit")
     elif found.filled.survives:
-        parts.append("the others fit, even if any one host fails")
+        parts.append("the others fit, even if any one host dies")
     else:
         parts.append(f"the others fit; {_without_spare(found)}")
     return "; ".join(parts)

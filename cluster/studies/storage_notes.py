@@ -21,4 +21,4 @@ def storage_notes(datacenter: Datacenter) -> Iterator[str]:
         if now := pool.trouble(pool.worst()):
             yield now
         elif later := pool.trouble(pool.worst(1)):
-            yield f"if a host fails, {later}"
+            yield f"if a host dies, {later}"

@@ -212,7 +212,7 @@ def test_what_is_less_than_a_cable_is_cut_in_the_channels(wired: Launched) -> No
 
 def test_a_cable_is_plugged_in_again_when_its_runner_was_killed(wired: Launched) -> None:
     log = Path(wired.state.folder) / "logs" / "launcher.jsonl"
-    ended = log.read_text().count("fault ends")
+    ended = log.read_text().count("fault is healed")
     runner = subprocess.run(
         [sys.executable, "-c", KILLED_RUNNER],
         env={**os.environ, "PYTHONPATH": ROOT},
@@ -224,7 +224,7 @@ def test_a_cable_is_plugged_in_again_when_its_runner_was_killed(wired: Launched)
     assert runner.returncode == -signal.SIGKILL, runner.stderr
     assert runner.stdout == "partition: the cable of cna-03 is pulled out\n"
     # No command repairs it: the launcher restores the cable automatically.
-    eventually("the launcher notices", lambda: log.read_text().count("fault ends") > ended)
+    eventually("the launcher notices", lambda: log.read_text().count("fault is healed") > ended)
     becomes(wired.host_states, ["normal"] * 3)
     assert wired.told("chaos", "status") == {"faults": []}
 

@@ -113,7 +113,7 @@ def export(
         stream.write(resolved_text(found).encode())
     notes = [*now.settled_notes, *moved]
     if now.faults:
-        notes.append("active faults are not exported; failed hosts start powered off")
+        notes.append("active faults are not exported; dead hosts start powered off")
     for note in notes:
         output.note(f"note: {note}")
     if json:

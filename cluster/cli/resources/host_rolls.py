@@ -50,7 +50,7 @@ def roll_hosts(
 ) -> None:
     """Patch hosts one after the other: evacuate each, reboot it, and use it again.
 
-    This rolling maintenance is one task. If a host fails, or after 'fusion task cancel', it puts
+    This rolling maintenance is one task. If a host dies, or after 'fusion task cancel', it puts
     its present host back in use, and names the hosts that remain.
 
     Example: fusion host maintenance roll 'cna-*' --work 10m

@@ -46,7 +46,7 @@ OnGuestFault = Annotated[
 ]
 Ha = Annotated[
     bool | None,
-    typer.Option("--ha/--no-ha", help="Restart it elsewhere if its host fails; new VMs have HA."),
+    typer.Option("--ha/--no-ha", help="Restart it elsewhere if its host dies; new VMs have HA."),
 ]
 Autostart = Annotated[
     bool | None,

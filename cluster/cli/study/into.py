@@ -174,7 +174,7 @@ def _clusters(found: Sequence[Destination]) -> Iterator[str]:
 def _loads(after: Sequence[Filled]) -> Iterator[Column]:
     yield Column("CPU", [format_filling(each.cpu_load) for each in after], right=True)
     yield Column("MEMORY", [format_filling(each.memory_load) for each in after], right=True)
-    yield Column("IF 1 FAILS", [after_loss(each) for each in after], right=True)
+    yield Column("IF 1 DIES", [after_loss(each) for each in after], right=True)
 
 
 def _waves(rows: Sequence[WaveRow]) -> Iterator[str]:

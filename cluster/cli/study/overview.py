@@ -81,7 +81,7 @@ def _clusters(found: Sequence[ClusterOverview], local: Collection[str]) -> Itera
             dispensable=1,
         ),
         Column(
-            "IF 1 FAILS",
+            "IF 1 DIES",
             [after_loss(each, has_local_volumes=each.name in local) for each in found],
             right=True,
         ),

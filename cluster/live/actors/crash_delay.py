@@ -22,7 +22,7 @@ def wait_for_crash_faults(book: FaultRegistry, name: str, clock: Clock) -> None:
     logged = False
     while is_kept_down(book, name, clock):
         if not logged:
-            log.warning("start delayed until a fault ends")
+            log.warning("start delayed until a fault is healed")
             logged = True
         time.sleep(POLL_S)
 

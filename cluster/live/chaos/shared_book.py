@@ -166,7 +166,7 @@ class SharedBook(Book):
 
     def _not_reached(self, machines: Collection[str]) -> NotReached:
         return NotReached(
-            f"the fault has ended on this machine, but {', '.join(sorted(machines))} could not be "
+            f"the fault is healed on this machine, but {', '.join(sorted(machines))} could not be "
             "reached; it ends there when the connection is back"
         )
 

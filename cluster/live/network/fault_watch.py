@@ -66,5 +66,5 @@ class FaultWatch:
             log.warning("fault begins", fault=name)
             self.book.mark_applied(name, self._name)
         for name in sorted(self._active - active):
-            log.warning("fault ends", fault=name)
+            log.warning("fault is healed", fault=name)
         self._active = active

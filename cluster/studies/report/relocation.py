@@ -33,7 +33,7 @@ _MOST_ROWS, _MOST_NAMED = 200, 5
 _MOST_SIMULATED = 10_000
 
 # A heading that begins with # is that of a numeric column.
-_LOADS = "#CPU", "#Memory", "#If one host fails"
+_LOADS = "#CPU", "#Memory", "#If one host dies"
 
 
 def relocation_page(

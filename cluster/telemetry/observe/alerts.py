@@ -307,7 +307,7 @@ def _of_vms(of: str, times: RuleTimes) -> tuple[Alert, ...]:
             AlertSeverity.WARNING,
             f"fusion_vrm_vm_protected{{{of}}} == 0",
             "{{ $labels.vm_name }} has no standby",
-            "If its host fails, the VM loses its memory state. No suitable host has room, or the "
+            "If its host dies, the VM loses its memory state. No suitable host has room, or the "
             "copy is not complete; 'fusion ft list' has the reason.",
             times.ignored,
         ),

@@ -72,7 +72,7 @@ def experiment_file_of(wish: RandomExperiment, datacenter: Datacenter) -> dict[s
         "faults": [_entry(fault) for fault in faults],
         "hypotheses": [
             {**all_run, "when": "edge" if come_back else "start"},
-            {"name": "no host is faulty", "that": "hosts_faulty == 0", "when": "edge"},
+            {"name": "no host is dead or cut off", "that": "hosts_faulty == 0", "when": "edge"},
         ],
         "expectations": expectations,
     }

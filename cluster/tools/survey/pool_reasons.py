@@ -131,7 +131,7 @@ class PoolReasons:
         if alone == together or vm in pools.blocked(alone):
             return reason
         text = f"{reason.text}; these hosts fail together since they share a process"
-        remedy = "set hosts_per_process to 1, so that hosts fail one by one, as real ones do"
+        remedy = "set hosts_per_process to 1, so that hosts die one by one, as real ones do"
         return Reason(Sort.COPIES, "hosts_per_process", text, remedy=remedy)
 
     def _no_monitors(self, case: Case, name: str, pool: Pool) -> Reason:

@@ -136,7 +136,7 @@ class FaultKind(StrEnum):
         "host_crash",
         FaultSpec(
             effect="a host loses power with all its VMs, and is switched on again when the fault "
-            "ends",
+            "is healed",
             details="Power control does not record it as off. In a live datacenter, the "
             "process of the host is killed, and the launcher detects that.",
             stops_target=True,
@@ -148,7 +148,7 @@ class FaultKind(StrEnum):
         "host_hang",
         FaultSpec(
             effect="a host hangs, and continues with everything that was queued when the fault "
-            "ends",
+            "is healed",
             details="Hosts that share a process hang together.",
             stops_target=True,
             stops_vms=True,
@@ -157,7 +157,7 @@ class FaultKind(StrEnum):
     POWER_OFF = (
         "power_off",
         FaultSpec(
-            effect="power control switches a host off, and on again when the fault ends",
+            effect="power control switches a host off, and on again when the fault is healed",
             details="Power control (the BMC of the host) records the host as off. The VRM is not "
             "notified, so it sees the same as in `host_crash`. In a simulation, both kinds are "
             "the same.",
@@ -216,7 +216,7 @@ class FaultKind(StrEnum):
     VRM_CRASH = (
         "vrm_crash",
         FaultSpec(
-            effect="the VRM crashes, and is started again when the fault ends",
+            effect="the VRM crashes, and is started again when the fault is healed",
             details=_OF_MANAGEMENT,
             targets=(PartyRole.VRM,),
             stops_target=True,
@@ -225,7 +225,8 @@ class FaultKind(StrEnum):
     ARRAY_CRASH = (
         "array_crash",
         FaultSpec(
-            effect="a storage array crashes, and returns with all its data when the fault ends",
+            effect="a storage array crashes, and returns with all its data when the "
+            "fault is healed",
             targets=(PartyRole.ARRAY,),
             stops_target=True,
         ),
@@ -290,7 +291,7 @@ class FaultKind(StrEnum):
     VRM_HANG = (
         "vrm_hang",
         FaultSpec(
-            effect="the VRM hangs until the fault ends",
+            effect="the VRM hangs until the fault is healed",
             details=_OF_MANAGEMENT,
             targets=(PartyRole.VRM,),
             stops_target=True,
@@ -322,7 +323,7 @@ class FaultKind(StrEnum):
         "array_hang",
         FaultSpec(
             effect="a storage array hangs, and continues with everything that was queued when "
-            "the fault ends",
+            "the fault is healed",
             targets=(PartyRole.ARRAY,),
             stops_target=True,
         ),
@@ -330,7 +331,8 @@ class FaultKind(StrEnum):
     GATEWAY_CRASH = (
         "gateway_crash",
         FaultSpec(
-            effect="the gateway crashes with all clients, and is started again when the fault ends",
+            effect="the gateway crashes with all clients, and is started again when the "
+            "fault is healed",
             targets=(PartyRole.GATEWAY,),
             stops_target=True,
             in_plans=False,
@@ -339,7 +341,7 @@ class FaultKind(StrEnum):
     GATEWAY_HANG = (
         "gateway_hang",
         FaultSpec(
-            effect="the gateway hangs with all clients until the fault ends",
+            effect="the gateway hangs with all clients until the fault is healed",
             targets=(PartyRole.GATEWAY,),
             stops_target=True,
             in_plans=False,
@@ -472,7 +474,7 @@ class FaultKind(StrEnum):
         "vrm_node_crash",
         FaultSpec(
             effect="the active or the standby node of the VRM crashes, and is started again when "
-            "the fault ends",
+            "the fault is healed",
             targets=(PartyRole.VRM_NODE,),
             stops_target=True,
         ),
@@ -480,7 +482,7 @@ class FaultKind(StrEnum):
     VRM_NODE_HANG = (
         "vrm_node_hang",
         FaultSpec(
-            effect="the active or the standby node of the VRM hangs until the fault ends",
+            effect="the active or the standby node of the VRM hangs until the fault is healed",
             targets=(PartyRole.VRM_NODE,),
             stops_target=True,
         ),
@@ -489,7 +491,7 @@ class FaultKind(StrEnum):
         "vrm_node_loss",
         FaultSpec(
             effect="a node of the VRM loses its machine, and gets one with an empty disk when "
-            "the fault ends",
+            "the fault is healed",
             details="A node that has the only complete copy of the records keeps its disk.",
             targets=(PartyRole.VRM_NODE,),
             stops_target=True,
@@ -500,7 +502,7 @@ class FaultKind(StrEnum):
         FaultSpec(
             sort=FaultSort.SITE,
             effect="a whole site loses power: hosts, arrays and VRM",
-            details="The site returns with all its data when the fault ends.",
+            details="The site returns with all its data when the fault is healed.",
             targets=(PartyRole.SITE,),
             stops_target=True,
             stops_vms=True,
@@ -519,7 +521,7 @@ class FaultKind(StrEnum):
         "array_node_crash",
         FaultSpec(
             effect="the active or the standby node of an array crashes, and is started again "
-            "when the fault ends",
+            "when the fault is healed",
             targets=(PartyRole.ARRAY_NODE,),
             stops_target=True,
         ),
@@ -527,7 +529,7 @@ class FaultKind(StrEnum):
     ARRAY_NODE_HANG = (
         "array_node_hang",
         FaultSpec(
-            effect="the active or the standby node of an array hangs until the fault ends",
+            effect="the active or the standby node of an array hangs until the fault is healed",
             targets=(PartyRole.ARRAY_NODE,),
             stops_target=True,
         ),
@@ -536,7 +538,7 @@ class FaultKind(StrEnum):
         "array_node_loss",
         FaultSpec(
             effect="a node of an array loses its machine, and gets one with an empty disk when "
-            "the fault ends",
+            "the fault is healed",
             details="A node that has the only complete copy of the data keeps its disk.",
             targets=(PartyRole.ARRAY_NODE,),
             stops_target=True,
@@ -554,7 +556,8 @@ class FaultKind(StrEnum):
         "disk_loss",
         FaultSpec(
             sort=FaultSort.DATASTORE,
-            effect="all disks of a host are destroyed, and it has empty ones when the fault ends",
+            effect="all disks of a host are destroyed, and it has empty ones when the "
+            "fault is healed",
             details="The host keeps running, or stays down. Its local volumes are lost for good, "
             "and so are those of a pool that have no other current copy. Random faults have it "
             "only if the file names it. See `fusion docs pools`.",

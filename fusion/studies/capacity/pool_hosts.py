@@ -99,7 +99,7 @@ def _with_needs(
 
 
 def _if_failing(losses: int) -> str:
-    return {0: "", 1: "if a host fails, "}.get(losses, f"if {losses} hosts fail, ")
+    return {0: "", 1: "if a host dies, "}.get(losses, f"if {losses} hosts die, ")
 
 
 def _disk_needs(

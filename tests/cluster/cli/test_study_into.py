@@ -55,7 +55,7 @@ def ask(tmp_path: Path, fusion: Fusion, monkeypatch: pytest.MonkeyPatch):
 def test_all_vms_fit_and_any_host_may_fail(ask) -> None:
     told = ask(platform(3)).out.splitlines()
     assert told[0] == (
-        "all 15 VMs fit on the 3 hosts of new, even if any one host fails; limited by memory"
+        "all 15 VMs fit on the 3 hosts of new, even if any one host dies; limited by memory"
     )
     assert " ".join(told[3].split()) == "default a, b 3 14 3 % 58 % 88 %"
     assert "1 VM is off and needs only space for disks" in told
@@ -152,7 +152,7 @@ def test_waves_are_even_and_empty_present_hosts(ask) -> None:
 
 def test_the_first_waves_may_fit_where_the_last_do_not(ask) -> None:
     told = ask(platform(2), "--waves=3").out.splitlines()
-    assert told[2] == "  up to wave 1, all VMs fit, even if any one host fails"
+    assert told[2] == "  up to wave 1, all VMs fit, even if any one host dies"
     told = ask(platform(1), "--waves=3", "--tolerated-hosts=0").out.splitlines()
     assert told[2] == "  up to wave 1, all VMs fit"
     found = ask(platform(1), "--waves=3", "--json").document

@@ -91,7 +91,7 @@ class Cluster(Entry):
     """`balance` spreads VMs over the hosts. `pack` fills one host after the other, as far as memory
     and the expected CPU load allow. See `fusion docs policies`."""
     ha: bool = True
-    """High availability: the VMs of a failed host restart on other hosts. See
+    """High availability: the VMs of a dead host restart on other hosts. See
     `fusion docs availability`."""
     drs: balancing_schema.BalancingOrSwitch = like({"automation": "off"})
     """Load balancing by live migration (DRS): `true`, or its settings. See `fusion docs balancing`.
@@ -117,7 +117,7 @@ class Cluster(Entry):
     relative to the folder of this file, or else to the current folder. See
     `fusion docs policies`."""
     admission: storage_schema.Admission = None
-    """Admission control: capacity that is kept free for the VMs of failed hosts (N+1). Default:
+    """Admission control: capacity that is kept free for the VMs of dead hosts (N+1). Default:
     `none`."""
     isolation_response: Literal["leave-running", "stop"] = "leave-running"
     """Action on the VMs of a host that is isolated from the network."""
@@ -137,7 +137,7 @@ class Cluster(Entry):
     """Hosts work only while they reach more than half of the cluster: `true`, or its settings. See
     `fusion docs availability`. Default: `false`."""
     restarts_per_host: Annotated[Whole, Limits(1, 1000)] = 8
-    """Number of VMs that boot on one host at a time after other hosts have failed."""
+    """Number of VMs that boot on one host at a time after other hosts have died."""
     protected_vms_per_host: Annotated[Whole, Limits(1, 1000)] = 4
     """Number of fault-tolerant VMs that may have their primary or standby on one host. See
     `fusion docs fault-tolerance`."""
@@ -188,7 +188,7 @@ class DatacenterFile(Entry):
     """Interval at which the model advances while loads change continuously or VMs wait for
     processors. At most `heartbeat.interval`. Default: the heartbeat interval."""
     heartbeat: Heartbeat = Heartbeat()
-    """Heartbeats of the hosts, and the detection of failed hosts."""
+    """Heartbeats of the hosts, and the detection of dead hosts."""
     vrm: Vrm = Vrm()
     """The management server (VRM), which corresponds to vCenter."""
     hosts_per_actor: Annotated[Whole, Limits(1, MAX_COUNT)] = 1

@@ -126,7 +126,7 @@ class PercentageAdmission(Entry):
 
 class SpareHostsAdmission(Entry):
     policy: Literal["spare-hosts"]
-    """Keeps whole hosts free, which only get the VMs of failed hosts."""
+    """Keeps whole hosts free, which only get the VMs of dead hosts."""
     hosts: Annotated[list[Name], Before(listed), Limits(1)]
     """Names of the spare hosts."""
 

@@ -112,13 +112,13 @@ class VmGroup(Entry):
     volumes: Annotated[list[storage_schema.Volume], Limits(1, 64)] | None = None
     """Virtual disks. Default: one thin volume of 40GiB."""
     ha: bool = True
-    """Whether the VM restarts on another host when its host fails, provided that its cluster has
+    """Whether the VM restarts on another host when its host dies, provided that its cluster has
     `ha`."""
     autostart: bool = False
     """Whether a VM that HA does not restart starts again when its own host has rebooted, like
     `onboot` in Proxmox."""
     restart_priority: Literal["high", "medium", "low"] = "medium"
-    """Order of the restarts after a host has failed."""
+    """Order of the restarts after a host has died."""
     memory_profile: str = DEFAULT_PROFILE
     """Content and write rates of the guest's memory: `idle-linux`, `web-server`, `database`,
     `java-heap`, `memory-hog`, `windows-desktop`, or one of the `memory_profiles` of the file."""

@@ -79,7 +79,7 @@ class Refusals:
 
     def _remedy(self) -> str:
         if self.switch.faults.reasons():
-            return "try again when that fault has ended"
+            return "try again when that fault is healed"
         if self.switch.vms.any_works():
             return "try again after the takeover"
         if self._full_hosts():

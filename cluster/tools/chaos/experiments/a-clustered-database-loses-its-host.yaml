@@ -1,7 +1,7 @@
 # The host of the active VM dies. The standby takes over long before HA has restarted that VM, which
 # then is the standby. Later the host of the new active VM hangs, until it is too late to write.
 experiment: a-clustered-database-loses-its-host
-question: How long do clients of a clustered database wait when its active host fails?
+question: How long do clients of a clustered database wait when its active host dies?
 scenario: clustered-database
 settle: 10s
 duration: 70s

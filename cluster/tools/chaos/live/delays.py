@@ -70,7 +70,7 @@ def late_faults_in(run: Run, delays: Delays, heartbeat_s: float) -> Iterator[str
     for until_s, late_s in delays:
         if late_s > heartbeat_s and until_s > run.began_s:
             took, at = format_duration(round(late_s, 1)), _instant(until_s - late_s - run.began_s)
-            yield f"an order to begin or end a fault took {took} at {at}"
+            yield f"an order to begin or heal a fault took {took} at {at}"
 
 
 def stalls_in(run: Run, delays: Mapping[str, Delays], heartbeat_s: float) -> Iterator[str]:

@@ -48,7 +48,7 @@ def test_only_long_delays_without_a_hang_are_stalls(until_s, late_s, stalls):
 @pytest.mark.parametrize(
     ("until_s", "late_s", "late"),
     [
-        (115.0, 5.0, ["an order to begin or end a fault took 5s at 10s"]),  # also that of a hang
+        (115.0, 5.0, ["an order to begin or heal a fault took 5s at 10s"]),  # also that of a hang
         (110.9, 0.9, []),
         (99.0, 5.0, []),
     ],
