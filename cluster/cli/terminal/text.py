@@ -60,6 +60,7 @@ def wrapped(
     if width is None:
         yield f"{label}{text}"
         return
+    text = text.replace(" %", f"{_KEPT_SPACE}%")
     first, *others = textwrap.wrap(
         _QUOTED.sub(lambda quoted: quoted[0].replace(" ", _KEPT_SPACE), text),
         width,

@@ -356,7 +356,7 @@ class _Conditions:
                 of_vms = [key for key, each in FOR_SERVICES.items() if each == condition.figure]
                 if of_vms and any(fnmatchcase(vm, pattern) for vm in self._vms):
                     figure = of_vms[0] if FIGURES[of_vms[0]].by else "longest_gap_s"
-                    hint = f"for VMs, write {figure} of {pattern}"
+                    hint += f" (for VMs, write {figure} of {pattern})"
                 return f" of {pattern}: no service has that name; {hint}"
         return ""
 

@@ -44,6 +44,7 @@ _USUAL = {
     **dict.fromkeys(("data_loss", "lost_data", "lost_writes"), "lost_durable_entries"),
     "service_downtime": "service_lost_s",
     "service_outage": "service_longest_outage_s",
+    **dict.fromkeys(("error_budget", "budget"), "service_error_budget_used"),
     "service_uptime": "service_availability",
 }
 
