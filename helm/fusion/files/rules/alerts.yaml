@@ -374,7 +374,7 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: '{{ $labels.vm_name }} has no standby'
-      description: If its host fails, the VM loses its memory state. No suitable host has room, or the
+      description: If its host dies, the VM loses its memory state. No suitable host has room, or the
         copy is not complete; 'fusion ft list' has the reason.
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
