@@ -108,9 +108,10 @@ def layout(columns: Sequence[Column], width: int) -> Layout:
     def room(places: Sequence[int]) -> int:
         return width - sum(least[place] + GAP for place in places) + GAP
 
-    # A column without any value counts as a detail, and is the first to be hidden.
+    # Details without any value are hidden first, and results without any value last.
     details = [k for k, each in enumerate(columns) if (k and each.is_empty) or each.dispensable]
-    details.sort(key=lambda place: (columns[place].is_empty, columns[place].dispensable))
+    ranks = [(each.is_empty and each.dispensable > 0, each.dispensable) for each in columns]
+    details.sort(key=ranks.__getitem__)
     kept = [place for place in range(len(columns)) if place not in details]
     below = []
     while room(kept) < 0 and len(kept) > 1:

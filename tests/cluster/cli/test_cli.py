@@ -129,7 +129,8 @@ def test_tables_fit_80_columns(
 def test_a_wide_terminal_shows_more(
     served: ServedVrm, fusion: Fusion, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    assert "METRICS" not in fusion("host", "list").out
+    table, note = fusion("host", "list").out.split("Hidden columns:")
+    assert "METRICS" not in table and "METRICS" in note
     monkeypatch.setenv("COLUMNS", "200")
     assert "METRICS" in fusion("host", "list").out
 

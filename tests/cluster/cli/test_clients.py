@@ -174,7 +174,8 @@ def test_clients_as_json(served: Served, fusion: Fusion) -> None:
 
 def test_clients_as_a_table(served: Served, fusion: Fusion) -> None:
     said = fusion("client", "list")
-    heading, shop, late = said.out.splitlines()
+    heading, shop, late, note = said.out.splitlines()
+    assert note.startswith("Hidden columns: REQUESTS ")
     assert heading.split()[:2] == ["CLIENT", "VM"]
     assert all(cell in shop for cell in ("shop", "2.1ms", "1.2s", "26.5s"))
     assert late.split()[-2:] == ["-", "-"]
@@ -255,7 +256,7 @@ def test_tables_fit(
     served.gateway.verified = {"shop": 0, "late": 0}
     said = fusion(*arguments)
     assert (said.code, said.err) == (0, "")
-    assert 2 <= len(said.out.splitlines()) <= 3
+    assert 2 <= len(said.out.partition("Hidden columns:")[0].splitlines()) <= 3
     assert max(map(len, said.out.splitlines())) <= columns
 
 

@@ -158,11 +158,12 @@ def test_the_memory_of_a_host_shows_which_vms_are_slow_and_why(
         slower_share=[0.0, 0.25],
         swap_reads_s=[0.0, 120.0],
     )
-    lines = fusion("host", "memory", "cna-01").out.splitlines()
+    *lines, note = fusion("host", "memory", "cna-01").out.splitlines()
+    assert note.startswith("Hidden columns: ZERO, BALLOON ")
     assert lines[1].endswith("6 GiB of 8 GiB (75 %)")
     assert lines[3] == "Swapped out        1 GiB, since 0:01:00.0 after the launch"
     slow = " ".join(lines[-2].split())
-    assert slow == "slow 4 GiB 2 GiB - 1 GiB 25.0 % reads 120 swapped pages a second"
+    assert slow == "slow 4 GiB 2 GiB 3 GiB 1 GiB 25.0 % reads 120 swapped pages a second"
     assert lines[-1].split()[0] == "fast"
     found = json.loads(fusion("host", "memory", "cna-01", "--json").out)
     assert (found["free_bytes"], found["mechanisms"][0]["active"]) == (2 * gib, True)

@@ -262,7 +262,7 @@ def test_migrations_are_listed_with_what_was_expected(served: ServedVrm, fusion:
         )
     )
     said = fusion("migration", "list")
-    heading, first, second = said.out.splitlines()
+    heading, first, second = said.out.partition("Hidden columns:")[0].splitlines()
     assert (heading.split()[:3], heading.split()[-1]) == (["VM", "FROM", "TO"], "OUTCOME")
     assert "12.4s (12.1s)" in first
     assert first.endswith("moved")
@@ -278,11 +278,11 @@ def test_migrations_are_listed_with_what_was_expected(served: ServedVrm, fusion:
     assert fusion("migration", "list", "--vm", "nope").code == 2
 
 
-def test_why_a_vm_stayed_is_listed_where_there_is_room(
+def test_why_a_vm_stayed_is_listed_at_any_width(
     served: ServedVrm, fusion: Fusion, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     served.vrm.migrations = [a_migration(outcome="stayed: cna-02 died")]
-    assert fusion("migration", "list").out.splitlines()[1].endswith(" stayed")
+    assert fusion("migration", "list").out.splitlines()[1].endswith(" stayed   cna-02 died")
     monkeypatch.setenv("COLUMNS", "200")
     assert fusion("migration", "list").out.splitlines()[1].split()[-3:] == [
         *("stayed", "cna-02", "died"),

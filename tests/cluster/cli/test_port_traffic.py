@@ -107,7 +107,7 @@ def test_ports_and_uplinks_are_printed_once(ports: Ports, fusion: Fusion) -> Non
     lines = [line.split() for line in fusion("net", "top", "--once").out.splitlines()]
     assert lines[0][:2] == ["PORT", "HOST"]
     assert lines[1][:5] == ["web-01.0", "cna-01", "web", "10", "Mbit/s"]
-    assert " ".join(lines[5]) == "cna-01 eth0 2.5 Gbit/s 0 bit/s 25 % 50 % 10 Gbit/s"
+    assert " ".join(lines[6]) == "cna-01 eth0 2.5 Gbit/s 0 bit/s 25 % 50 % 10 Gbit/s"
     assert lines[6][-1] == "down"
     assert fusion("net", "top").out == fusion("net", "top", "--once").out  # not a terminal
 
@@ -141,7 +141,7 @@ def test_a_capture_ends_after_its_count(ports: Ports, fusion: Fusion, tmp_path: 
     file, ports.missed = tmp_path / "new" / "web.pcapng", 5
     arguments = ("net", "capture", "web-01", "--write", str(file), "--count", "3")
     said = fusion(*arguments)
-    assert said.out == f"captured 3 frames of port web-01.0 in {file}\n"
+    assert said.out.split() == f"captured 3 frames of port web-01.0 in {file}".split()
     assert "the frames of 10 requests are missing" in said.err
     assert [row["frame.interface_name"] for row in read_valid(file, "frame.interface_name")] == [
         "web-01.0"

@@ -64,7 +64,8 @@ def test_a_datacenter_without_services_says_nothing_about_them(
     assert fusion("status", "--json").document["services"] == []
 
 
-def test_leaders_and_totals_are_named(served: ServedVrm, fusion: Fusion) -> None:
+def test_leaders_and_totals_are_named(served: ServedVrm, fusion: Fusion, monkeypatch) -> None:
+    monkeypatch.delenv("COLUMNS")
     leaders = [pb.Service.Leader(group="primary db-*", vm="db-2", host="cna-01")]
     served.vrm.services = [
         pb.Service(
