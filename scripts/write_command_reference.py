@@ -65,7 +65,8 @@ def _descendants(words: str, command: Any) -> Iterator[tuple[str, Any]]:
 
 def _description(words: str, command: Any) -> Iterator[str]:
     for paragraph in f"{command.help}\n\n{command.epilog or ''}".strip().split("\n\n"):
-        yield f"{_markdown(paragraph)}\n"
+        is_table = paragraph.startswith("\b")
+        yield f"```text{paragraph[1:]}\n```\n" if is_table else f"{_markdown(paragraph)}\n"
     if _below(command) and not command.invoke_without_command:
         return
     shown = [each for each in command.params if not each.hidden]

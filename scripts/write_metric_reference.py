@@ -173,7 +173,7 @@ NOTES = {
     "`overtaken`",
     "fusion_experiment_running": "1 for an experiment. Faults by hand are counted by kind, as "
     '`{experiment="host_hang by hand"}`',
-    "fusion_fault_active": "One series for each target; those of the last ten ended faults stay. "
+    "fusion_fault_active": "One series for each target; those of the last ten healed faults stay. "
     "`part` is `host`, `vm`, `array`, `link`, `port`, `site` and so on",
     "fusion_time_waited_seconds_total": "`cause` is `paused`, `behind`, `stalled`, `starting` or "
     "`disk`",

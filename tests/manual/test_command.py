@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -154,3 +155,14 @@ def test_forms_of_a_word_have_one_stem(forms: str) -> None:
 def test_synonyms_lead_to_words_of_the_manual(index: Index) -> None:
     ours = {each for others in terms.synonyms().values() for each in others}
     assert [term for term in ours if not index.has(term)] == []
+
+
+def test_a_stretched_cluster_is_found(index: Index) -> None:
+    assert index.search("stretched")[0].place == "array-pairs#stretched-clusters"
+
+
+def test_the_help_of_chaos_has_the_questions_of_the_index(fusion: Fusion) -> None:
+    lines = [" ".join(line.split()) for line in fusion("chaos", "--help").out.splitlines()]
+    rows = re.findall(r"^\| (.*\?) \| \[`(.*)`\]", pages.read("index"), re.MULTILINE)
+    assert len(rows) == 7
+    assert [row for row in map(" ".join, rows) if row not in lines] == []

@@ -20,7 +20,7 @@ NAME_WIDTH = 30
 HEADING_WIDTH = 24
 
 #: Columns of a distribution that a narrow terminal drops, in this order.
-_DISPENSABLE = ("95 % confidence interval of the mean", "p99", "p50")
+_DISPENSABLE = ("95 % confidence interval of the mean", "p99", "p50", "min")
 
 
 @dataclass(frozen=True, slots=True)

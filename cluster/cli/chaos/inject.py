@@ -214,7 +214,7 @@ def heal(
 ) -> int:
     """Heal one active fault or all of them, whichever command injected them.
 
-    A host of 'fusion host crash' stays dead until 'fusion host on'.
+    A host that 'fusion host crash' has stopped stays dead until 'fusion host on'.
     """
     from cluster.cli.chaos import by_hand
 

@@ -33,6 +33,7 @@ from fusion.chaos.experiment.formatting import (
     format_count,
     format_finding,
     format_hypothesis,
+    format_period,
     format_seconds,
 )
 from fusion.chaos.experiment.program_evidence import ProgramEvidence
@@ -139,10 +140,10 @@ def _fault(fault: ObservedFault) -> str:
     unseen = fault.missed or not fault.observed
     seen = f", without a visible effect{at}{why}" if unseen else ""
     unhealed = f"; could not be healed: {fault.unhealed}" if fault.unhealed else ""
-    return (
-        f"{fault.name}: {fault.kind} of {names(fault.targets)} from "
-        f"{format_seconds(fault.began_s)} to {format_seconds(fault.ended_s)}{seen}{unhealed}"
-    )
+    period = format_period(fault.began_s, fault.ended_s)
+    if fault.to_the_end:
+        period = f"from {format_seconds(fault.began_s)} to the end"
+    return f"{fault.name}: {fault.kind} of {names(fault.targets)} {period}{seen}{unhealed}"
 
 
 def plan_lines(loaded: Loaded) -> Iterator[str]:

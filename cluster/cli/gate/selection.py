@@ -22,7 +22,10 @@ from cluster.tools.chaos.file import is_experiment
 from fusion.errors import InvalidInput
 
 #: Keys of datacenter files and experiments that files of other tools rarely have at their top.
-_TYPICAL_KEYS = {"datacenter", "vms", "question", "scenario", "faults", "expectations"}
+_TYPICAL_KEYS = {
+    *("datacenter", "clusters", "vms", "experiment", "question", "scenario"),
+    *("faults", "orders", "hypotheses", "expectations"),
+}
 
 
 class _Kind(Enum):

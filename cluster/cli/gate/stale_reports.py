@@ -22,6 +22,9 @@ SUMMARY_FORMAT = "fusion-chaos-summary/1"
 
 UNFINISHED = "It has no result: the command was interrupted or killed, or is still running."
 
+#: The other files of a report stay until they are replaced, since a live run cannot be made again.
+_VERDICTS = ("report.html", "report.json")
+
 
 def invalidate_reports(arguments: Sequence[str]) -> None:
     """Make the JUnit file of a command line red, and remove the verdicts in its report folder.
@@ -45,12 +48,12 @@ def record_error(arguments: Sequence[str], verdict: str, why: str) -> None:
     """Write an error as the only case to the JUnit file of a command line, if it names one."""
     words = _words(arguments)
     file = _value(words, "--junit")
-    if file is None:
+    if file is None or words[0] not in ("chaos", "validate"):
         return
     others = [word for before, word in pairwise(words) if before != "--junit"]
     with suppress(FusionError, OSError):
         # Any other word may be an experiment, after an option whose value was forgotten.
-        if file.is_file() or (file.suffix == ".xml" and words[0] in ("chaos", "validate")):
+        if _is_report(file) if file.is_file() else file.suffix == ".xml":
             _check_junit(file, others)
             write_interim(file, [verdict_suite("fusion", Status.ERROR, verdict, why)])
 
@@ -74,12 +77,12 @@ def write_interim(file: Path, suites: Sequence[Suite]) -> None:
 
 
 def remove_experiment_report(folder: Path) -> None:
-    """Remove the report of experiments in ``folder``, and those that its summary lists."""
+    """Remove the verdicts of experiments in ``folder``, and those that its summary lists."""
     with suppress(OSError, ValueError, LookupError, TypeError):  # there is none, or it is not ours
         document = json.loads((folder / "report.json").read_bytes())
         if not str(document["format"]).startswith("fusion-chaos-"):
             return
-        for name in ("report.html", "run.html", "repetition.json", "report.json"):
+        for name in _VERDICTS:
             (folder / name).unlink(missing_ok=True)
         if document["format"] == SUMMARY_FORMAT:
             listed = {each["report"] for each in document["files"]}
@@ -105,17 +108,22 @@ def _check_junit(file: Path, inputs: Sequence[str]) -> None:
 
 
 def _may_be_input(file: Path, inputs: Sequence[str]) -> bool:
-    """Return whether the command may read ``file``. Inputs name further files, such as traces and
-    policies, so that all but XML count.
-    """
+    """Return whether the command may read ``file``, as an argument or as a trace or policy."""
     if file.suffix.lower() in (".yaml", ".yml"):
         return True
+    if not file.is_file() or _is_report(file):
+        return False
+    return file.suffix.lower() not in (".xml", ".txt") or str(file) in map(os.path.realpath, inputs)
+
+
+def _is_report(file: Path) -> bool:
+    """Return whether ``file`` is empty, or JUnit XML."""
     try:
         with file.open("rb") as stream:
-            is_report = stream.read(100).lstrip()[:1] in (b"", b"<")
+            start = stream.read(1000).strip()
     except OSError:
         return False
-    return not is_report and (file.suffix != ".xml" or str(file) in map(os.path.realpath, inputs))
+    return not start or (start.startswith(b"<") and b"<testsuite" in start)
 
 
 def _is_stream(file: Path) -> bool:

@@ -110,7 +110,7 @@ def answer(arguments: StudyArguments) -> int:
         for line in (*_text(found, tolerated), *basis_text(basis)):
             print(line)
         if arguments.must_fit:
-            print(*verdict_text(misfits), sep="\n")
+            print(*verdict_text(misfits, with_losses=bool(tolerated)), sep="\n")
 
     def write(folder: Path) -> None:
         from cluster.simulated.runs import provenance

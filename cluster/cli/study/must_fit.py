@@ -16,6 +16,9 @@ if TYPE_CHECKING:
 
 _MOST_NAMES = 3
 
+#: Share of the time for which a host may lack CPU: half an hour a day, so that bursts do not count.
+_TOLERATED_SHORTAGE = 1 / 48
+
 
 def misfits_after_losses(found: Answers) -> Iterator[str]:
     """Yield the reasons why not all VMs fit after each loss."""
@@ -25,6 +28,8 @@ def misfits_after_losses(found: Answers) -> Iterator[str]:
         yield f"VMs cannot run after the loss of {format_names(fatal, _MOST_NAMES)}"
     if overfull := [loss.what for loss in losses if loss.overfills and not loss.left_out]:
         yield f"memory is overfilled after the loss of {format_names(overfull, _MOST_NAMES)}"
+    if slow := [it.what for it in losses if it.cpu_short > _TOLERATED_SHORTAGE and not it.left_out]:
+        yield f"hosts lack CPU after the loss of {format_names(slow, _MOST_NAMES)}"
 
 
 def misfits_after_move(found: Relocation, tolerated: int | None) -> Iterator[str]:
@@ -35,10 +40,11 @@ def misfits_after_move(found: Relocation, tolerated: int | None) -> Iterator[str
         yield "not all VMs fit if a host dies"
 
 
-def verdict_text(misfits: Sequence[str]) -> Iterator[str]:
+def verdict_text(misfits: Sequence[str], *, with_losses: bool = True) -> Iterator[str]:
     yield ""
+    unjudged = "" if with_losses else "; a dead host is only judged with --tolerated-hosts 1"
     label = "fail: " if misfits else "pass: "
-    yield from paragraph("; ".join(misfits) or "all VMs can run", label, indent=2)
+    yield from paragraph("; ".join(misfits) or f"all VMs can run{unjudged}", label, indent=2)
 
 
 def verdict_document(misfits: Sequence[str]) -> dict[str, object]:

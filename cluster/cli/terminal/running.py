@@ -37,9 +37,14 @@ def command_of(app: typer.Typer) -> Any:
 
 
 def _join_help_lines(command: Any) -> None:
-    """Remove the line breaks of docstrings from help texts, since typer would print them."""
+    """Remove the line breaks of docstrings from help texts, since typer would print them.
+
+    A paragraph that begins with a backspace keeps its lines, as in click.
+    """
     paragraphs = inspect.cleandoc(command.help or "").split("\n\n")
-    command.help = "\n\n".join(" ".join(paragraph.split()) for paragraph in paragraphs)
+    command.help = "\n\n".join(
+        each if each.startswith("\b") else " ".join(each.split()) for each in paragraphs
+    )
     for each in getattr(command, "commands", {}).values():
         _join_help_lines(each)
 

@@ -167,7 +167,7 @@ class SharedBook(Book):
     def _not_reached(self, machines: Collection[str]) -> NotReached:
         return NotReached(
             f"the fault is healed on this machine, but {', '.join(sorted(machines))} could not be "
-            "reached; it ends there when the connection is back"
+            "reached; it is healed there when the connection is back"
         )
 
 

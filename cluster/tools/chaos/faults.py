@@ -238,6 +238,7 @@ class RunFaults:
                 vms=each.vms,
                 unseen=each.unseen or next(iter(each.spared.values()), ""),
                 missed=(*each.missed, *each.spared),
+                to_the_end=each.planned.to_the_end,
             )
             for name, each in self._episodes.items()
         )

@@ -135,8 +135,9 @@ class Survey:
 
     @property
     def complete(self) -> bool:
-        """Whether every single failure was tried."""
-        return all(self.alone(group[0]) in self.run.known for group in self.classes)
+        """Whether every single failure was tried; a run whose process failed has no harms."""
+        results = (self.run.known.get(self.alone(group[0])) for group in self.classes)
+        return all(each is not None and (each.harms or not each.problem) for each in results)
 
     @property
     def pairs_planned(self) -> bool:

@@ -185,6 +185,9 @@ def extent(result: SurveyResult) -> list[str]:
     if left:
         others = format_count(result.failures - tried, "failure")
         found.append(f"{others}, and all pairs, were not tried: their downtime is missing.")
+    elif not result.complete:
+        failed = [f"{it.failure} ({it.problem})" for it in result.singles if it.problem]
+        found.append(f"Runs have failed, so their downtime is missing: {format_names(failed, 3)}.")
     elif not result.has_all_pairs:
         left = result.pairs - result.pairs_tried
         which = format_count(left, "pair") if result.pairs_planned else "Pairs"

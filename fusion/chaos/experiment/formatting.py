@@ -29,8 +29,8 @@ JUDGEMENTS = {
 
 MOMENTS = {
     When.START: "before the faults",
-    When.END: "after recovery",
-    When.EDGE: "before the faults and after recovery",
+    When.END: "at the end",
+    When.EDGE: "before the faults and at the end",
     When.CONTINUOUS: "all the time",
     When.ON_CHAOS: "while a fault lasts",
 }

@@ -103,6 +103,7 @@ class _Found:
     value: float | None = None
     from_s: float = 0.0
     lasted_s: float = 0.0
+    fails_at_end: bool = False  # so the length of its last failure is unknown
 
 
 @dataclass(frozen=True, slots=True)
@@ -207,22 +208,25 @@ def _found(hypothesis: Hypothesis, run: Run, faults: Sequence[ObservedFault]) ->
     is_of_services = hypothesis.condition.figure == SERVICE_GAUGE and run.services and run.looks
     if is_of_services and hypothesis.when is not When.START:
         run = replace(run, looks=exact_looks(run, hypothesis.condition.pattern))
+    fails_at_end = _at_last(replace(hypothesis, tolerance_s=0.0), run.looks).failed is True
     match hypothesis.when:
         case When.START:
             first_s = min((fault.began_s for fault in faults), default=0.0)
             looks = [look for look in run.looks if look.at_s <= first_s]
             return _at_last(hypothesis, looks or run.looks[:1])
         case When.END | When.EDGE:
-            return _at_last(hypothesis, run.looks)
+            found = _at_last(hypothesis, run.looks)
         case When.CONTINUOUS:
-            return _throughout(hypothesis, run.looks)
+            found = _throughout(hypothesis, run.looks)
         case When.ON_CHAOS:
             struck = [
                 look
                 for look in run.looks
                 if any(fault.began_s <= look.at_s <= fault.ended_s for fault in faults)
             ]
-            return _throughout(hypothesis, struck)
+            found = _throughout(hypothesis, struck)
+            fails_at_end &= any(fault.to_the_end for fault in faults)
+    return replace(found, fails_at_end=fails_at_end)
 
 
 def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: bool) -> Finding:
@@ -248,6 +252,10 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
         rare_s = missable_s(condition, run) if is_over_time else 0.0
         if rare_s and found.lasted_s + rare_s > hypothesis.tolerance_s:
             missing = missing or _too_rare(rare_s)
+        if found.fails_at_end:
+            missing = (
+                "it still failed at the end, and may exceed its tolerance; lengthen the duration"
+            )
         if missing:
             return finding(INCONCLUSIVE, f"{UNMEASURED}: {missing}.")
         passing = f"; it failed for {format_seconds(found.lasted_s)}, which is tolerated"

@@ -263,10 +263,10 @@ def test_migrations_are_listed_with_what_was_expected(served: ServedVrm, fusion:
     )
     said = fusion("migration", "list")
     heading, first, second = said.out.partition("Hidden columns:")[0].splitlines()
-    assert (heading.split()[:3], heading.split()[-1]) == (["VM", "FROM", "TO"], "OUTCOME")
+    assert (heading.split()[:3], heading.split()[-2]) == (["VM", "FROM", "TO"], "OUTCOME")
     assert "12.4s (12.1s)" in first
     assert first.endswith("moved")
-    assert second.split() == ["web-02", "cna-01", "-", "-", "-", "-", "waiting"]
+    assert second.split() == ["web-02", "cna-01", "-", "-", "-", "waiting"]
     assert max(map(len, said.out.splitlines())) <= 80
     rows = fusion("migration", "list", "--json").document["migrations"]
     assert (rows[0]["progress"]["phase"], rows[0]["ended_s"]) == ("moved", 54.5)

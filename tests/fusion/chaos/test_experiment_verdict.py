@@ -100,7 +100,7 @@ def test_what_did_not_hold_is_told_in_words() -> None:
     verdict = judge(asked, CONTROL, broken)
     assert verdict.why == (
         '"all run" did not hold for 2s, starting at 8s: the value reached 50 % (VMs running ≥ 100 '
-        "%, after recovery, except for up to 1s at a time). (1 more did not hold.)"
+        "%, at the end, except for up to 1s at a time). (1 more did not hold.)"
     )
     assert [each.sentence for each in verdict.findings] == [
         "Did not hold for 2s, starting at 8s: the value reached 50 %.",

@@ -135,7 +135,7 @@ def outcome(keys: Mapping[str, Any], situation: Situation, seed: int) -> dict[st
             "restarts": times_s["vm.failover.placed"],
         }
         ends = Counter(
-            "hung" if vm.guest_fault else "paused" if vm.state == "paused" else "down"
+            "hung" if vm.guest_fault else "frozen" if vm.state == "paused" else "down"
             for vm in silent
         )
     found = {

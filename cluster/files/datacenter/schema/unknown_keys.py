@@ -45,6 +45,7 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
     **dict.fromkeys(("description", "title"), ("question",)),
     **dict.fromkeys(("expect", "assert", "assertions", "verify", "slos"), ("expectations",)),
     **dict.fromkeys(("steps", "events", "failures", "inject", "method"), ("faults",)),
+    "within": ("tolerance",),
     "steady_state": ("hypotheses",),
     **dict.fromkeys(("slo", "sla", "availability"), ("objective",)),
     **dict.fromkeys(("depends_on", "requires"), ("needs",)),

@@ -81,7 +81,11 @@ def _faults(run: Run) -> list[Cells]:
             format_seconds(fault.began_s),
             format_seconds(fault.ended_s),
             "yes" if fault.observed else "no",
-            f"no: {fault.unhealed}" if fault.unhealed else "yes",
+            f"no: {fault.unhealed}"
+            if fault.unhealed
+            else "after the end"
+            if fault.to_the_end
+            else "yes",
         )
         for fault in run.faults
     ]

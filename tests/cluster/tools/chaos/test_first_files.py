@@ -70,3 +70,13 @@ def test_without_lasts_the_hosts_stay_dead_until_the_results_are_read(lasts, cod
     changes = fault(targets={"rack": "room-a"}, **lasts) | {"expectations": ["given_up == 0"]}
     found, output = fusion("chaos", "run", written(tmp_path, {"hosts": hosts}, **changes))
     assert found == code, output
+
+
+@pytest.mark.parametrize("when", ["end", "continuous", "on-chaos"])
+@pytest.mark.parametrize(("tolerance", "code"), [("30s", 3), ("5s", 1)])
+def test_a_tolerance_does_not_cover_a_failure_that_has_not_ended(when, tolerance, code, tmp_path):
+    hypothesis = {"that": "service_up_share = 100%", "when": when, "tolerance": tolerance}
+    changes = fault(targets={"rack": "room-a"}, at="5s") | {"hypotheses": [hypothesis]}
+    file = written(tmp_path, duration="25s", settle="2s", expectations=[], **changes)
+    found, output = fusion("chaos", "run", file)
+    assert found == code, output

@@ -1,0 +1,30 @@
+"""A run whose process has died is no evidence."""
+
+import json
+
+from cluster.tools.survey.trials import Result, Trials
+from tests.released.interfaces import fusion
+
+SOURCE = {
+    "datacenter": "small",
+    "hosts": [{"name": "h{}", "count": 2, "cores": 8, "mhz": 2600, "memory": "64GiB"}],
+    "vms": [{"name": "db", "vcpus": 1, "mhz": 2000, "memory": "2GiB", "boot": "2s"}],
+    "services": [{"name": "records", "needs": [{"any": "db"}], "objective": "90%"}],
+    "clients": [{"vms": "db", "every": "1s"}],
+}
+
+
+def test_the_survey_is_unfinished_and_names_the_cause(monkeypatch, tmp_path):
+    usual = Trials._results
+
+    def results(self, orders, interrupted):
+        yield from usual(self, orders[:1], interrupted)
+        yield from (Result(it.case, problem="signal 9", method=it.method) for it in orders[1:])
+
+    monkeypatch.setattr(Trials, "_results", results)
+    file, junit = tmp_path / "small.yaml", tmp_path / "junit.xml"
+    file.write_text(json.dumps(SOURCE))
+    code, output = fusion("chaos", "survey", str(file), "--jobs", "1", "--junit", str(junit))
+    assert code == 3, output
+    assert "Runs have failed" in output and "signal 9" in output
+    assert "<error" in junit.read_text()
