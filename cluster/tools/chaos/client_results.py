@@ -69,6 +69,7 @@ def _result_of(
     pauses_s = np.diff(np.concatenate(([began_s], requests.ended_s - zero_s, [last_s])))
     usual_s = spec.every_s + spec.time_limit_s
     long = np.flatnonzero(gaps_s > (usual_s if asked else np.inf))
+    waits_s = (requests.ended_s - np.maximum(requests.sent_s, zero_s))[~requests.answered]
     return ClientResult(
         name=spec.name,
         vm=spec.vm,
@@ -85,6 +86,7 @@ def _result_of(
         acknowledged=ledger is None or ledger.answered > 0,
         durable=spec.durability is Durability.DISK,
         began_s=began_s,
+        unsent=int(np.floor(np.round(waits_s.clip(0.0) / spec.every_s, 6)).sum()),
     )
 
 

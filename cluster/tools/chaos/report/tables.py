@@ -124,7 +124,7 @@ def _clients(run: Run) -> list[Cells]:
             client.name,
             client.vm,
             f"{client.requests:,}",
-            format_share(client.answered / client.requests) if client.requests else NOTHING,
+            format_share(client.answered / client.due) if client.requests else NOTHING,
             "-" if client.longest_gap_s is None else format_seconds(client.longest_gap_s),
             _count(client.lost),
             _count(client.lost_durable),
