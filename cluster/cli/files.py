@@ -157,7 +157,7 @@ def _valid(source: str, content: str, document: dict[str, Any], notes: Sequence[
         verdict="valid",
         why=content,
         suites=[suite._replace(output="\n".join([*lines, *notes]))],
-        show=lambda: print(*lines, sep="\n"),
+        show=lambda: output.sentence("\n".join(lines)),
         document=lambda: document,
     )
 

@@ -53,7 +53,9 @@ def show(found: Forecast) -> None:
     lasts = format_duration(found.fault.lasts_s) if found.fault.lasts_s else "until it is healed"
     has_duration = found.fault.kind.spec.has_duration
     label = f"{found.fault.kind} of {', '.join(found.fault.targets)}"
-    print(f"{label}{f', {lasts}' if has_duration else ''}, simulated from the present state:")
+    output.sentence(
+        f"{label}{f', {lasts}' if has_duration else ''}, simulated from the present state:"
+    )
     console = output.console()
     columns = (
         Column("VM", [each.vm for each in found.vms]),
@@ -74,9 +76,9 @@ def show(found: Forecast) -> None:
         for line in paragraph(f"{format_names(vms, NAMED)}: {why}", indent=2):
             print(line)
     if found.spread_s >= SHOWN_SPREAD_S:
-        print(f"restart times can vary by ±{_seconds(found.spread_s)}")
+        output.sentence(f"restart times can vary by ±{_seconds(found.spread_s)}")
     for service in found.services:
-        print(f"service {service.service}: {_service(service)}")
+        output.sentence(f"service {service.service}: {_service(service)}")
     for sentence in filter(None, (*found.causes, found.timers)):
         print(*paragraph(sentence, indent=2), sep="\n")
 

@@ -101,4 +101,4 @@ def _print(run: RunState, status: TimeStatus, json: bool) -> None:
     if json:
         output.document({"datacenter": run.datacenter, **time_row(status)})
     else:
-        print("\n".join(time_lines(run.datacenter, status)))
+        output.sentence("\n".join(time_lines(run.datacenter, status)))

@@ -178,4 +178,4 @@ def _show(text: str) -> None:
     console = output.console()
     os.environ.setdefault("LESS", "FRX")  # colours, and no pager for a short text
     with console.pager(styles=True):
-        console.print(Page(text, hyperlinks=False))
+        console.print(Page(text, hyperlinks=False), crop=False)

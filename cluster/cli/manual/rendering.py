@@ -8,8 +8,10 @@ from typing import ClassVar
 
 from rich.cells import cell_len
 from rich.console import Console, ConsoleOptions, RenderResult
-from rich.markdown import Markdown, MarkdownElement, TableElement
+from rich.markdown import CodeBlock, Markdown, MarkdownElement, TableElement
 from rich.padding import Padding
+from rich.segment import Segment
+from rich.style import Style
 from rich.text import Text
 
 from cluster.cli.terminal.columns import GAP
@@ -56,10 +58,20 @@ def _widths(rows: Sequence[Sequence[Text]], room: int) -> list[int] | None:
     return widths
 
 
+class _WholeCode(CodeBlock):
+    """Code that can be copied: without a margin, and with the line breaks of its author only."""
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        for line in str(self.text).rstrip().splitlines():
+            yield Segment(line, Style(color="cyan"))
+            yield Segment.line()
+
+
 class Page(Markdown):
     """A page of the manual, as rich prints it."""
 
     elements: ClassVar[dict[str, type[MarkdownElement]]] = {
         **Markdown.elements,
         "table_open": _WholeTable,
+        "fence": _WholeCode,
     }

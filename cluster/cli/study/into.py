@@ -108,7 +108,7 @@ def answer(arguments: StudyArguments) -> int:
             )
             return
         for line in (*_text(found, tolerated), *basis_text(basis)):
-            print(line)
+            output.sentence(line)
         if arguments.must_fit:
             print(*verdict_text(misfits, with_losses=bool(tolerated)), sep="\n")
 

@@ -43,7 +43,7 @@ def begin(
     found = overview_of(checked, estate, basis.until_s)
     if arguments.begins_with_overview and not arguments.json:
         for line in (*overview_text(found), *basis_text(basis)):
-            print(line)
+            output.sentence(line)
         print(flush=True)  # the rest can take a while
     return found
 

@@ -32,7 +32,8 @@ def line(value: object) -> None:
 def sentence(text: str, label: str = "") -> None:
     """Print a result after ``label``; on a terminal, its lines are broken between words."""
     for part in text.split("\n"):
-        print(*paragraph(part, label, indent=None if label else 2), sep="\n", flush=True)
+        indent = None if label else len(part) - len(part.lstrip()) + 2
+        print(*paragraph(part, label, indent=indent), sep="\n", flush=True)
 
 
 def _lacks_signs() -> bool:

@@ -12,6 +12,8 @@ from difflib import get_close_matches
 from fusion.chaos.faults.kinds import FaultKind
 
 _PLACES = {"rack", "room", "zone"}
+_PLANNED = {"drain", "maintenance", "evacuate", "migrate", "migration", "vmotion", "patch"}
+_GUESTS = {"vm", "pod", "container", "instance"}
 
 #: Words for what fails, and the beginnings of the kinds for it. The first match counts.
 _SUBJECTS = (
@@ -25,7 +27,7 @@ _SUBJECTS = (
     ("vrm vcenter manager", ("vrm_crash", "vrm_hang")),
     ("site datacenter", ("site",)),
     ("cpu memory stress", ("guest_memory", "load_burst")),
-    ("vm guest", ("guest_crash", "guest_hang")),
+    ("guest", ("guest_crash", "guest_hang")),
     ("power", ("power_off",)),
     ("hang freeze", ("host_hang",)),
     ("host node server esx esxi crash kill", ("host_crash",)),
@@ -37,6 +39,9 @@ def kind_hint(written: str, of_rack: str) -> str:
     words = re.findall(r"[a-z]+", re.sub(r"(?<=[a-z])(?=[A-Z])", " ", written[:100]).lower())
     if _PLACES.intersection(words):
         return f"for a whole rack, write host_crash with {of_rack}"
+    if _PLANNED.intersection(words):
+        return "planned work is an order, such as orders: [{enter_maintenance: HOST}]"
+    words = ["guest" if word in _GUESTS else word for word in words]  # vm is too close to vrm
     kinds = [kind.value for kind in FaultKind]
     meant = get_close_matches("_".join(words), kinds, n=1, cutoff=0.85)
     for subjects, beginnings in _SUBJECTS:

@@ -133,7 +133,11 @@ def test_equal_names_stay_apart_and_old_reports_go(fusion: Fusion) -> None:
         assert Path("out", page).is_file()
         assert f'href="{page}"' in Path("out/report.html").read_text()
     assert fusion("chaos", "run", "gone.yaml", "--report", "out").code == 2
-    assert list(Path("out").rglob("*.*")) == [Path("out/notes.txt")]
+    assert {it.name for it in Path("out").rglob("*.*")} == {
+        "notes.txt",
+        "run.html",
+        "repetition.json",
+    }
 
 
 @pytest.mark.parametrize(
@@ -254,3 +258,10 @@ def test_sigterm_ends_a_survey_with_its_reports(fusion: Fusion, monkeypatch) -> 
     assert Path("out/survey.html").is_file()
     assert fusion("chaos", "survey", "gone.yaml", "--report", "out").code == 2
     assert not list(Path("out").iterdir())
+
+
+@pytest.mark.parametrize("command", ["validate", "status"])
+def test_a_refused_command_keeps_xml_that_is_no_report(command, fusion):
+    write("pom.xml", "<project/>")
+    assert fusion(command, "--junit", "pom.xml").code == 2
+    assert Path("pom.xml").read_text() == "<project/>"

@@ -107,8 +107,8 @@ def test_ports_and_uplinks_are_printed_once(ports: Ports, fusion: Fusion) -> Non
     lines = [line.split() for line in fusion("net", "top", "--once").out.splitlines()]
     assert lines[0][:2] == ["PORT", "HOST"]
     assert lines[1][:5] == ["web-01.0", "cna-01", "web", "10", "Mbit/s"]
-    assert " ".join(lines[6]) == "cna-01 eth0 2.5 Gbit/s 0 bit/s 25 % 50 % 10 Gbit/s"
-    assert lines[7][-1] == "down"
+    assert " ".join(lines[-2]) == "cna-01 eth0 2.5 Gbit/s 0 bit/s 25 % 50 % 10 Gbit/s"
+    assert lines[-1][-1] == "down"
     assert fusion("net", "top").out == fusion("net", "top", "--once").out  # not a terminal
 
 

@@ -11,6 +11,7 @@ import pytest
 from tests.support.cli_output import Fusion
 
 LOCAL = {"local": [{"name": "ssd", "hosts": "h*", "capacity": "1TiB"}]}
+BUSY = {"mhz": 2000, "workload": {"kind": "constant", "percent": 100}}
 
 
 def estate(file: Path, vms: int, vm: dict[str, Any] | None = None, **keys: Any) -> str:
@@ -27,6 +28,8 @@ def estate(file: Path, vms: int, vm: dict[str, Any] | None = None, **keys: Any) 
         (4, {}, ""),
         (5, {}, "cannot run"),
         (7, {}, "even without a loss"),
+        (3, {"vm": BUSY | {"vcpus": 2}}, ""),
+        (3, {"vm": BUSY | {"vcpus": 5}}, "lack CPU"),
         (4, {"platform": "vsphere"}, ""),
         (5, {"platform": "vsphere"}, "overfilled"),
         (6, {"clusters": [{"name": "c", "memory_overcommit": {"ratio": 1.5}}]}, ""),

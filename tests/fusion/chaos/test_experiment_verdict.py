@@ -70,7 +70,7 @@ def hypothesis(when: When, tolerance_s: float = 0.0) -> Hypothesis:
         (When.EDGE, "11115555555", 0.0, Judgement.FAIL),
         (When.END, "55555555551", 0.0, Judgement.PASS),
         (When.END, "11111111155", 0.0, Judgement.FAIL),
-        (When.END, "11111111155", 2.0, Judgement.PASS),
+        (When.END, "11111111155", 2.0, Judgement.INCONCLUSIVE),
         (When.START, "11115555555", 0.0, Judgement.PASS),
         (When.CONTINUOUS, "11115511111", 0.0, Judgement.FAIL),
         (When.CONTINUOUS, "11115511111", 2.0, Judgement.PASS),

@@ -54,7 +54,8 @@ def _check_group(
     kinds = group.kinds
     if len(kinds) != 1:
         found = f"{' and '.join(kinds)} exclude each other" if kinds else "missing"
-        mistakes.add(place, f"{found}; write for example any: web-*")
+        example = "{at_least: 2, of: web-*}" if "at_least" in kinds else "any: web-*"
+        mistakes.add(place, f"{found}; write for example {example}")
         return
     [kind] = kinds
     if (kind == "at_least") != (group.of is not None):

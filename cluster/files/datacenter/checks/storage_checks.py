@@ -169,6 +169,8 @@ def _check_clients(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistak
         for row, wanted in enumerate(entry.vms):
             if not any(True for _ in named(entry.changed(vms=[wanted]), vms)):
                 hint = did_you_mean(wanted, known, "there is")
+                if "*" in wanted:
+                    hint = 'write names, the pattern of a group such as "web-{:02d}", or all'
                 mistakes.add(f"{place}.vms[{row}]", f"{wanted!r} is not a VM of this file; {hint}")
         _check_client_volume(entry, vms, place, mistakes)
         for vm in dict.fromkeys(named(entry, vms)):

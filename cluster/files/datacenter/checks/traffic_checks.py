@@ -60,6 +60,8 @@ def _check_ends(entry: Traffic, place: str, vms: Sequence[VmPlan], mistakes: Mis
         for row, name in enumerate(wanted):
             if not any(True for _ in named([name], vms)):
                 hint = did_you_mean(name, known, "there is")
+                if "*" in name:
+                    hint = 'write names, or the pattern of a group such as "web-{:02d}"'
                 mistakes.add(f"{place}.{key}[{row}]", f"{name!r} is not a VM of this file; {hint}")
     if len(mistakes.sentences) > before:
         return

@@ -155,7 +155,8 @@ def _wrong(flaw: Flaw, example: str) -> str:
         case "number":
             return f"is not a number{example}"
         case "switch":
-            return "is neither true nor false"
+            beside = "; write true, and further settings beside this key"
+            return f"is neither true nor false{beside if isinstance(flaw.value, dict) else ''}"
         case "text":
             return f"is not text; put it in quotes{example.replace('; write', ', or write')}"
         case "list":
@@ -163,7 +164,12 @@ def _wrong(flaw: Flaw, example: str) -> str:
         case "mapping":
             keys = ", ".join(flaw.details.get("possible", ()))
             pairs = f"; write key: value pairs{f' with the keys {keys}' if keys else ''}"
-            return f"is not a mapping{example or pairs}"
+            others = (
+                f"; its keys are {keys}"
+                if example and keys and isinstance(flaw.value, list)
+                else ""
+            )
+            return f"is not a mapping{example or pairs}{others}"
         case "choice":
             *first, last = flaw.details["possible"]
             either = f"{', '.join(first)} or " if first else ""

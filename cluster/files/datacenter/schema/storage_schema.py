@@ -137,7 +137,7 @@ def _admission(value: object) -> object:
     if not isinstance(value, dict):
         raise InvalidInput(
             f"{shown(value)} is not an admission control; write none, or a mapping such as "
-            "{policy: slots, tolerated_hosts: 1}"
+            "{policy: slots, tolerated_hosts: 1} or {policy: percentage, cpu: 25%, memory: 25%}"
         )
     return value
 

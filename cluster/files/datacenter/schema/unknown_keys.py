@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from difflib import get_close_matches
 from functools import lru_cache
@@ -32,7 +33,7 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
     "host": ("initial_host", "names"),
     "vm": ("vms", "names"),
     "node": ("initial_host",),
-    "replicas": ("count",),
+    "replicas": ("count", "copies"),
     "number": ("count",),
     "quantity": ("count",),
     "load": ("workload",),
@@ -54,7 +55,13 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
     "model": ("kind", "cpu_generation"),
     "speed": ("link", "mhz"),
     "duration": ("lasts",),
-    "size": ("capacity",),
+    "size": ("capacity", "copies"),
+    "min_size": ("minimum",),
+    **dict.fromkeys(("failover", "failover_time", "switchover"), ("takeover",)),
+    "quorum": ("majority",),
+    "vms": ("any", "names"),
+    "rate": ("every",),
+    "service": ("vms", "leader_of"),
     **dict.fromkeys(("cores", "sockets", "num_cpu", "num_cpus", "numcpu", "numcpus"), ("vcpus",)),
     **dict.fromkeys(("cores_per_socket", "corespersocket"), ("cores", "vcpus")),
     **dict.fromkeys(("hyperthreading", "hyper_threading", "threads", "smt"), ("threads_per_core",)),
@@ -81,6 +88,9 @@ _NEEDLESS = dict.fromkeys(("id", "vmid", "uuid"), "IDs are assigned at the launc
 #: Places that a hint names. A key with more of them, such as ``name``, says little about its place.
 _MOST_PLACES = 3
 
+#: Keys that fit into a hint beside a place.
+_FEW_KEYS = 12
+
 #: Keys from the top of a file. A list has ``[]`` after its key, a mapping by names ``.NAME``.
 Place = tuple[str, ...]
 
@@ -91,13 +101,28 @@ def hint(path: Path, possible: Collection[str], top: type[Entry] | None) -> str:
     ``possible`` are the keys of its entry, and ``top`` is the entry of the whole file.
     """
     written = str(path[-1])
-    if written.lower() in _NEEDLESS:
-        return _NEEDLESS[written.lower()]
+    plain = re.sub(r"(?<=[a-z])(?=[A-Z][a-z])|-", "_", written).lower()
+    if plain in _NEEDLESS:
+        return _NEEDLESS[plain]
     here = [step for step in path[:-1] if isinstance(step, str)]
     places = _nearest(places_of(written, cast(type, top)), here) if top is not None else []
-    meant = [key for key in SYNONYMS.get(written.lower(), ()) if key in possible]
+    meant = [
+        key for key in SYNONYMS.get(plain, SYNONYMS.get(written.lower(), ())) if key in possible
+    ]
+    if plain.endswith("affinity") and not meant:
+        kind = "keep-apart" if "anti" in plain else "keep-together"
+        return f'write it in clusters[].rules, such as {{name: web, kind: {kind}, vms: "web-*"}}'
     if places and not meant:
         meant = get_close_matches(written, possible, n=1, cutoff=0.85)
+    if (
+        not meant
+        and places
+        and here
+        and not _shared(places[0], here)
+        and len(possible) <= _FEW_KEYS
+    ):
+        # A key of another part of the file may mean something else there.
+        return f"it belongs in {_either(places)}; possible here: {', '.join(possible)}"
     if not meant:
         return f"it belongs in {_either(places)}" if places else ""
     inside = [each for each in places if _shared(each, [*here, meant[0]]) > len(here)]

@@ -45,6 +45,7 @@ _USUAL = {
     "service_downtime": "service_lost_s",
     "service_outage": "service_longest_outage_s",
     **dict.fromkeys(("error_budget", "budget"), "service_error_budget_used"),
+    **dict.fromkeys(("vms_down", "vms_lost", "lost_vms"), "given_up"),
     "service_uptime": "service_availability",
 }
 

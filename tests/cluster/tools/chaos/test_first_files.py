@@ -40,6 +40,8 @@ def fault(**keys):
         ({"expectations": ["service_lost_s of db-1 <= 9s"]}, "write longest_gap_s of db-1"),
         ({"expectations": ["longest_gap_s of db <= 9s"]}, "did you mean db*?"),
         (fault(kind="rack_failure"), "host_crash with targets: {rack: NAME}"),
+        (fault(kind="vm_crash"), "did you mean guest_crash"),
+        (fault(kind="drain"), "enter_maintenance"),
         (fault(kind="host_failure"), "did you mean host_crash?"),
         (fault(kind="network_partition"), "did you mean partition?"),
         (fault(target="esx-1"), "target: unknown key; did you mean targets?"),
@@ -80,3 +82,35 @@ def test_a_tolerance_does_not_cover_a_failure_that_has_not_ended(when, tolerance
     file = written(tmp_path, duration="25s", settle="2s", expectations=[], **changes)
     found, output = fusion("chaos", "run", file)
     assert found == code, output
+
+
+@pytest.mark.parametrize("kind", ["host_hang", "partition", "host_crash"])
+def test_availability_does_not_depend_on_how_fast_requests_fail(kind, tmp_path):
+    vms = [DATACENTER["vms"][0] | {"ha": False, "boot": "2s"}]
+    bounds = ["availability of db-1 >= 20%", "availability of db-1 <= 30%"]
+    changes = fault(kind=kind, targets={"host_of": "db-1"}, at="10s") | {"expectations": bounds}
+    file = written(tmp_path, {"vms": vms}, duration="40s", settle="2s", **changes)
+    code, output = fusion("chaos", "run", file)
+    assert code == 0, output
+
+
+def needs(**group):
+    return {"services": [{"name": "records", "needs": [group]}]}
+
+
+@pytest.mark.parametrize(
+    ("changes", "fix"),
+    [
+        (needs(primary="db-*", failover="15s"), "did you mean takeover?"),
+        (needs(quorum="db-*"), "did you mean majority?"),
+        (needs(vms="db-*"), "did you mean any?"),
+        (needs(any="db-*", at_least=2), "{at_least: 2, of:"),
+        (needs(any="db-*", port=80), "possible here: any, all"),
+        ({"clients": [{"vms": "*"}]}, "or all"),
+        ({"clients": [{"vms": "all", "rate": 5}]}, "did you mean every?"),
+        ({"vms": [DATACENTER["vms"][0] | {"antiAffinity": True}]}, "keep-apart"),
+    ],
+)
+def test_the_message_about_a_datacenter_has_the_fix(changes, fix, tmp_path):
+    with pytest.raises(ExperimentFileError, match=re.escape(fix)):
+        load(written(tmp_path, changes))
