@@ -78,6 +78,12 @@ PACKAGED = (
     "long-migration-pauses-under-etcd",
     "the-redis-primary-is-cut-off",
     "two-etcd-members-share-a-host",
+    "hyperconverged",
+    "keepalived",
+    "a-host-dies-during-patching",
+    "a-pool-loses-two-monitors",
+    "the-keepalived-backup-is-cut-off",
+    "the-keepalived-master-dies",
 )
 
 
