@@ -75,7 +75,7 @@ def _table(differing: Sequence[Sequence[ComparedFigure]], width: int) -> Iterato
         while rest and (len(part) == 1 or rest[0].width + GAP <= left):
             left -= rest[0].width + GAP
             part.append(rest.pop(0))
-        yield from lines(part, width)
+        yield from lines(part, max(width, figures.width + GAP + part[1].width))
 
 
 def _original(row: Sequence[ComparedFigure]) -> str:

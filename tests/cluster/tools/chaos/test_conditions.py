@@ -58,7 +58,7 @@ def test_every_sign_with_and_without_units(
             "'120' is not a valid limit for availability; write for example 95%",
         ),
         ("failovers <= 3 s", "'3 s' is not a valid limit for failovers; write for example 3"),
-        ("rto <= 3s", "rto is not a known figure; did you mean rto_s?"),
+        ("rto <= 3s", "rto is not a known figure; write service_longest_outage_s for a service"),
     ],
 )
 def test_what_cannot_be_a_condition(written: str, sentence: str) -> None:
