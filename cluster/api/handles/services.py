@@ -70,7 +70,7 @@ class ServiceFields(Fields):
     leader: str | None
     #: The leaders of all its groups; none while its state is unknown.
     leaders: Records[ServiceLeader]
-    #: Lost time that its objective allows in ``error_budget_period_s``.
+    #: Downtime that its objective allows in ``error_budget_period_s``.
     error_budget_s: float
     #: 30 days, or the time since the launch if that is longer.
     error_budget_period_s: float

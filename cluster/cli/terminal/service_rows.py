@@ -46,7 +46,7 @@ def totals_of(services: Sequence[pb.Service], now_s: float) -> dict[str, str]:
     lost = sorted((it for it in services if it.lost_s), key=lambda it: -it.lost_s)
     unmeasured = sorted((it for it in services if it.unmeasured_s), key=lambda it: -it.unmeasured_s)
     totals = {
-        "lost time": [_lost(each, now_s) for each in lost],
+        "downtime": [_lost(each, now_s) for each in lost],
         "not measured": [f"{it.name} {format_duration(it.unmeasured_s)}" for it in unmeasured],
     }
     return {label: format_names(own, LISTED) for label, own in totals.items() if own}

@@ -77,7 +77,7 @@ def test_leaders_and_totals_are_named(served: ServedVrm, fusion: Fusion, monkeyp
     ]
     assert fusion("status").out.splitlines()[-3:] == [
         "leaders: db-2 (cna-01) of data",
-        "lost time since the launch: web 20s (at least 7.72 % of its 30-day error budget), "
+        "downtime since the launch: web 20s (at least 7.72 % of its 30-day error budget), "
         "data 15s (0.58 % of its 30-day error budget)",
         "not measured since the launch: web 4s",
     ]
