@@ -23,6 +23,9 @@ pytest_plugins = [
 sys.dont_write_bytecode = False
 os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # as the console script has it
+# The import of readline sets this for child processes, whose output would then be 80 columns wide.
+os.environ.pop("COLUMNS", None)
+os.unsetenv("COLUMNS")
 
 # Few examples every time, many with --hypothesis-profile=thorough. Whatever is slow is so because
 # the machine is busy: no deadlines.

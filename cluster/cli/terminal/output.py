@@ -8,7 +8,7 @@ import sys
 from typing import TYPE_CHECKING, Any
 
 from cluster.cli.terminal.exits import PlanRefused, TasksFailed, kind_of
-from cluster.cli.terminal.text import error_width, paragraph, wrapped
+from cluster.cli.terminal.text import error_width, terminal_width, wrapped
 from fusion.base.retention import KEPT_RECORDS
 from fusion.errors import FusionError
 
@@ -31,9 +31,10 @@ def line(value: object) -> None:
 
 def sentence(text: str, label: str = "") -> None:
     """Print a result after ``label``; on a terminal, its lines are broken between words."""
+    width = terminal_width() if sys.stdout.isatty() else None
     for part in text.split("\n"):
         indent = None if label else len(part) - len(part.lstrip()) + 2
-        print(*paragraph(part, label, indent=indent), sep="\n", flush=True)
+        print(*wrapped(part, label, indent=indent, width=width), sep="\n", flush=True)
 
 
 def _lacks_signs() -> bool:

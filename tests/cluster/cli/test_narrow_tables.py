@@ -1,6 +1,7 @@
 """The lists of a datacenter after a crash, at 80 columns and with names of 20 characters."""
 
 import re
+import sys
 
 import pytest
 
@@ -74,7 +75,7 @@ RESULTS = {
     "drs show": HOSTS[1],
     "net list": LAN,
     "net port list": WEB,
-    "net top": WEB,
+    "net top --once": WEB,
     "net traffic": LOOSE,
     f"net trace {WEB} {LOOSE} --port 80": "The packet",
 }
@@ -101,7 +102,8 @@ def test_the_result_is_shown_and_each_column_is_named(command, home, fusion, mon
     piped = fusion(*command.split())
     assert piped.code == 0, piped.err
     monkeypatch.setenv("COLUMNS", "80")
-    narrow = fusion(*command.split()).out
+    monkeypatch.setattr(sys.stdout, "isatty", lambda: True)
+    narrow = re.sub(r"\x1b\[[0-9;]*m", "", fusion(*command.split()).out)
     assert [line for line in narrow.splitlines() if len(line) > 80 or "…" in line] == []
     assert RESULTS[command] in " ".join(narrow.split())
     titles = re.findall(r"\b[A-Z]{3,}\b", piped.out)

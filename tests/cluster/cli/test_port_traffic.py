@@ -141,7 +141,7 @@ def test_a_capture_ends_after_its_count(ports: Ports, fusion: Fusion, tmp_path: 
     file, ports.missed = tmp_path / "new" / "web.pcapng", 5
     arguments = ("net", "capture", "web-01", "--write", str(file), "--count", "3")
     said = fusion(*arguments)
-    assert said.out.split() == f"captured 3 frames of port web-01.0 in {file}".split()
+    assert said.out == f"captured 3 frames of port web-01.0 in {file}\n"
     assert "the frames of 10 requests are missing" in said.err
     assert [row["frame.interface_name"] for row in read_valid(file, "frame.interface_name")] == [
         "web-01.0"

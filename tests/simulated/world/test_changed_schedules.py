@@ -61,7 +61,7 @@ def test_of_two_equal_faults_one_is_left_out() -> None:
         course.at(8.0)
         assert course.short_notes == [
             "5.0 fault begins: host_hang",
-            "7.0 fault is healed: host_hang",
+            "7.0 fault ends: host_hang",
             "7.0 all faults have healed",
         ]
 
@@ -84,8 +84,8 @@ def test_an_added_fault_may_overlap_one_of_the_schedule() -> None:
         assert course.short_notes == [
             "9.0 fault begins: host_hang",
             "10.0 fault begins: host_hang",
-            "11.0 fault is healed: host_hang",
-            "12.0 fault is healed: host_hang",
+            "11.0 fault ends: host_hang",
+            "12.0 fault ends: host_hang",
             "12.0 all faults have healed",
         ]
 

@@ -487,8 +487,8 @@ def test_each_fault_is_in_the_trace_as_it_begins_and_ends(site: Site) -> None:
     assert [line for line in site.lines if "fault" in line] == [
         "25.0 fault begins: partition of h0 to vrm, from 25 s for 5 s",
         "26.0 fault begins: load_burst of v1 by 10 %, from 26 s for 2 s",
-        "28.0 fault is healed: load_burst of v1 by 10 %, from 26 s for 2 s",
-        "30.0 fault is healed: partition of h0 to vrm, from 25 s for 5 s",
+        "28.0 fault ends: load_burst of v1 by 10 %, from 26 s for 2 s",
+        "30.0 fault ends: partition of h0 to vrm, from 25 s for 5 s",
         "30.0 all faults have healed",
     ]
     assert chaos.healed_at_s == 30.0

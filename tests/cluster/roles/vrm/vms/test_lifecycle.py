@@ -148,7 +148,7 @@ def test_what_cannot_be_created_is_refused_with_its_place() -> None:
         ),
         "production has for VMs (at most 4 CPUs)": vm("db", vcpus=5),
         "is not a name": vm("-db"),
-        "not the form of an identity": vm("i-00000007"),
+        "has the form of an identity": vm("i-00000007"),
         "cpu.reservation: 500 MHz is more than the limit of 400": vm(
             "db", cpu=CpuQos(1000, 400.0, 500.0)
         ),
