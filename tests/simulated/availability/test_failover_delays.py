@@ -86,3 +86,22 @@ def test_an_isolated_host_fails_over_although_the_file_packs_its_whole_cluster()
         cut(dc, "h3")
         dc.run("120s")
         assert [*starts(dc)] == ["vm-3"]
+
+
+@pytest.mark.parametrize("direction", ["both", "in"])
+@pytest.mark.parametrize("protected", [False, True])
+@pytest.mark.parametrize("platform", ["none", "vsphere"])
+def test_skipping_keeps_the_instant_of_a_restart_without_storage(platform, protected, direction):
+    def started(duration, **options):
+        vms = {"vm-1": {"fault_tolerance": True}} if protected else {}
+        with simulate(platform, cluster=RESTART, vms=vms) as dc:
+            dc.run("20s")
+            at_s = dc.now
+            for host in ("h1", "h2"):
+                dc.fault("partition", host, planes="storage", direction=direction)
+            dc.run(duration, **options)
+            return starts(dc, at_s)
+
+    exact = started("8m")
+    assert sorted(exact) == ["vm-1", "vm-2"]
+    assert started("2d", skip_quiet=True) == pytest.approx(exact, abs=0.1)

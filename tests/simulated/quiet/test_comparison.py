@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 
 from cluster.simulated.network.wires import Wires
+from cluster.simulated.runs import quiet
 from cluster.simulated.runs.run import RunRequest
 from fusion.availability.services.silences import ClientSilences
 from fusion.chaos.experiment.selection import Parties
@@ -62,6 +63,41 @@ def test_faults_of_pairs(kind):
     outcome, differences = compare(with_fault(PAIRED, kind))
     assert differences == []
     assert outcome.skipped_s >= 120
+
+
+LONG_FAULTS = [
+    "PARTITION h1 planes storage direction in",
+    "PARTITION h1 planes storage direction out",
+    "PARTITION h1 planes management direction in",
+    "PARTITION h1 planes management direction out",
+    "PARTITION h1 peers vrm",
+    "PARTITION h1",
+    "PARTITION vrm",
+    "HOST_HANG h1",
+]
+
+
+@pytest.mark.parametrize(
+    "case", rest_at_night([f"{on}: {it}" for on in ("vsphere", "proxmox") for it in LONG_FAULTS])
+)
+def test_the_long_waits_of_platforms(case, monkeypatch):
+    """Many of them are polled, so no timer ends a skip for them."""
+    monkeypatch.setattr(quiet, "COUNTED_S", 0.0)  # as in long runs, which skip during partitions
+    platform, fault = case.split(": ")
+    cluster = {"name": "default", "storage_fault": "restart"}
+    vms = [each | {"initial_host": "h1"} for each in PROTECTED["vms"]]
+    tree = SHOP | {
+        "platform": platform,
+        "clusters": [cluster],
+        "vms": vms,
+        "traffic": [],
+        "services": [],
+    }
+    _, differences = compare(
+        request_with(tree, 620.0, {27.3: f"fault {fault} for 570s"}), gaps_s=3.0
+    )
+    retries = ("hand-over refused", "hand-over unanswered", "renewal barred")  # regular work
+    assert [it for it in differences if not any(retry in it for retry in retries)] == []
 
 
 def test_random_latencies_are_those_of_the_exact_run():
