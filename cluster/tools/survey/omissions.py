@@ -101,6 +101,16 @@ def _without_room_for_autostart(survey: Survey, unprotected: Set[str]) -> set[st
     return found
 
 
+def in_invalid_trials(survey: Survey) -> dict[str, str]:
+    """Return the services that a trial with a problem has measured, each with the first reason."""
+    return {
+        name: f"the trial '{each.case}' cannot be trusted ({each.problem})"
+        for each in reversed(survey.run.known.values())
+        if each.problem
+        for name in each.harms
+    }
+
+
 def with_fewer_hosts(datacenter: Datacenter) -> dict[str, str]:
     """Return the services that power management can leave with fewer hosts than any trial has, each
     with the reason.

@@ -13,7 +13,12 @@ from cluster.tools.survey.causes import Cause, causes_of
 from cluster.tools.survey.failures import failures_of
 from cluster.tools.survey.harm import Case, Harm, Method
 from cluster.tools.survey.moves import shifts_of
-from cluster.tools.survey.omissions import staying_down, untried_pairs_s, with_fewer_hosts
+from cluster.tools.survey.omissions import (
+    in_invalid_trials,
+    staying_down,
+    untried_pairs_s,
+    with_fewer_hosts,
+)
 from cluster.tools.survey.rates import YEAR_S
 from cluster.tools.survey.reasons import Reasons
 from cluster.tools.survey.remedies import remedy_for
@@ -223,6 +228,7 @@ def _result(
     omitted = dict(down)
     for name, reason in with_fewer_hosts(datacenter).items():
         omitted[name] = f"{down[name]}; besides, {reason}" if name in down else reason
+    omitted = in_invalid_trials(survey) | omitted
     services = tuple(sorted(_years(survey, causes, omitted), key=_rank))
     assumptions = assumptions_of(datacenter, basis, rates, operator=bool(down))
     if any(each.untried_pairs_s for each in services):

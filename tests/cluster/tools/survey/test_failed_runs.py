@@ -1,6 +1,9 @@
-"""A run whose process has died is no evidence."""
+"""A run whose process has died, or that violates an invariant, is no evidence."""
 
 import json
+from dataclasses import replace
+
+import pytest
 
 from cluster.tools.survey.trials import Result, Trials
 from tests.released.interfaces import fusion
@@ -28,3 +31,22 @@ def test_the_survey_is_unfinished_and_names_the_cause(monkeypatch, tmp_path):
     assert code == 3, output
     assert "Runs have failed" in output and "signal 9" in output
     assert "<error" in junit.read_text()
+
+
+@pytest.mark.parametrize(("problem", "verdict"), [("", "met"), ("db ran twice", "uncertain")])
+def test_no_objective_is_met_after_a_violation(monkeypatch, tmp_path, problem, verdict):
+    usual = Trials._results
+
+    def results(self, orders, interrupted):
+        for each in usual(self, orders, interrupted):
+            yield replace(each, problem=problem) if "hangs" in str(each.case) else each
+
+    monkeypatch.setattr(Trials, "_results", results)
+    file = tmp_path / "small.yaml"
+    file.write_text(json.dumps(SOURCE))
+    out = str(tmp_path / "out")
+    code, output = fusion("chaos", "survey", str(file), "--jobs", "1", "--report", out)
+    assert code == 0, output
+    (service,) = json.loads((tmp_path / "out" / "survey.json").read_text())["services"]
+    assert service["verdict"] == verdict
+    assert problem in service["at_least"]
