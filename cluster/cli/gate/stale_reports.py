@@ -25,6 +25,9 @@ UNFINISHED = "It has no result: the command was interrupted or killed, or is sti
 #: The other files of a report stay until they are replaced, since a live run cannot be made again.
 _VERDICTS = ("report.html", "report.json")
 
+#: Text near the beginning of each report page.
+_PAGE_MARK = b"default-src 'none'; img-src data:;"
+
 
 def invalidate_reports(arguments: Sequence[str]) -> None:
     """Make the JUnit file of a command line red, and remove the verdicts in its report folder.
@@ -37,8 +40,10 @@ def invalidate_reports(arguments: Sequence[str]) -> None:
     record_error(arguments, "unfinished", UNFINISHED)
     if (folder := _value(words, "--report")) and "--dry-run" not in words:
         with suppress(OSError):
-            if words[:2] == ["chaos", "run"]:
+            if words[:2] in (["chaos", "run"], ["chaos", "compare"], ["chaos", "random"]):
                 remove_experiment_report(folder)
+            elif words[0] == "study":
+                _remove_page(folder / "report.html")
             elif words[:2] == ["chaos", "survey"]:
                 _remove_survey_report(folder)
                 _remove_survey_report(folder / "changed")
@@ -96,6 +101,12 @@ def _remove_survey_report(folder: Path) -> None:
     if (folder / "survey.json").is_file():
         (folder / "survey.html").unlink(missing_ok=True)
         (folder / "survey.json").unlink()
+
+
+def _remove_page(page: Path) -> None:
+    """Remove ``page`` if it is one of our reports."""
+    if page.is_file() and _PAGE_MARK in page.read_bytes()[:200]:
+        page.unlink()
 
 
 def _check_junit(file: Path, inputs: Sequence[str]) -> None:

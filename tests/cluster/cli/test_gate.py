@@ -140,6 +140,19 @@ def test_equal_names_stay_apart_and_old_reports_go(fusion: Fusion) -> None:
     }
 
 
+@pytest.mark.parametrize("command", ["study", "chaos compare", "chaos random"])
+def test_other_refused_commands_remove_only_a_report_of_ours(fusion: Fusion, command: str) -> None:
+    earlier = ("study", "ci/dc.yaml", "--lose", "host:any")
+    fusion(
+        *earlier if command == "study" else ("chaos", "run", experiment("x.yaml")), "--report=out"
+    )
+    assert Path("out/report.html").exists()
+    write("own/report.html", "<!doctype html>mine")
+    for folder in ("out", "own"):
+        assert fusion(*command.split(), "gone.yaml", "--report", folder).code == 2
+    assert [*Path().glob("*/report.html")] == [Path("own/report.html")]
+
+
 @pytest.mark.parametrize(
     "command",
     [
