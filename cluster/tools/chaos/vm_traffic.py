@@ -146,7 +146,7 @@ def traffic_outcomes(results: Sequence[TrafficResult], pattern: str) -> Iterator
     if not requests or any(each.exists and not (each.requests and each.complete) for each in ours):
         return
     answered = sum(each.answered for each in ours)
-    yield f"traffic_availability{suffix}", answered / requests
+    yield f"traffic_availability{suffix}", answered / sum(each.due for each in ours)
     yield f"traffic_errors{suffix}", float(requests - answered)
     gaps_s = [each.longest_gap_s for each in ours if each.longest_gap_s is not None]
     if gaps_s:
@@ -200,4 +200,17 @@ def _result(
         longest_gap_s=max([usual_s, *(b - a for a, b in gaps)]) if requests else None,
         gaps=gaps,
         exists=exists,
+        unsent=_unsent(spec, requests - answered, gaps),
     )
+
+
+def _unsent(spec: RequestSpec, failed: int, gaps: Periods) -> int:
+    """Return the requests that were due while the sender waited for ``failed`` ones.
+
+    Each of those takes its whole time limit. If that is a multiple of the interval, microseconds
+    decide whether the request at its end is sent, and only the ``gaps`` tell.
+    """
+    intervals = round(spec.time_limit_s / spec.every_s, 6)
+    least, most = failed * (math.ceil(intervals) - 1), failed * math.floor(intervals)
+    in_gaps = round(sum(to_s - from_s for from_s, to_s in gaps) / spec.every_s)
+    return min(max(least, in_gaps - failed), most)

@@ -108,3 +108,23 @@ def test_availability_and_error_budget_are_judged_for_each_seed(fusion: Fusion, 
     messages = [each.attrib["message"] for each in ET.parse(junit).iter("failure")]
     assert len(messages) >= 2
     assert all("% over 50s (expected ≥ 99.9 %)" in each for each in messages)
+
+
+@pytest.mark.parametrize(
+    ("every", "limit"), [("1s", "2s"), ("200ms", "1500ms"), ("500ms", "300ms")]
+)
+def test_availability_equals_the_share_of_time_with_answers(fusion, file, every, limit) -> None:
+    pace = f"every: {every}, time_limit: {limit}"
+    datacenter = DATACENTER.replace("every: 200ms, time_limit: 300ms", pace)
+    file.with_name("shop.yaml").write_text(f"{datacenter}clients: [{{vms: db, {pace}}}]\n")
+    file.write_text(
+        EXPERIMENT.partition("services")[0]
+        + "faults: [{kind: partition, planes: service, at: 5s, lasts: 25s, targets: h3}]\n"
+        + "expectations: [availability >= 60%, traffic_availability >= 60%]\n"
+    )
+    found = fusion("chaos", "run", str(file), "--json")
+    assert found.code == 1, found.err
+    outcomes = found.document["run"]["outcomes"]
+    for prefix in ("", "traffic_"):
+        answering = 1 - outcomes[f"{prefix}longest_gap_s"] / 50
+        assert outcomes[f"{prefix}availability"] == pytest.approx(answering, abs=0.04)

@@ -140,7 +140,7 @@ def _traffic(run: Run) -> list[Cells]:
             pair.sender,
             pair.receiver,
             f"{pair.requests:,}",
-            format_share(pair.answered / pair.requests) if pair.requests else NOTHING,
+            format_share(pair.answered / pair.due) if pair.requests else NOTHING,
             "-" if pair.longest_gap_s is None else format_seconds(pair.longest_gap_s),
         )
         for pair in run.traffic

@@ -92,7 +92,7 @@ def test_only_gaps_within_the_run_count() -> None:
     assert [each.longest_gap_s for each in found] == [10.0, pytest.approx(0.3)]
     outcomes = dict(traffic_outcomes(found, "web-*"))
     assert outcomes == {
-        "traffic_availability@web-*": 0.9,
+        "traffic_availability@web-*": 9 / 12,  # two more were due while the failed one waited
         "traffic_errors@web-*": 1.0,
         "traffic_longest_gap_s@web-*": 10.0,
     }
