@@ -16,6 +16,7 @@ from cluster.simulated.runs.replay import repeat
 from cluster.simulated.runs.run import RunRequest, opened, run
 from cluster.simulated.runs.summary import document_of
 from fusion.errors import InvalidInput
+from tests.support.platform_estates import simulate
 from tests.support.quiet_runs import BALANCED, FULL, SHOP, described, request_with
 
 HOUR_S, DAY_S = 3600.0, 86_400.0
@@ -108,3 +109,24 @@ def test_the_library_skips_with_and_without_counts_of_messages(until_s, tmp_path
 def test_skip_quiet_is_true_or_false():
     with Datacenter.simulate(SHOP) as dc, pytest.raises(InvalidInput, match="skip_quiet"):
         dc.run("1h", skip_quiet="yes")
+
+
+def test_a_skip_waits_for_the_second_check_of_the_failover_capacity():
+    def alarms_s(duration, **options):
+        cluster, vms = {"admission": {"policy": "slots"}}, {"vm-2": {"initial_host": "h1"}}
+        with simulate("none", 2, cluster=cluster, vms=vms) as dc:
+            dc.run(7)
+            dc.fault("host_crash", "h2")
+            dc.run(duration, **options)
+            return [each.time_s for each in dc.events.matching("cluster.reserve")]
+
+    (exact_s,) = alarms_s("1m")
+    assert alarms_s("2d", skip_quiet=True) == [pytest.approx(exact_s)]
+
+
+def test_a_skip_ends_when_a_plan_of_hibernation_gives_up():
+    with simulate("none", 1, vms={"vm-1": {"hibernation": {"at": "00:01"}}}) as dc:
+        dc.vms["vm-1"].pause()
+        dc.run("20h", skip_quiet=True)
+        _, given_up = dc.events.matching("vm.hibernation-plan")
+        assert given_up.time_s == pytest.approx(60 + 3600 + 10, abs=0.1)  # the next retry

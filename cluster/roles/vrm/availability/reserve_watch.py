@@ -6,6 +6,7 @@ from cluster.roles.vrm.availability.admission_control import AdmissionControl
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.tasks.events import Severity, active_objects
+from cluster.runtime.quiet import SkipConditions
 
 #: Kind of events about clusters that lack the room, or have it again.
 RESERVE = "cluster.reserve"
@@ -26,6 +27,10 @@ class ReserveWatch:
         self._reported = active_objects(core.store, RESERVE)
         self._found: dict[str, str] = {}  # by the last check
         self._revision = -1  # of the inventory then
+        core.hooks.judge_quiet.follow(self._judge_quiet)
+
+    def _judge_quiet(self, conditions: SkipConditions) -> None:
+        conditions.is_too_early |= any(name not in self._reported for name in self._found)
 
     def check(self) -> None:
         if not self._resync.over:

@@ -18,6 +18,7 @@ from cluster.roles.vrm.inventory.image_orders import OrderCause
 from cluster.roles.vrm.inventory.records import name_of
 from cluster.roles.vrm.tasks.tasks import Task, TaskStatus
 from cluster.roles.vrm.vms.sharing_check import is_member
+from cluster.runtime.quiet import Skip, SkipConditions
 from fusion.errors import FusionError
 from fusion.spec import ArraySpec
 from fusion.vms.states import VmState
@@ -79,6 +80,15 @@ class DueOrders:
     def next_s(self) -> float:
         """Return the instant of the next retry; infinite if there is none."""
         return self._later[0][0] if self._later else math.inf
+
+    def judge_quiet(self, conditions: SkipConditions) -> None:
+        """Treat retries as regular work, up to the instant at which a VM is given up."""
+        for _, _, due in self._later:
+            conditions.intervals_s.add(self._retry_s)
+            conditions.end_within(due.ends_s - self.core.clock.now())
+
+    def skip(self, skip: Skip) -> None:
+        self._later = [(at_s + skip.lasting_s, number, due) for at_s, number, due in self._later]
 
     def _queue(self, due: DueVm) -> None:
         arrays = due.vm.spec.arrays

@@ -60,9 +60,11 @@ class HibernationSchedule:
         self._idle.judge_quiet(conditions)
         if not self.core.hooks.management_down():
             conditions.end_within(self._dated_s - self.core.clock.now())
+            self.orders.judge_quiet(conditions)
 
     def _skip(self, skip: Skip) -> None:
         self._idle.skip(skip)
+        self.orders.skip(skip)
         self.changed.notify()  # a short timer for a turn was delayed like regular work
 
     async def run(self) -> None:
