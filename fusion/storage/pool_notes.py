@@ -20,16 +20,16 @@ def pool_notes(arrays: Iterable[ArraySpec]) -> list[str]:
 
     Datastores of which the same is to be said share a sentence.
     """
-    found: dict[tuple[str, str], list[str]] = {}
+    found: dict[tuple[str, str], dict[str, None]] = {}  # a second site can repeat a name
     for store in (store for array in arrays for store in array.datastores):
         if store.not_modelled:
             text = f"not modelled, and may change the answer: {', '.join(store.not_modelled)}"
-            found.setdefault(("datastore", text), []).append(store.name)
+            found.setdefault(("datastore", text), {})[store.name] = None
         if store.pool and not store.host:
             text = _described(store.pool) + ("" if store.other_bytes else _WITHOUT_DATA)
-            found.setdefault(("pool", text), []).append(store.name)
+            found.setdefault(("pool", text), {})[store.name] = None
     return [
-        f"{noun}{'s' * (len(names) > 1)} {format_names(names, _MOST_NAMED)}: {text}"
+        f"{noun}{'s' * (len(names) > 1)} {format_names([*names], _MOST_NAMED)}: {text}"
         for (noun, text), names in found.items()
     ]
 

@@ -20,6 +20,7 @@ _SUBJECTS = (
     ("partition isolation isolate isolated split", ("partition",)),
     ("latency delay", ("slow_link",)),
     ("packet", ("lossy_link",)),
+    ("osd ssd drive", ("disk_loss",)),
     ("switch", ("switch",)),
     ("uplink nic cable", ("uplink", "slow_uplink")),
     ("network net link", ("partition", "slow_link", "lossy_link", "bandwidth", "flapping")),

@@ -65,6 +65,8 @@ def _check_group(
     if group.over and group.over not in (each.name for each in file.traffic):
         names = [each.name for each in file.traffic]
         hint = did_you_mean(group.over, names, "there is")
+        if not names:
+            hint += ', so leave over out, or add traffic: [{name: sql, from: "web-*", to: db}]'
         mistakes.add(f"{place}.over", f"{group.over!r} is not a traffic entry of this file; {hint}")
     if kind == "service":
         names = [service.name for service in file.services]

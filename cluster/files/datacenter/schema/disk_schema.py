@@ -62,7 +62,8 @@ def _profile(value: object) -> object:
     if value not in DISK_PROFILES:
         hint = did_you_mean(value, [*DISK_PROFILES])
         if value[:1].isdigit():
-            hint = f"the sizes of disks are written as volumes: [{{size: {value}}}]"
+            size = f"{value}iB" if value.endswith(("M", "G", "T")) else value
+            hint = f"the sizes of disks are written as volumes: [{{size: {size}}}]"
         raise InvalidInput(f"{value!r} is not a disk load; {hint}")
     load = DISK_PROFILES[value].load
     return {

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import reprlib
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from itertools import islice
@@ -115,6 +116,8 @@ def _sentence(
 ) -> str:
     path = _written_path(flaw.path, document, keep_last=flaw.kind in ("missing", "kind"))
     example, value = _example(path, examples), flaw.value
+    if path == ("storage",) and re.search("ceph|rbd|vsan", _SHORT.repr(value), re.IGNORECASE):
+        example = f"; write for example storage: {{pools: {EXAMPLES['storage.pools']}}}"
     if value is None:
         return f"{place_of(path) or 'the file'}: empty; write a value, or leave the key out"
     match flaw.kind:

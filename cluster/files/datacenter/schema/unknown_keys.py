@@ -60,7 +60,10 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
     **dict.fromkeys(("failover", "failover_time", "switchover"), ("takeover",)),
     "quorum": ("majority",),
     "vms": ("any", "names"),
-    "rate": ("every",),
+    **dict.fromkeys(("rate", "rps", "qps", "period", "frequency"), ("every",)),
+    "timeout": ("time_limit",),
+    **dict.fromkeys(("min", "minimum", "min_available"), ("at_least",)),
+    **dict.fromkeys(("osds", "osds_per_node", "osds_per_host"), ("disks",)),
     "service": ("vms", "leader_of"),
     **dict.fromkeys(("cores", "sockets", "num_cpu", "num_cpus", "numcpu", "numcpus"), ("vcpus",)),
     **dict.fromkeys(("cores_per_socket", "corespersocket"), ("cores", "vcpus")),
@@ -82,8 +85,27 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
 }
 
 
-#: Keys of other programs that have no counterpart, with the reason.
-_NEEDLESS = dict.fromkeys(("id", "vmid", "uuid"), "IDs are assigned at the launch, so leave it out")
+_RULE = 'write it in clusters[].rules, such as {{name: web, kind: {}, vms: "web-*"{}}}'.format
+_APART = f"{_RULE('keep-apart', '')}, with across: racks for separate racks"
+
+#: Advice on keys of other programs that no single key replaces. A place may precede the dot.
+_ADVICE = {
+    **dict.fromkeys(("id", "vmid", "uuid"), "IDs are assigned at the launch, so leave it out"),
+    **dict.fromkeys(("vms.spread", "vms.topology_spread"), _APART),
+    **dict.fromkeys(
+        ("ha_groups", "ha_group", "host_groups", "vm_groups"),
+        _RULE("vms-to-hosts", ', hosts: "pve-*"'),
+    ),
+    **dict.fromkeys(
+        (".racks", ".rooms", ".zones"), "give each entry of hosts its rack, such as rack: r1"
+    ),
+    **dict.fromkeys(
+        ("vms.depends_on", "vms.startup", "vms.start_order", "vms.boot_order"),
+        "restart_priority: high restarts a VM before others, and services[].needs has what "
+        "depends on it",
+    ),
+    "clients.service": 'clients ask VMs; name all those of the service, such as vms: "web-*"',
+}
 
 #: Places that a hint names. A key with more of them, such as ``name``, says little about its place.
 _MOST_PLACES = 3
@@ -102,16 +124,15 @@ def hint(path: Path, possible: Collection[str], top: type[Entry] | None) -> str:
     """
     written = str(path[-1])
     plain = re.sub(r"(?<=[a-z])(?=[A-Z][a-z])|-", "_", written).lower()
-    if plain in _NEEDLESS:
-        return _NEEDLESS[plain]
     here = [step for step in path[:-1] if isinstance(step, str)]
+    if advice := _ADVICE.get(f"{'.'.join(here)}.{plain}", _ADVICE.get(plain)):
+        return advice
     places = _nearest(places_of(written, cast(type, top)), here) if top is not None else []
     meant = [
         key for key in SYNONYMS.get(plain, SYNONYMS.get(written.lower(), ())) if key in possible
     ]
     if plain.endswith("affinity") and not meant:
-        kind = "keep-apart" if "anti" in plain else "keep-together"
-        return f'write it in clusters[].rules, such as {{name: web, kind: {kind}, vms: "web-*"}}'
+        return _APART if "anti" in plain else _RULE("keep-together", "")
     if places and not meant:
         meant = get_close_matches(written, possible, n=1, cutoff=0.85)
     if (

@@ -322,7 +322,10 @@ class _Conditions:
         fit = ", ".join(figure.name for figure in FIGURES.values() if figure.kind is kind)
         if kind is FigureKind.GAUGE:
             return f" has a value at the end only; write it as an expectation, or one of {fit}"
-        return f" is measured repeatedly during the run; write it as a hypothesis, or one of {fit}"
+        return (
+            " is measured repeatedly during the run; write it as a hypothesis, in hypotheses: "
+            f"[{{that: CONDITION, when: continuous}}], or one of {fit}"
+        )
 
     def _of_pattern(self, condition: Condition) -> str:
         pattern = condition.pattern

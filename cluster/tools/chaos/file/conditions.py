@@ -45,8 +45,18 @@ _USUAL = {
     "service_downtime": "service_lost_s",
     "service_outage": "service_longest_outage_s",
     **dict.fromkeys(("error_budget", "budget"), "service_error_budget_used"),
-    **dict.fromkeys(("vms_down", "vms_lost", "lost_vms"), "given_up"),
+    **dict.fromkeys(("vms_lost", "lost_vms"), "given_up"),
     "service_uptime": "service_availability",
+}
+
+#: Advice on other names, by a part of them. A figure that is spelt alike would mean something else.
+_TOPICS = {
+    "vms_down": "write hypotheses: [vms_running_share >= 100%]",
+    "restart": "did you mean failovers for their number, or rto_s for their time?",
+    "(error|success).?(rate|ratio)": "write the share of answers, such as availability >= 99%",
+    "p50|p9[09]|p95.latency|response": "did you mean latency_p95_s, the only percentile?",
+    "split.?brain": "violations == 0 says that no VM runs twice",
+    "ceph|osd|vsan|pool": "pools have no figure; their effect shows in longest_gap_s of VMs",
 }
 
 #: Figures of VMs, with their counterparts for a service.
@@ -63,14 +73,17 @@ def parse_condition(value: object) -> Condition:
     """Return the condition in ``value``. Raises ``InvalidInput``."""
     parts = _CONDITION.fullmatch(value) if isinstance(value, str) else None
     if parts is None or parts["comparison"] not in _COMPARISONS:
+        form = (
+            "write a figure, one of >= > <= < =, and a bound, for example vms_running_share >= 95%"
+        )
+        advice = _advice(value) if isinstance(value, str) else ""
         raise InvalidInput(
-            f"{shown(value)} is not a condition; write a figure, one of >= > <= < =, and a bound, "
-            "for example vms_running_share >= 95%"
+            f"{shown(value)} is not a condition; {'; '.join(filter(None, (form, advice)))}"
         )
     figure = FIGURES.get(parts["figure"])
     if figure is None:
         meant = _USUAL.get(parts["figure"].lower().removesuffix("_s"))
-        hint = f"did you mean {meant}?" if meant else ""
+        hint = f"did you mean {meant}?" if meant else _advice(parts["figure"])
         if meant in FOR_SERVICES:
             hint = f"write {FOR_SERVICES[meant]} for a service, or {meant} for VMs"
         hint = hint or did_you_mean(parts["figure"], list(FIGURES), "there are")
@@ -78,6 +91,12 @@ def parse_condition(value: object) -> Condition:
     comparison = _COMPARISONS[parts["comparison"]]
     return Condition(
         figure.name, comparison, _bound(parts["bound"], figure), parts["pattern"] or ""
+    )
+
+
+def _advice(written: str) -> str:
+    return next(
+        (it for topic, it in _TOPICS.items() if re.search(topic, written[:100].lower())), ""
     )
 
 
