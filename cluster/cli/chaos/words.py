@@ -75,8 +75,9 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
     for service in evidence.run.services:
         if when := periods(service):
             yield from paragraph(f"{service.name}: {_downtime(service)}{when}", "  ", indent=4)
+    with_peers = {each.name for each in evidence.experiment.faults if each.peers is not None}
     for fault in evidence.run.faults:
-        yield from paragraph(_fault(fault), "  ", indent=4)
+        yield from paragraph(_fault(fault, has_own_peers=fault.name in with_peers), "  ", indent=4)
     for order in evidence.run.orders:
         if order.remarks:
             what = f"{order} at {format_seconds(order.at_s)}"
@@ -134,7 +135,7 @@ def _downtime(service: ServiceResult) -> str:
     return f"down for {lost}, " if service.outages else ""
 
 
-def _fault(fault: ObservedFault) -> str:
+def _fault(fault: ObservedFault, *, has_own_peers: bool) -> str:
     why = f" ({fault.unseen})" if fault.unseen else ""
     at = f" at {names(fault.missed)}" if fault.observed else ""
     unseen = fault.missed or not fault.observed
@@ -143,7 +144,8 @@ def _fault(fault: ObservedFault) -> str:
     period = format_period(fault.began_s, fault.ended_s)
     if fault.to_the_end:
         period = f"from {format_seconds(fault.began_s)} to the end"
-    return f"{fault.name}: {fault.kind} of {names(fault.targets)} {period}{seen}{unhealed}"
+    peers = f" (peers {names(fault.peers)})" if has_own_peers and fault.peers else ""
+    return f"{fault.name}: {fault.kind} of {names(fault.targets)}{peers} {period}{seen}{unhealed}"
 
 
 def plan_lines(loaded: Loaded) -> Iterator[str]:

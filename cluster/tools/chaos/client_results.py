@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from dataclasses import replace
@@ -70,6 +71,8 @@ def _result_of(
     usual_s = spec.every_s + spec.time_limit_s
     long = np.flatnonzero(gaps_s > (usual_s if asked else np.inf))
     waits_s = (requests.ended_s - np.maximum(requests.sent_s, zero_s))[~requests.answered]
+    open_s = float(pauses_s[-1]) - spec.every_s
+    is_overdue = asked and requests.latency_s[-1:].sum() + SLACK_S < open_s <= usual_s + SLACK_S
     return ClientResult(
         name=spec.name,
         vm=spec.vm,
@@ -87,6 +90,7 @@ def _result_of(
         durable=spec.durability is Durability.DISK,
         began_s=began_s,
         unsent=int(np.floor(np.round(waits_s.clip(0.0) / spec.every_s, 6)).sum()),
+        pending=math.ceil(open_s / spec.every_s) if is_overdue else 0,
     )
 
 

@@ -50,6 +50,7 @@ from fusion.chaos.experiment.service_outages import (
     with_final_gauges,
 )
 from fusion.chaos.experiment.spec import Experiment
+from fusion.chaos.experiment.split_majorities import split_majorities
 from fusion.errors import FusionError
 
 R = TypeVar("R")
@@ -69,9 +70,10 @@ async def collect_run(
     moves = await _request(observer.recommendations, clock)
     events = await _request(observer.events, clock)
     events, site_recoveries = await _of_sites(observer, clock, events)
+    # Totals keep growing, and ledgers can take long to read, so traffic comes first.
+    traffic = await _request(lambda: observer.traffic_results(lasts_s), clock) or ()
     clients, outcomes = await _clients(experiment, observer, clock, lasts_s)
     outcomes.update(recovery_outcomes(site_recoveries))
-    traffic = await _request(lambda: observer.traffic_results(lasts_s), clock) or ()
     protection = await _request(lambda: observer.protection(lasts_s), clock) or ()
     for pattern in ("", *all_classes(experiment, sorted(observer.wanted))) if traffic else ():
         outcomes.update(traffic_outcomes(traffic, pattern))
@@ -114,7 +116,8 @@ async def collect_run(
     outcomes.update({key: after_s for key, after_s in first_s.items() if after_s is not None})
     services = await observer.service_results(lasts_s)
     if services:
-        services = with_doubts(services, observer.datacenter, run)
+        splits = split_majorities(experiment, observer.datacenter.services, run, observer.host_of)
+        services = with_doubts(services, observer.datacenter, run, splits)
         looks = with_final_gauges(looks, services, requested_services(experiment))
     for pattern in ("", *service_classes(experiment, [each.name for each in services])):
         outcomes.update(service_outcomes(services, pattern))

@@ -114,7 +114,7 @@ class VmTraffic:
         """
         totals = _totals(pairs, self._totals)
         counts = (totals - self._first)[:, :2].tolist()
-        sends = (totals[:, 0] > self._totals[:, 0]) | (lasts_s - self._changed_s <= self._usual_s)
+        silent_s = np.where(totals[:, 0] > self._totals[:, 0], 0.0, lasts_s - self._changed_s)
         found = (
             _result(
                 spec,
@@ -130,8 +130,21 @@ class VmTraffic:
             )
         )
         return tuple(
-            replace(result, complete=complete)
-            for result, complete in zip(found, sends.tolist(), strict=True)
+            self._with_silences(result, row, float(silent_s[row]), lasts_s)
+            for row, result in enumerate(found)
+        )
+
+    def _with_silences(
+        self, result: TrafficResult, row: int, silent_s: float, lasts_s: float
+    ) -> TrafficResult:
+        """Add what is missing of a pair that was last reported ``silent_s`` before the end."""
+        spec, usual_s = self._requests[row], float(self._usual_s[row])
+        is_overdue = usual_s - spec.time_limit_s < silent_s <= usual_s
+        return replace(
+            result,
+            complete=silent_s <= usual_s,
+            pending=math.ceil(silent_s / spec.every_s) if is_overdue else 0,
+            paused=lasts_s - result.due * spec.every_s > usual_s,
         )
 
 

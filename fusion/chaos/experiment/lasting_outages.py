@@ -95,7 +95,7 @@ def why_incomplete(condition: Condition, run: Run) -> str:
     last = [look.values for look in run.looks[-2:]]
     if last and all(each.get("vrm_up") == 0 and "hosts_normal" not in each for each in last):
         reasons.append("the VRM did not answer at the end")
-    healing = ", or give the faults lasts" if any(it.to_the_end for it in run.faults) else ""
+    healing = ", or set 'lasts' on the faults" if any(it.to_the_end for it in run.faults) else ""
     return f"{reasons[0]}; lengthen the duration{healing}" if reasons else ""
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from fnmatch import fnmatchcase
 
@@ -58,6 +59,32 @@ def missing_requests(condition: Condition, run: Run) -> str:
         return ""
     paused = [each.name for each in ours if not each.complete and _is_expected(each)]
     return f"for a time, {format_names(paused, NAMED)} sent no requests" if paused else ""
+
+
+def open_requests(condition: Condition, run: Run, value: float) -> str:
+    """Return a clause on the requests that were open at the end, if ``condition`` holds for
+    ``value`` but not once they fail; otherwise empty.
+    """
+    ours = _parties(condition, run)
+    if not (waiting := [each for each in ours if each.pending]):
+        return ""
+    at_worst = {
+        "availability": sum(it.answered for it in ours) / sum(it.due + it.pending for it in ours),
+        "errors": value + len(waiting),
+        "longest_gap_s": math.inf,
+    }.get(condition.figure.removeprefix("traffic_"), value)
+    if condition.comparison.holds(at_worst, condition.bound):
+        return ""
+    names = format_names([each.name for each in waiting], NAMED)
+    return f"at the end, {names} still waited for an answer; lengthen the duration"
+
+
+def without_pauses(condition: Condition, run: Run) -> str:
+    """Return the end of a sentence on the time that a figure of traffic leaves out, if any."""
+    pairs = (each for each in _parties(condition, run) if isinstance(each, TrafficResult))
+    senders = [*dict.fromkeys(each.sender for each in pairs if each.exists and each.paused)]
+    names = format_names(senders, NAMED)
+    return f", without the time in which {names} sent no requests" if senders else ""
 
 
 def _is_expected(party: ClientResult | TrafficResult) -> bool:

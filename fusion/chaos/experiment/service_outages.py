@@ -92,9 +92,11 @@ def exact_looks(run: Run, pattern: str) -> tuple[Measurement, ...]:
 
 
 def with_doubts(
-    results: Sequence[ServiceResult], datacenter: Datacenter, run: Run
+    results: Sequence[ServiceResult], datacenter: Datacenter, run: Run, splits: Mapping[str, str]
 ) -> tuple[ServiceResult, ...]:
-    """Return ``results`` with the doubts about traffic and probes that send seldom, or never."""
+    """Return ``results`` with the doubts about traffic and probes that send seldom, or never,
+    and with the ``splits`` of their majorities.
+    """
     used = {each.traffic for each in run.traffic if each.requests}
     every_s = {(each.vm, ""): each.every_s for each in frequent(datacenter.clients)}
     every_s |= {(it.receiver, it.traffic): it.every_s for it in datacenter.traffic.requests}
@@ -109,7 +111,9 @@ def with_doubts(
         longest_s = max((every_s.get(key, 0.0) for key in keys), default=0.0)
         return replace(
             result,
-            unknown=result.unknown or (unused and f"no request of {unused} ended during the run"),
+            unknown=result.unknown
+            or (unused and f"no request of {unused} ended during the run")
+            or splits.get(result.name, ""),
             missable_s=longest_s if longest_s > LONGEST_WAIT_S else 0.0,
         )
 

@@ -32,7 +32,13 @@ from fusion.chaos.experiment.lasting_outages import (
     lasting_outage,
     why_incomplete,
 )
-from fusion.chaos.experiment.missing_requests import OF_LEDGERS, missing_requests, unanswered
+from fusion.chaos.experiment.missing_requests import (
+    OF_LEDGERS,
+    missing_requests,
+    open_requests,
+    unanswered,
+    without_pauses,
+)
 from fusion.chaos.experiment.service_figures import period_of, worst_of
 from fusion.chaos.experiment.service_outages import SERVICE_GAUGE, exact_looks, missable_s
 from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis, When
@@ -306,6 +312,8 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
     if condition.comparison.holds(value, condition.bound):
         if not _decides(condition, value) and (why := why_incomplete(condition, run)):
             return Finding(condition, INCONCLUSIVE, f"{UNMEASURED}: {why}.", value, beside)
+        if why := open_requests(condition, run, value):
+            return Finding(condition, INCONCLUSIVE, f"{UNMEASURED}: {why}.", value, beside)
         rare_s = missable_s(condition, run)
         missed = len(run.faults) + len(run.orders)  # each may hide an outage
         at_worst = worst_of(run.services, figure.figure, figure.pattern, missed) if rare_s else None
@@ -314,6 +322,7 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
         if not condition.comparison.holds(at_worst, condition.bound):
             sentence = f"{UNMEASURED}: {_too_rare(rare_s)}."
             return Finding(condition, INCONCLUSIVE, sentence, value, beside)
+        sentence += without_pauses(condition, run)
         return Finding(condition, PASS, f"{sentence}.", value, beside)
     if beside is not None and not condition.comparison.holds(beside, condition.bound):
         sentence += f", but {format_measured(beside, condition)} without faults."

@@ -128,3 +128,56 @@ def test_availability_equals_the_share_of_time_with_answers(fusion, file, every,
     for prefix in ("", "traffic_"):
         answering = 1 - outcomes[f"{prefix}longest_gap_s"] / 50
         assert outcomes[f"{prefix}availability"] == pytest.approx(answering, abs=0.04)
+
+
+@pytest.mark.parametrize(
+    ("cuts", "takeover", "code"),
+    [
+        (["h1, peers: [h2, h3]", "h2, peers: h3"], "", 3),
+        (["h1, peers: [h2, h3]"], "", 0),
+        (["h1, peers: [h2, h3]"], ", takeover: 2s", 3),
+        (["h1, peers: [h2, h3], planes: migration"], ", takeover: 2s", 0),
+        (["h1, peers: h4"], ", takeover: 2s", 0),
+        (["h1, peers: [h2, h3, gateway]", "h2, peers: [h3, gateway]"], "", 1),
+    ],
+)
+def test_members_that_cannot_reach_each_other_are_no_proven_majority(
+    fusion, file, cuts, takeover, code
+):
+    faults = ", ".join(f"{{kind: partition, at: 2s, lasts: 8s, targets: {it}}}" for it in cuts)
+    file.write_text(
+        "question: Is there a quorum?\ndatacenter: shop.yaml\nduration: 15s\nservices:\n"
+        f"  - {{name: store, needs: [{{majority: '*'{takeover}}}]}}\n"
+        "  - {name: api, needs: [{service: store}]}\n"
+        f"faults: [{faults}]\nexpectations: [service_lost_s of api <= 5s]\n"
+    )
+    found = fusion("chaos", "run", str(file), "--json")
+    assert found.code == code, found.err
+    assert ("their quorum is not measured" in found.out) == (code == 3)
+
+
+@pytest.mark.parametrize("prefix", ["", "traffic_"])
+def test_a_request_that_is_open_at_the_end_is_no_success(fusion, file, prefix):
+    datacenter = (
+        DATACENTER.replace("300ms", "60s") + "clients: [{vms: db, every: 1s, time_limit: 60s}]"
+    )
+    file.with_name("shop.yaml").write_text(datacenter)
+    wanted = ("availability >= 99%", "errors == 0", "longest_gap_s < 20s", "availability >= 10%")
+    file.write_text(
+        "question: Up?\ndatacenter: shop.yaml\nduration: 18s\n"
+        "faults: [{kind: partition, planes: service, at: 5s, targets: h3}]\n"
+        f"expectations: {[prefix + each for each in wanted]}"
+    )
+    findings = fusion("chaos", "run", str(file), "--json").document["findings"]
+    assert [each["judgement"] for each in findings] == [*["inconclusive"] * 3, "pass"]
+
+
+@pytest.mark.parametrize(("host", "is_named"), [("h1", True), ("h4", False)])
+def test_a_pass_names_a_sender_that_was_down(fusion, file, host, is_named):
+    file.write_text(
+        "question: Up?\ndatacenter: shop.yaml\nduration: 40s\n"
+        f"faults: [{{kind: host_crash, at: 5s, targets: {host}}}]\n"
+        "expectations: [traffic_availability >= 99%]"
+    )
+    found = fusion("chaos", "run", str(file))
+    assert (found.code, "app-1 sent no requests" in found.out) == (0, is_named)

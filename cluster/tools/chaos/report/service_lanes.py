@@ -56,7 +56,7 @@ def periods(result: ServiceResult) -> str:
     leaders = [f"{it.vm} from {format_seconds(it.from_s)}" for it in result.leaders if it.from_s]
     parts = {"": down, "degraded ": degraded, "led by ": leaders}
     found = (words + _listed(several) for words, several in parts.items() if several)
-    return "; ".join(filter(None, (*found, result.unknown)))
+    return "; ".join(filter(None, (*found, result.unknown.removeprefix(f"{result.name} was "))))
 
 
 def _bars(result: ServiceResult) -> list[Bar]:

@@ -123,7 +123,7 @@ def _clients(run: Run) -> list[Cells]:
         (
             client.name,
             client.vm,
-            f"{client.requests:,}",
+            _requests(client.requests, client.unsent),
             format_share(client.answered / client.due) if client.requests else NOTHING,
             "-" if client.longest_gap_s is None else format_seconds(client.longest_gap_s),
             _count(client.lost),
@@ -139,12 +139,16 @@ def _traffic(run: Run) -> list[Cells]:
             pair.traffic,
             pair.sender,
             pair.receiver,
-            f"{pair.requests:,}",
+            _requests(pair.requests, pair.unsent),
             format_share(pair.answered / pair.due) if pair.requests else NOTHING,
             "-" if pair.longest_gap_s is None else format_seconds(pair.longest_gap_s),
         )
         for pair in run.traffic
     ]
+
+
+def _requests(sent: int, unsent: int) -> str:
+    return f"{sent:,} of {sent + unsent:,} due" if unsent else f"{sent:,}"
 
 
 def _count(number: int | None) -> str:

@@ -1,0 +1,71 @@
+"""Majorities whose members a fault cuts off from each other, while clients still reach them.
+
+Such members answer their clients, and so count for their service. Real ones could lose their quorum
+or their leader, which nothing measures.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Mapping, Sequence, Set
+
+from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec, groups_of
+from fusion.chaos.experiment.evidence import ObservedFault, Run
+from fusion.chaos.experiment.spec import Experiment
+from fusion.chaos.faults.drawing import GATEWAY
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import LinkFault
+
+_CUTS = (FaultKind.PARTITION, FaultKind.FLAPPING)
+
+
+def split_majorities(
+    experiment: Experiment, services: Sequence[ServiceSpec], run: Run, host_of: Mapping[str, str]
+) -> dict[str, str]:
+    """Return the services with such a majority, each with the reason; ``host_of`` is at the end."""
+    on_other_planes = {
+        each.name
+        for each in experiment.faults
+        if isinstance(each.parameters, LinkFault) and "service" not in each.parameters.planes
+    }
+    cuts = [
+        each
+        for each in run.faults
+        if each.kind in _CUTS
+        and each.name not in on_other_planes
+        and GATEWAY not in (*each.targets, *each.peers)
+    ]
+    if not cuts:
+        return {}
+    hosts = _hosts_during(run, host_of)
+    is_alone = len(run.faults) == 1 and not experiment.orders
+    return {
+        service.name: f"fault {cut.name} separates members of {group.text} that still answer "
+        "clients, so their quorum is not measured; add gateway to the peers of the smaller side"
+        for cut in reversed(cuts)
+        for service in services
+        for group in groups_of(service.name, services)
+        if group.kind is GroupKind.MAJORITY and _may_break(cut, group, hosts, is_alone=is_alone)
+    }
+
+
+def _hosts_during(run: Run, host_of: Mapping[str, str]) -> dict[str, set[str]]:
+    hosts = defaultdict(set, {vm: {host} for vm, host in host_of.items()})
+    for failover in run.recoveries:
+        hosts[failover.vm].add(failover.from_host)
+    for migration in run.migrations:
+        hosts[migration.vm].add(migration.source)
+    return dict(hosts)
+
+
+def _may_break(
+    cut: ObservedFault, group: ServiceGroup, hosts: Mapping[str, Set[str]], *, is_alone: bool
+) -> bool:
+    """A cut is harmless if it leaves a majority together, there is no leader to lose, and nothing
+    else takes a member. One without a known host may have been on either side.
+    """
+    cut_off = min(
+        sum(vm not in hosts or not hosts[vm].isdisjoint(side) for vm in group.vms)
+        for side in (cut.targets, cut.peers)
+    )
+    return cut_off > (len(group.vms) - group.least if is_alone and not group.led else 0)
