@@ -1,6 +1,7 @@
 # In the evening power management empties half of the hosts, over a migration network of 1 Gbit/s.
-# Meanwhile any host dies. Room for its VMs is kept, and hosts on standby can be woken. The fault is
-# timed for the simulated world, where hosts are emptied from 97 s on, after four quiet intervals.
+# Meanwhile the host of a database dies; a random one could be off already. Room for its VMs is
+# kept, and hosts on standby can be woken. The fault is timed for the simulated world, where hosts
+# are emptied from 97 s on, after four quiet intervals.
 experiment: a-host-dies-while-others-are-emptied
 question: Does a failure do harm while VMs are moved together for the night?
 scenario: nights
@@ -28,7 +29,7 @@ clients:
   - {vms: ["db-{}"], every: 2s}
 
 faults:
-  - {name: power-lost, kind: host_crash, at: 101s, lasts: 5m, targets: {role: host, count: 1}}
+  - {name: power-lost, kind: host_crash, at: 101s, lasts: 5m, targets: {host_of: db-1}}
 
 hypotheses:
   - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
