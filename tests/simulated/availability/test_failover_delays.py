@@ -105,3 +105,23 @@ def test_skipping_keeps_the_instant_of_a_restart_without_storage(platform, prote
     exact = started("8m")
     assert sorted(exact) == ["vm-1", "vm-2"]
     assert started("2d", skip_quiet=True) == pytest.approx(exact, abs=0.1)
+
+
+@pytest.mark.parametrize("meanwhile", ["wait", "restart", "vrm_crash", "host_crash"])
+def test_a_failover_goes_on_while_its_vm_is_frozen_during_the_boot(meanwhile):
+    cluster = RESTART if meanwhile == "restart" else None
+    with simulate("none", cluster=cluster, vms={"vm-1": {"boot": "30s"}}) as dc:
+        dc.fault("host_crash", "h1")
+        dc.wait_until(lambda: starts(dc))
+        dc.run("2s")
+        vm = dc.vms["vm-1"]
+        with dc.fault("partition", vm.host, planes="storage"):
+            dc.run("35s")
+            if meanwhile.endswith("crash"):
+                dc.fault(meanwhile, vm.host if meanwhile == "host_crash" else "vrm", duration="20s")
+            dc.run("70s")
+        healed_s = dc.now
+        dc.run("40s")
+        assert not dc.events.matching("vm.failover.gave-up")
+        (ran,) = (it for it in dc.events.matching("vm.failover.running") if it.vm == vm.id)
+        assert (ran.time_s > healed_s) == (meanwhile in ("wait", "vrm_crash"))

@@ -16,6 +16,7 @@ from cluster.roles.vrm.inventory.image_orders import image_task
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm, name_of
 from cluster.roles.vrm.tasks.events import Severity, active_objects
 from cluster.roles.vrm.tasks.tasks import Task
+from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
 from cluster.runtime.hooks import Event
 from fusion.policy.availability.quorum import round_s
 from fusion.vms.states import TRANSIENT, VmState
@@ -154,8 +155,8 @@ class HighAvailability:
                 self._give_up(failover, reason)
                 return
             state = await self.restarts.restart(failover)
-            if state in TRANSIENT:  # by a later request, which may fail
-                state = await self.restarts.outcome(vm)
+            if state in TRANSIENT or state is VmState.PAUSED:  # a later request, or a freeze
+                state = await self._outcome(vm)
             if self._is_over(failover, state, loss_count):
                 return
             self._void_copies(vm)
@@ -165,10 +166,18 @@ class HighAvailability:
         """Wait for a VM that had been given to its new host before a restart of the VRM."""
         vm = failover.vm
         loss_count = vm.loss_count
-        state = await self.restarts.outcome(vm)
+        state = await self._outcome(vm)
         if not self._is_over(failover, state, loss_count):
             self._void_copies(vm)
             await self._carry_out(failover, Cause.HALTED)
+
+    async def _outcome(self, vm: Vm) -> VmState:
+        """Return the state in which the boot of ``vm`` ends. A freeze only delays that."""
+        while (state := await self.restarts.outcome(vm)) is VmState.PAUSED and not vm.paused:
+            if vm.held == HOLD_CAUSE_SPACE:
+                return VmState.RUNNING  # it has booted, and its first write came before any report
+            await vm.next_settled()
+        return state
 
     async def _begin_attempt(self, failover: Failover, cause: Cause) -> Failover:
         """Continue the failover, unless the VM ran on its new host before that was lost as well.
@@ -182,7 +191,8 @@ class HighAvailability:
             return failover
         boot_s = vm.spec.boot_s * self.core.inventory.disk_use.of(vm.number).slowness
         running_s, incarnation = failover.started_s + boot_s, _lost_incarnation(host, cause)
-        lost_s = await self.power_losses.of(host, incarnation) if failover.started_s >= 0 else None
+        was_booting = failover.started_s >= 0 and not vm.held  # a frozen guest makes no progress
+        lost_s = await self.power_losses.of(host, incarnation) if was_booting else None
         with self.core.store.transaction():
             if lost_s is None or lost_s <= running_s or why_not_restarted(self.core.inventory, vm):
                 self.core.failovers.start_attempt(failover)
