@@ -95,7 +95,7 @@ def try_out(folder: Path, python: Path) -> None:
     finally:
         run([fusion, "down"])
     tests = [ROOT / "tests" / "cluster" / each for each in TESTS]
-    run([python, "-m", "pytest", "-q", "-m", "not long and not live", "-n", "auto", *tests])
+    run([python, "-m", "pytest", "-q", "-m", "not nightly and not live", "-n", "auto", *tests])
     run([python, "-m", "pytest", "-q", OF_RAY])
 
 
