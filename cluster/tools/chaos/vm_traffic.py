@@ -220,8 +220,8 @@ def _result(
 def _unsent(spec: RequestSpec, failed: int, gaps: Periods) -> int:
     """Return the requests that were due while the sender waited for ``failed`` ones.
 
-    Each of those takes its whole time limit. If that is a multiple of the interval, microseconds
-    decide whether the request at its end is sent, and only the ``gaps`` tell.
+    Each of those takes its whole time limit. If that is a multiple of the interval, delays of a
+    live host decide whether the request at its end is sent, and only the ``gaps`` tell.
     """
     intervals = round(spec.time_limit_s / spec.every_s, 6)
     least, most = failed * (math.ceil(intervals) - 1), failed * math.floor(intervals)

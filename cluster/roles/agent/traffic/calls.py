@@ -12,6 +12,7 @@ from cluster.roles.agent.traffic.context import TrafficContext
 from cluster.roles.agent.traffic.receivers import SENDER_UNKNOWN, RequestReceivers
 from cluster.rpc.v1 import traffic_pb2 as pb
 from cluster.rpc.v1.traffic_pb2_grpc import HostTrafficStub
+from cluster.runtime.clock import ROUNDING_S
 from cluster.runtime.network import Plane, Stubs
 from fusion.arrays import Codes, Floats
 
@@ -64,7 +65,8 @@ class ReceiverCalls:
         request = pb.ExchangeRequest(
             pair=batch.pair, epoch=batch.epoch, senders=senders, waits=waits
         )
-        limit_s = float(batch.limit_s.max())
+        # The next request is often due at the deadline; timers of one instant have no fixed order.
+        limit_s = float(batch.limit_s.max()) - ROUNDING_S
         try:
             reply = await self._stubs[batch.process].Exchange(request, timeout=limit_s)
         except grpc.aio.AioRpcError:

@@ -18,6 +18,7 @@ from cluster.roles.agent.traffic.context import TrafficContext
 from cluster.roles.agent.traffic.plan import plan_batches
 from cluster.roles.agent.traffic.receivers import ANSWERED, PROTECTED
 from cluster.roles.agent.traffic.recent import EndedRequests, RecentRequests
+from cluster.runtime.clock import ROUNDING_S
 from cluster.runtime.interruption import Interruption
 from fusion.arrays import Bools, Codes, Floats, every, grown, places, some
 from fusion.errors import Refused
@@ -84,7 +85,7 @@ class RequestSenders:
         if len(self._busy_until_s) < len(self._results.pair):
             self._busy_until_s = grown(self._busy_until_s, len(self._results.pair))
         now_s, whole = self._clock.now(), self._join(batches)
-        ready = self._busy_until_s[whole.rows] <= now_s
+        ready = self._busy_until_s[whole.rows] <= now_s + ROUNDING_S
         if not whole.ends.all_able(self._context.copies, now_s):
             ready &= whole.ends.able(now_s)
         if not every(ready):
