@@ -155,7 +155,8 @@ class HighAvailability:
                 self._give_up(failover, reason)
                 return
             state = await self.restarts.restart(failover)
-            if state in TRANSIENT or state is VmState.PAUSED:  # a later request, or a freeze
+            is_frozen = state is VmState.PAUSED and not vm.paused
+            if is_frozen or state in TRANSIENT:  # the latter by a later request, which may fail
                 state = await self._outcome(vm)
             if self._is_over(failover, state, loss_count):
                 return

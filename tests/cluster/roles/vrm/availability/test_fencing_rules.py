@@ -220,7 +220,8 @@ def test_a_halted_vm_is_fenced_unless_something_else_handles_it(
         (VmState.STOPPED, {"loss_count": 9}, []),
         (VmState.STOPPED, {"ended": True}, []),
         (VmState.STOPPING, {}, ["running"]),
-        (VmState.PAUSED, {}, ["give up"]),
+        (VmState.PAUSED, {"paused": True}, ["give up"]),
+        (VmState.PAUSED, {}, ["running"]),  # its host has frozen it
     ],
 )
 def test_a_start_that_failed_is_fenced_before_the_next(
