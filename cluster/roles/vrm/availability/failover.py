@@ -155,8 +155,8 @@ class HighAvailability:
                 self._give_up(failover, reason)
                 return
             state = await self.restarts.restart(failover)
-            is_frozen = state is VmState.PAUSED and not vm.paused
-            if is_frozen or state in TRANSIENT:  # the latter by a later request, which may fail
+            # A transient state comes from a later request, which may fail.
+            if _is_frozen(vm, state) or state in TRANSIENT:
                 state = await self._outcome(vm)
             if self._is_over(failover, state, loss_count):
                 return
@@ -174,7 +174,7 @@ class HighAvailability:
 
     async def _outcome(self, vm: Vm) -> VmState:
         """Return the state in which the boot of ``vm`` ends. A freeze only delays that."""
-        while (state := await self.restarts.outcome(vm)) is VmState.PAUSED and not vm.paused:
+        while _is_frozen(vm, state := await self.restarts.outcome(vm)):
             if vm.held == HOLD_CAUSE_SPACE:
                 return VmState.RUNNING  # it has booted, and its first write came before any report
             await vm.next_settled()
@@ -325,3 +325,8 @@ def _summary(failover: Failover, runs: str) -> str:
         f"VM {failover.vm.title} {runs} on {name_of(failover.to_host)} after {loss}: {listed}; "
         f"{total_s:.1f} s in all"
     )
+
+
+def _is_frozen(vm: Vm, state: VmState) -> bool:
+    """Return whether ``vm`` is paused by its host, and not by an operator."""
+    return state is VmState.PAUSED and not vm.paused
