@@ -14,39 +14,61 @@ from fusion.chaos.experiment.evidence import ObservedFault, Run
 from fusion.chaos.experiment.spec import Experiment
 from fusion.chaos.faults.drawing import GATEWAY
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.chaos.faults.parameters import LinkFault
+from fusion.chaos.faults.parameters import LinkFault, LinkImpairment
 
 _CUTS = (FaultKind.PARTITION, FaultKind.FLAPPING)
+
+#: Clients may be patient enough for these, even if their own links have them too.
+_IMPAIRMENTS = (FaultKind.SLOW_LINK, FaultKind.LOSSY_LINK)
+
+#: Least loss and delay that are assumed to act as a cut. Such a round trip takes etcd's default
+#: election timeout of 1 s, and so do the retransmissions of TCP after three losses in a row.
+_CUTTING_LOSS = 0.1
+_CUTTING_DELAY_S = 0.5
 
 
 def split_majorities(
     experiment: Experiment, services: Sequence[ServiceSpec], run: Run, host_of: Mapping[str, str]
 ) -> dict[str, str]:
     """Return the services with such a majority, each with the reason; ``host_of`` is at the end."""
-    on_other_planes = {
+    harmless = {
         each.name
         for each in experiment.faults
-        if isinstance(each.parameters, LinkFault) and "service" not in each.parameters.planes
+        if isinstance(each.parameters, LinkFault) and not _may_cut(each.parameters)
     }
-    cuts = [
-        each
-        for each in run.faults
-        if each.kind in _CUTS
-        and each.name not in on_other_planes
-        and GATEWAY not in (*each.targets, *each.peers)
-    ]
+    cuts = [each for each in run.faults if each.name not in harmless and _is_unseen(each)]
     if not cuts:
         return {}
     hosts = _hosts_during(run, host_of)
     is_alone = len(run.faults) == 1 and not experiment.orders
     return {
         service.name: f"fault {cut.name} separates members of {group.text} that still answer "
-        "clients, so their quorum is not measured; add gateway to the peers of the smaller side"
+        f"clients, so their quorum is not measured; {_remedy(cut)}"
         for cut in reversed(cuts)
         for service in services
         for group in groups_of(service.name, services)
         if group.kind is GroupKind.MAJORITY and _may_break(cut, group, hosts, is_alone=is_alone)
     }
+
+
+def _is_unseen(fault: ObservedFault) -> bool:
+    """Return whether ``fault`` is one of links that clients may not notice."""
+    spares_clients = GATEWAY not in (*fault.targets, *fault.peers)
+    return fault.kind in _IMPAIRMENTS or (fault.kind in _CUTS and spares_clients)
+
+
+def _remedy(cut: ObservedFault) -> str:
+    if cut.kind in _IMPAIRMENTS:
+        return "only real programs show whether it holds over such links"
+    return "add gateway to the peers of the smaller side"
+
+
+def _may_cut(fault: LinkFault) -> bool:
+    if "service" not in fault.planes:
+        return False
+    if isinstance(fault, LinkImpairment):
+        return fault.loss >= _CUTTING_LOSS or fault.latency_s + fault.jitter_s >= _CUTTING_DELAY_S
+    return True
 
 
 def _hosts_during(run: Run, host_of: Mapping[str, str]) -> dict[str, set[str]]:

@@ -144,7 +144,31 @@ def test_availability_equals_the_share_of_time_with_answers(fusion, file, every,
 def test_members_that_cannot_reach_each_other_are_no_proven_majority(
     fusion, file, cuts, takeover, code
 ):
-    faults = ", ".join(f"{{kind: partition, at: 2s, lasts: 8s, targets: {it}}}" for it in cuts)
+    assert_quorum_verdict(fusion, file, "partition", cuts, takeover=takeover, code=code)
+
+
+@pytest.mark.parametrize(
+    ("kind", "code"),
+    [
+        ("lossy_link, loss: 10%", 3),
+        ("lossy_link, loss: 9%", 0),
+        ("slow_link, latency: 400ms, jitter: 100ms", 3),
+        ("slow_link, latency: 499ms", 0),
+    ],
+)
+def test_bad_links_between_members_count_as_a_cut(fusion, file, kind, code):
+    cuts = ["h1, peers: [h2, h3]"]
+    assert_quorum_verdict(fusion, file, kind, cuts, takeover=", takeover: 2s", code=code)
+
+
+def test_patient_clients_do_not_prove_a_quorum_over_slow_links(fusion, file):
+    file.with_name("shop.yaml").write_text(DATACENTER + "clients: [{vms: all, time_limit: 5s}]")
+    cuts = ["[h1, h2], peers: [h1, h2, h3, gateway]"]
+    assert_quorum_verdict(fusion, file, "slow_link, latency: 600ms", cuts, takeover="", code=3)
+
+
+def assert_quorum_verdict(fusion, file, kind, cuts, *, takeover, code):
+    faults = ", ".join(f"{{kind: {kind}, at: 2s, lasts: 8s, targets: {it}}}" for it in cuts)
     file.write_text(
         "question: Is there a quorum?\ndatacenter: shop.yaml\nduration: 15s\nservices:\n"
         f"  - {{name: store, needs: [{{majority: '*'{takeover}}}]}}\n"
