@@ -14,6 +14,7 @@ from cluster.tools.chaos.consent import command_lines
 from cluster.tools.chaos.expected_targets import ExpectedTargets, expected_targets
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.file.added_hosts import with_added_hosts
+from cluster.tools.chaos.file.writing import selector_entry
 from cluster.tools.chaos.report.findings import ON_ITS_OWN, judges_tiers
 from cluster.tools.chaos.report.programs import printable
 from cluster.tools.chaos.report.relevant_findings import condition_of, relevant_findings
@@ -39,9 +40,9 @@ from fusion.chaos.experiment.formatting import (
 from fusion.chaos.experiment.program_evidence import ProgramEvidence
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.service_figures import budget_use
-from fusion.chaos.experiment.spec import Hypothesis
+from fusion.chaos.experiment.spec import Hypothesis, PlannedFault, Selector
 from fusion.chaos.experiment.verdict import explain_waits
-from fusion.chaos.faults.kinds import PartyRole
+from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.units import format_duration
 
 COLOURS = {
@@ -78,6 +79,8 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
     with_peers = {each.name for each in evidence.experiment.faults if each.peers is not None}
     for fault in evidence.run.faults:
         yield from paragraph(_fault(fault, has_own_peers=fault.name in with_peers), "  ", indent=4)
+    if _spares_arrays(evidence.experiment.faults):
+        yield from paragraph("Arrays are in no rack: they fail only by faults of their own.", "  ")
     for order in evidence.run.orders:
         if order.remarks:
             what = f"{order} at {format_seconds(order.at_s)}"
@@ -90,6 +93,13 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
     if evidence.timers:
         yield from paragraph(evidence.timers, indent=2)
     yield f"repeat: {evidence.command}"
+
+
+def _spares_arrays(faults: Sequence[PlannedFault]) -> bool:
+    """Return whether a rack fails without an array, which a real room may well contain."""
+    losses = (FaultKind.HOST_CRASH, FaultKind.POWER_OFF)
+    of_racks_s = {each.at_s for each in faults if each.targets.rack and each.kind in losses}
+    return bool(of_racks_s - {each.at_s for each in faults if each.kind.startswith("array")})
 
 
 def _programs(programs: ProgramEvidence) -> Iterator[str]:
@@ -203,7 +213,15 @@ def _aim_line(aim: ExpectedTargets) -> str:
     else:
         some_of = f"{aim.count} of " if aim.count < len(aim.candidates) else ""
         targets = f"{some_of}{names(aim.candidates)}, chosen by their state at that time"
-    return f"at {format_duration(fault.at_s)}{lasting}: {fault.kind} of {targets}"
+    peers = f" (peers {_criteria(fault.peers)})" if fault.peers else ""
+    return f"at {format_duration(fault.at_s)}{lasting}: {fault.kind} of {targets}{peers}"
+
+
+def _criteria(selector: Selector) -> str:
+    return ", ".join(
+        names(value) if key == "names" else f"{key}: {value}"
+        for key, value in selector_entry(selector).items()
+    )
 
 
 def plan_rows(loaded: Loaded) -> list[dict[str, Any]]:

@@ -87,6 +87,13 @@ def without_pauses(condition: Condition, run: Run) -> str:
     return f", without the time in which {names} sent no requests" if senders else ""
 
 
+def without_errors(condition: Condition, run: Run) -> str:
+    """Return a clause on the requests that a latency leaves out, if any."""
+    ours = _parties(condition, run) if condition.figure in _OF_LATENCY else ()
+    errors = sum(each.requests - each.answered for each in ours)
+    return f" for answered requests ({errors:,} had no answer)" if errors else ""
+
+
 def _is_expected(party: ClientResult | TrafficResult) -> bool:
     return party.expected if isinstance(party, ClientResult) else party.exists
 

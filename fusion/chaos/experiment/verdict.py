@@ -37,6 +37,7 @@ from fusion.chaos.experiment.missing_requests import (
     missing_requests,
     open_requests,
     unanswered,
+    without_errors,
     without_pauses,
 )
 from fusion.chaos.experiment.service_figures import period_of, worst_of
@@ -265,7 +266,8 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
         if missing:
             return finding(INCONCLUSIVE, f"{UNMEASURED}: {missing}.")
         passing = f"; it failed for {format_seconds(found.lasted_s)}, which is tolerated"
-        return finding(PASS, f"Held{passing if found.lasted_s else ''}.")
+        scope = without_errors(condition, run) if is_over_time else ""
+        return finding(PASS, f"Held{scope}{passing if found.lasted_s else ''}.")
     failure = (
         f"Did not hold for {format_seconds(found.lasted_s)}, starting at "
         f"{format_seconds(found.from_s)}: the value reached "

@@ -99,6 +99,12 @@ def test_whom_a_dry_run_cannot_know_it_describes(fusion: Fusion, folder: Path) -
     assert "blast radius:\n  3 hosts: cna-01, cna-02, cna-03\n" in said.out
 
 
+def test_a_dry_run_names_the_peers(fusion, folder):
+    fault = {"kind": "partition", "targets": "cna-01", "peers": ["cna-02", "vrm"]}
+    said = fusion("chaos", "run", written(folder, faults=[fault]), "--dry-run")
+    assert "partition of cna-01 (peers cna-02, vrm)" in said.out
+
+
 def test_a_run_is_judged_told_and_written_down(fusion: Fusion, folder: Path) -> None:
     report, junit = folder / "report", folder / "junit.xml"
     source = written(folder)
