@@ -6,8 +6,13 @@ import difflib
 import re
 from collections.abc import Iterable, Sequence
 
+WILDCARD = re.compile(r"[*?\[]")
+
 _DIGITS = re.compile(r"([0-9]+)")
 _SEPARATOR = re.compile(r"[-_.]")
+
+#: Right letters with which a name is recognised despite two wrong ones, instead of one.
+_LONG_NAME = 7
 
 
 def closest(written: str, possible: Iterable[str]) -> str | None:
@@ -33,6 +38,17 @@ def closest(written: str, possible: Iterable[str]) -> str | None:
         return whole[0]
     close = difflib.get_close_matches(written.lower(), folded, n=1, cutoff=0.6)
     return folded[close[0]] if close else None
+
+
+def is_misspelt(written: str, name: str) -> bool:
+    """Return whether ``written`` is ``name`` with a typing error, or with another number.
+
+    A name that is only similar often means something else: ``vms_lost`` is not ``hosts_lost``.
+    """
+    own, its = (_SEPARATOR.sub("", "".join(_parts(each)[0])) for each in (written, name))
+    changes = difflib.SequenceMatcher(None, own, its)
+    same = sum(block.size for block in changes.get_matching_blocks())
+    return max(len(own), len(its)) - same <= 1 + (same >= _LONG_NAME)
 
 
 def suggestion(written: str, possible: Iterable[str], otherwise: str) -> str:

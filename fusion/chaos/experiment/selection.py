@@ -156,8 +156,8 @@ def candidates(
                 there = _existing(found) if found else _none(wanted)
                 if PartyRole.HOST in wanted and pattern in parties.rack_of.values():
                     there = f"for that rack, write {{rack: {pattern}}} in a file, or --rack"
-                elif PartyRole.HOST in wanted and pattern in parties.all_of([PartyRole.VM]):
-                    there += f"; a file selects the host of that VM by {{host_of: {pattern}}}"
+                elif PartyRole.HOST in wanted and (vm := _first_vm(pattern, parties)):
+                    there += f"; a file selects the host of a VM by {{host_of: {vm}}}"
                 raise NotFound(f"{pattern!r} is not the name of any {_either(wanted)}; {there}")
         found = tuple(n for n in found if any(fnmatchcase(n, p) for p in selector.names))
     if selector.rack:
@@ -250,6 +250,8 @@ def _hosting(
     vm: str, found: tuple[str, ...], parties: Parties, host_of: Mapping[str, str] | None
 ) -> tuple[str, ...]:
     if vm not in (*parties.names[PartyRole.VM], *parties.guest_clusters):
+        if first := _first_vm(vm, parties):
+            raise NotFound(f"host_of takes one VM, and no wildcard; write for example {first}")
         raise NotFound(
             f"{vm!r} is not the name of any VM; {_existing(parties.names[PartyRole.VM])}"
         )
@@ -263,6 +265,10 @@ def _hosting(
     if host_of[vm] not in parties.names[PartyRole.HOST]:
         raise NotFound(f"{vm} runs on {host_of[vm]}, which is no host of this site")
     return tuple(name for name in found if parties.host_of.get(name, name) == host_of[vm])
+
+
+def _first_vm(pattern: str, parties: Parties) -> str:
+    return next((vm for vm in parties.all_of([PartyRole.VM]) if fnmatchcase(vm, pattern)), "")
 
 
 def _either(roles: Sequence[PartyRole]) -> str:

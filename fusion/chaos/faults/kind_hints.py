@@ -21,6 +21,7 @@ _SUBJECTS = (
     ("latency delay", ("slow_link",)),
     ("packet", ("lossy_link",)),
     ("osd ssd drive", ("disk_loss",)),
+    ("apd pdl", ("partition", "array_crash", "array_hang")),
     ("switch", ("switch",)),
     ("uplink nic cable", ("uplink", "slow_uplink")),
     ("network net link", ("partition", "slow_link", "lossy_link", "bandwidth", "flapping")),

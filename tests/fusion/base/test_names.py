@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fusion.base.names import closest, format_names, suggestion
+from fusion.base.names import closest, format_names, is_misspelt, suggestion
 
 HOSTS = [f"cna-{number:02d}" for number in range(1, 9)]
 
@@ -43,3 +43,19 @@ def test_a_suggestion_ends_the_sentence_about_a_misspelt_name() -> None:
 def test_of_many_names_the_first_are_listed_and_the_others_counted() -> None:
     assert format_names(["a", "b"], most=2) == "a, b"
     assert format_names(["a", "b", "c", "d"], most=2) == "a, b and 2 more"
+
+
+@pytest.mark.parametrize(
+    ("written", "name", "expected"),
+    [
+        ("memroy", "memory", True),
+        ("CNA9", "cna-08", True),
+        ("restartPriority", "restart_priority", True),
+        ("datastxxe", "datastore", True),
+        ("capacxxy", "capacity", False),
+        ("vms_lost", "hosts_lost", False),
+        ("backup", "rack", False),
+    ],
+)
+def test_a_similar_name_is_not_a_misspelt_one(written, name, expected):
+    assert is_misspelt(written, name) == expected

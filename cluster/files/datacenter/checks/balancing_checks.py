@@ -19,6 +19,8 @@ def check_balancing(
     if len(hosts) < len(file.hosts) or len(vms) < len(file.vms):
         return  # the names of an invalid group are unknown
     cluster_of = {name: plan.cluster for plan in hosts for name in plan.names}
+    if len(cluster_of) < sum(len(plan.names) for plan in hosts):
+        return  # hosts that share a name have no certain cluster and rack
     cluster_of |= {name: plan.cluster for plan in vms for name in plan.names}
     for index, cluster in enumerate(file.clusters):
         members = Members(

@@ -157,12 +157,12 @@ def _check_clients(
     places = {
         f"{entry.name}-{vm}": f"clients[{index}]"
         for index, entry in enumerate(file.clients)
-        for vm in named(entry, vms)
+        for vm in named(entry.vms, vms)
     }
     for index, entry in enumerate(file.clients):
         place, cluster = f"clients[{index}]", entry.guest_cluster
         if cluster is None:
-            if entry.volume in {cluster_of.get(vm) for vm in named(entry, vms)}:
+            if entry.volume in {cluster_of.get(vm) for vm in named(entry.vms, vms)}:
                 mistakes.add(
                     f"{place}.volume",
                     f"{entry.volume} is the volume of a guest cluster; write guest_cluster: "

@@ -167,13 +167,11 @@ def _check_clients(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistak
     for index, entry in enumerate(file.clients):
         place = f"clients[{index}]"
         for row, wanted in enumerate(entry.vms):
-            if not any(True for _ in named(entry.changed(vms=[wanted]), vms)):
+            if not named([wanted], vms):
                 hint = did_you_mean(wanted, known, "there is")
-                if "*" in wanted:
-                    hint = 'write names, the pattern of a group such as "web-{:02d}", or all'
                 mistakes.add(f"{place}.vms[{row}]", f"{wanted!r} is not a VM of this file; {hint}")
         _check_client_volume(entry, vms, place, mistakes)
-        for vm in dict.fromkeys(named(entry, vms)):
+        for vm in named(entry.vms, vms):
             first = owner.setdefault(f"{entry.name}-{vm}", place)
             if first != place:
                 mistakes.add(
@@ -192,7 +190,7 @@ def _check_client_volume(
         return
     for plan in vms:
         count = 1 if plan.group.volumes is None else len(plan.group.volumes)
-        if int(entry.volume) >= count and set(plan.names) & set(named(entry, vms)):
+        if int(entry.volume) >= count and set(plan.names) & set(named(entry.vms, vms)):
             has = "1 volume" if count == 1 else f"{count} volumes"
             mistakes.add(
                 f"{place}.volume",

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from cluster.files.datacenter.expansion.plan import Mistakes, VmPlan
-from cluster.files.datacenter.expansion.traffic_expansion import BULK_KEYS, REQUEST_KEYS, named
+from cluster.files.datacenter.expansion.storage_expansion import named
+from cluster.files.datacenter.expansion.traffic_expansion import BULK_KEYS, REQUEST_KEYS
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.files.datacenter.schema.traffic_schema import Traffic
@@ -58,14 +59,12 @@ def _check_ends(entry: Traffic, place: str, vms: Sequence[VmPlan], mistakes: Mis
             example = known[0] if known else "web-01"
             mistakes.add(f"{place}.{key}", f"missing; write for example {key}: {example}")
         for row, name in enumerate(wanted):
-            if not any(True for _ in named([name], vms)):
+            if not named([name], vms):
                 hint = did_you_mean(name, known, "there is")
-                if "*" in name:
-                    hint = 'write names, or the pattern of a group such as "web-{:02d}"'
                 mistakes.add(f"{place}.{key}[{row}]", f"{name!r} is not a VM of this file; {hint}")
     if len(mistakes.sentences) > before:
         return
-    senders, receivers = (list(named(wanted, vms)) for wanted in ends.values())
+    senders, receivers = (named(wanted, vms) for wanted in ends.values())
     if len(receivers) == 1 and receivers[0] in senders:
         mistakes.add(
             f"{place}.to", f"{receivers[0]} would send to itself; name another VM, or several"

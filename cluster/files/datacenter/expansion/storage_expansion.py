@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from fnmatch import fnmatchcase
 from functools import lru_cache
 
 from cluster.files.datacenter.expansion.disk_expansion import disk_load, qos
@@ -13,6 +14,7 @@ from cluster.files.datacenter.expansion.pool_expansion import local_role, pool_r
 from cluster.files.datacenter.schema import schema
 from cluster.files.datacenter.schema import storage_schema as shape
 from fusion import spec
+from fusion.base.names import WILDCARD
 from fusion.storage.catalog import Catalog
 from fusion.storage.datastores import planned_use
 
@@ -173,15 +175,19 @@ def clients(entries: Sequence[shape.Client], vms: Sequence[VmPlan]) -> tuple[spe
             overwrites=entry.overwrites,
         )
         for entry in entries
-        for vm in dict.fromkeys(named(entry, vms))
+        for vm in named(entry.vms, vms)
     )
 
 
-def named(entry: shape.Client, vms: Sequence[VmPlan]) -> Iterator[str]:
-    """Yield the VMs of ``entry``: by name, by the pattern of their group, or all."""
-    for wanted in entry.vms:
+def named(wanted: Sequence[str], vms: Sequence[VmPlan]) -> list[str]:
+    """Return each VM once that is ``wanted``: by name, wildcard, pattern of its group, or all."""
+    names: list[str] = []
+    for one in dict.fromkeys(wanted):
         for plan in vms:
-            if wanted in (ALL, plan.group.name):
-                yield from plan.names
-            elif wanted in plan.names:
-                yield wanted
+            if one in (ALL, plan.group.name):
+                names += plan.names
+            elif WILDCARD.search(one):
+                names += [name for name in plan.names if fnmatchcase(name, one)]
+            elif one in plan.names:
+                names.append(one)
+    return list(dict.fromkeys(names))

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import Any
 
 from cluster.files.datacenter.expansion.plan import VmPlan
-from cluster.files.datacenter.expansion.storage_expansion import ALL
+from cluster.files.datacenter.expansion.storage_expansion import named
 from cluster.files.datacenter.schema.traffic_schema import Traffic as Entry
 from fusion.networks.traffic.specification import RequestSpec, Traffic, TransferSpec, pairs
 
@@ -25,7 +25,7 @@ def traffic(entries: Sequence[Entry], vms: Sequence[VmPlan]) -> Traffic:
     requests: list[RequestSpec] = []
     transfers: list[TransferSpec] = []
     for entry in entries:
-        ends = pairs([*named(entry.senders, vms)], [*named(entry.to or [], vms)])
+        ends = pairs(named(entry.senders, vms), named(entry.to or [], vms))
         if entry.kind == "bulk":
             bulk = _given(entry, BULK_KEYS)
             transfers += [TransferSpec(entry.name, *pair, entry.port, **bulk) for pair in ends]
@@ -33,17 +33,6 @@ def traffic(entries: Sequence[Entry], vms: Sequence[VmPlan]) -> Traffic:
             asked = _given(entry, REQUEST_KEYS)
             requests += [RequestSpec(entry.name, *pair, entry.port, **asked) for pair in ends]
     return Traffic(tuple(requests), tuple(transfers))
-
-
-def named(wanted: Sequence[str], vms: Sequence[VmPlan]) -> Iterator[str]:
-    """Yield each VM that ``wanted`` names: by its name, by the pattern of its group, or all."""
-    names = (
-        name
-        for one in wanted
-        for plan in vms
-        for name in (plan.names if one in (ALL, plan.group.name) else [one] * (one in plan.names))
-    )
-    yield from dict.fromkeys(names)
 
 
 def _given(entry: Entry, fields: dict[str, str]) -> dict[str, Any]:

@@ -9,9 +9,12 @@ from __future__ import annotations
 import re
 from collections import Counter
 from contextlib import suppress
+from fnmatch import fnmatchcase
+from functools import cache
 from typing import Any
 
 from cluster.files.datacenter.schema.values import MAX_COUNT, listed, number
+from fusion.base.names import WILDCARD
 from fusion.errors import InvalidInput
 
 #: Most of each kind in one file.
@@ -40,9 +43,15 @@ def excesses(tree: Entry) -> list[str]:
         sizes[_text(group.get("name"))] += _count(group)
     sizes["all"] = sizes.total()
 
+    @cache
+    def size(name: str) -> int:
+        if not WILDCARD.search(name):
+            return sizes.get(name, 1)
+        return sum(_count(each) for each in vms if _may_match(name, _text(each.get("name"))))
+
     def named(entry: Entry, key: str) -> int:
         names = set(map(_text, listed(entry.get(key))))
-        return min(sizes["all"], sum(sizes.get(name, 1) for name in names))
+        return min(sizes["all"], sum(map(size, names)))
 
     clients = (named(each, "vms") for each in _entries(tree, "clients"))
     pairs = (named(each, "from") for each in _entries(tree, "traffic"))
@@ -76,6 +85,14 @@ def written_excesses(text: str) -> dict[str, int]:
 
 def too_many(kind: str, total: int) -> str:
     return f"{total:,} {kind} in all are too many; a file has at most {MOST[kind]:,}"
+
+
+def _may_match(wildcard: str, group: str) -> bool:
+    """Return whether ``wildcard`` can match VMs of ``group``, whose names are not expanded yet."""
+    if "{" not in group:
+        return fnmatchcase(group, wildcard)
+    wanted, common = WILDCARD.split(wildcard)[0], group.partition("{")[0]
+    return wanted.startswith(common) or common.startswith(wanted)
 
 
 def _entries(tree: Entry, key: str) -> list[Entry]:

@@ -51,16 +51,19 @@ class Qos(Entry):
     """Weight of the volume when its array cannot serve all volumes."""
 
 
+_VOLUMES = "disks are written as volumes: [{size: 32GiB, datastore: NAME}]"
+
+
 def _profile(value: object) -> object:
     if isinstance(value, dict):
         return value
     if not isinstance(value, str):
         raise InvalidInput(
             f"{shown(value)} is not a disk load; write desktop, or a mapping such as "
-            "{iops: 50, reads: 70%}"
+            f"{{iops: 50, reads: 70%}}; {_VOLUMES}"
         )
     if value not in DISK_PROFILES:
-        hint = did_you_mean(value, [*DISK_PROFILES])
+        hint = did_you_mean(value, [*DISK_PROFILES], f"{_VOLUMES}; loads are")
         if value[:1].isdigit():
             size = f"{value}iB" if value.endswith(("M", "G", "T")) else value
             hint = f"the sizes of disks are written as volumes: [{{size: {size}}}]"

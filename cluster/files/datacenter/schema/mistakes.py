@@ -11,7 +11,7 @@ from typing import Any
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.examples import EXAMPLES
 from cluster.files.datacenter.schema.readers import Flaw, Path
-from fusion.base.names import closest
+from fusion.base.names import closest, is_misspelt
 from fusion.errors import InvalidInput
 
 #: Entries of a list or mapping that a message shows.
@@ -63,9 +63,9 @@ def place_of(path: Path) -> str:
 
 
 def did_you_mean(written: str, possible: Collection[str], label: str = "possible") -> str:
-    """Return the end of a sentence with the closest of ``possible``, or with all of them."""
+    """Return the end of a sentence with the name that is misspelt, or with all ``possible``."""
     close = closest(written, possible)
-    if close:
+    if close and (is_misspelt(written, close) or len(possible) > MOST_NAMES):
         return f"did you mean {close}?"
     if not possible:
         return "there is none"
@@ -161,7 +161,7 @@ def _wrong(flaw: Flaw, example: str) -> str:
             beside = "; write true, and further settings beside this key"
             return f"is neither true nor false{beside if isinstance(flaw.value, dict) else ''}"
         case "text":
-            return f"is not text; put it in quotes{example.replace('; write', ', or write')}"
+            return _not_text(flaw.value, example)
         case "list":
             return f"is not a list; start each entry with a dash{example}"
         case "mapping":
@@ -189,6 +189,14 @@ def _wrong(flaw: Flaw, example: str) -> str:
         case "empty":
             return f"is empty{example}"
     return f"is too long; at most {flaw.details['limit']:g} are possible"
+
+
+def _not_text(value: object, example: str) -> str:
+    if isinstance(value, list):
+        return f"is a list; write one value, and another entry for each further one{example}"
+    if isinstance(value, dict) and any(value.values()):  # text in braces has only keys
+        return f"is a mapping{example or '; write a single name or word'}"
+    return f"is not text; put it in quotes{example.replace('; write', ', or write')}"
 
 
 def _example(path: Path, examples: Mapping[str, str]) -> str:

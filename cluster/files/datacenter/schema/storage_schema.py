@@ -162,8 +162,8 @@ class Client(Entry):
     name: Name = "client"
     """First part of the names of the clients, as in `client-web-01`."""
     vms: Annotated[list[str], Before(listed), Limits(1)] = []
-    """VMs by name, groups by their pattern, or `all`. Each VM gets one client. Default: required,
-    unless guest_cluster is given."""
+    """Names of VMs, wildcards, patterns of groups, or `all`. Each VM gets one client. Default:
+    required, unless guest_cluster is given."""
     guest_cluster: Name | None = None
     """In place of `vms`: the guest cluster that one client writes to."""
     every: Duration = spec.ClientSpec("", "").every_s

@@ -16,10 +16,10 @@ from cluster.files.datacenter.schema.values import (
 )
 from fusion import spec
 
-#: Names of VMs, patterns of their groups, or ``all``, as in ``clients``.
+#: Names of VMs, wildcards, patterns of groups, or ``all``, as in ``clients``.
 Vms = Annotated[list[str], Before(listed), Limits(1)]
 
-_FROM = "VMs that send: names, patterns of groups, or `all`. Default: required."
+_FROM = "VMs that send: names, wildcards, patterns of groups, or `all`. Default: required."
 # ``from`` is a word of Python, so that no class can declare it.
 _Senders: Any = entry_class("_Senders", {"from": (Vms | None, None, _FROM)})
 
@@ -28,7 +28,7 @@ class Traffic(_Senders):  # type: ignore[misc]
     """Requests or bulk data. Keys that belong to the other kind are ``None``."""
 
     to: Vms | None = None
-    """VMs that receive: names, patterns of groups, or `all`. Default: required."""
+    """VMs that receive: names, wildcards, patterns of groups, or `all`. Default: required."""
     name: Name = "traffic"
     """Name of the traffic, unique in the file."""
     kind: Literal["requests", "bulk"] = "requests"

@@ -12,12 +12,14 @@ from typing import Any, cast, get_args, get_origin
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.readers import Path
 
-#: Keys that other programs have for those of the datacenter file.
+#: Keys that other programs have for those of the datacenter file. If the same value would mean
+#: something else under our key, it needs ``_ADVICE`` instead.
 SYNONYMS: Mapping[str, Sequence[str]] = {
     "ram": ("memory",),
     "mem": ("memory",),
-    "cpu": ("vcpus", "cores"),
-    "cpus": ("vcpus", "cores"),
+    **dict.fromkeys(("cpu", "cpus", "cpu_cores", "cpu_count"), ("vcpus", "cores")),
+    "cpu_mhz": ("mhz",),
+    "boot_time": ("boot",),
     "ghz": ("mhz",),
     "storage": ("volumes", "capacity"),
     "disks": ("volumes",),
@@ -41,7 +43,6 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
     "servers": ("hosts",),
     "machines": ("vms",),
     "network_cards": ("nics",),
-    "interval": ("every",),
     "name": ("experiment", "datacenter"),
     **dict.fromkeys(("description", "title"), ("question",)),
     **dict.fromkeys(("expect", "assert", "assertions", "verify", "slos"), ("expectations",)),
@@ -59,19 +60,18 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
     "min_size": ("minimum",),
     **dict.fromkeys(("failover", "failover_time", "switchover"), ("takeover",)),
     "quorum": ("majority",),
-    "vms": ("any", "names"),
-    **dict.fromkeys(("rate", "rps", "qps", "period", "frequency"), ("every",)),
+    "vms": ("names",),
+    **dict.fromkeys(("interval", "period"), ("every",)),
     "timeout": ("time_limit",),
     **dict.fromkeys(("min", "minimum", "min_available"), ("at_least",)),
-    **dict.fromkeys(("osds", "osds_per_node", "osds_per_host"), ("disks",)),
     "service": ("vms", "leader_of"),
     **dict.fromkeys(("cores", "sockets", "num_cpu", "num_cpus", "numcpu", "numcpus"), ("vcpus",)),
     **dict.fromkeys(("cores_per_socket", "corespersocket"), ("cores", "vcpus")),
-    **dict.fromkeys(("hyperthreading", "hyper_threading", "threads", "smt"), ("threads_per_core",)),
+    **dict.fromkeys(("hyperthreading", "hyper_threading", "smt"), ("threads_per_core",)),
     **dict.fromkeys(("onboot", "on_boot", "start_at_boot"), ("autostart", "start")),
     **dict.fromkeys(("autostart", "power_state", "powered_on"), ("start",)),
     **dict.fromkeys(("os", "ostype", "guest_os", "guest_id"), ("guest",)),
-    **dict.fromkeys(("scsi0", "virtio0", "sata0", "ide0", "disk_gb"), ("volumes",)),
+    **dict.fromkeys(("scsi0", "virtio0", "sata0", "ide0", "disk"), ("volumes",)),
     **dict.fromkeys(("net0", "net1", "networks", "vmnics", "uplinks"), ("nics",)),
     **dict.fromkeys(("bridge", "portgroup", "vlan"), ("port_group", "nics")),
     **dict.fromkeys(("tag", "vlan_id"), ("vlan",)),
@@ -88,7 +88,12 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
 _RULE = 'write it in clusters[].rules, such as {{name: web, kind: {}, vms: "web-*"{}}}'.format
 _APART = f"{_RULE('keep-apart', '')}, with across: racks for separate racks"
 
-#: Advice on keys of other programs that no single key replaces. A place may precede the dot.
+_MIRRORED = (
+    "an array with standby: true is mirrored, and a pool has copies; see 'fusion docs array-pairs'"
+)
+
+#: Advice on keys of other programs that no single key replaces. A place, or the section of the
+#: file, may precede the dot.
 _ADVICE = {
     **dict.fromkeys(("id", "vmid", "uuid"), "IDs are assigned at the launch, so leave it out"),
     **dict.fromkeys(("vms.spread", "vms.topology_spread"), _APART),
@@ -104,14 +109,32 @@ _ADVICE = {
         "restart_priority: high restarts a VM before others, and services[].needs has what "
         "depends on it",
     ),
+    **dict.fromkeys(
+        ("clients.rate", "clients.frequency", "traffic.frequency", "rps", "qps"),
+        "clients and traffic have the time between requests, such as every: 200ms for 5 a second",
+    ),
+    **dict.fromkeys(
+        ("osds", "osds_per_node", "osds_per_host", "disks_per_host"),
+        "leave it out; storage.pools[].disks is their sum for one host, such as 8TiB",
+    ),
+    "networks.speed": "give the hosts their links, such as nics: [{name: eth0, link: 10Gbit/s}]",
+    **dict.fromkeys(
+        ("services.needs.vms", "services.wants.vms"),
+        "say how many must answer: any, all, majority or primary, or {at_least: 2, of: web-*}",
+    ),
+    **dict.fromkeys(
+        ("storage.rack", "storage.room", "storage.zone"),
+        "only hosts are in racks; to lose an array with its room, add the fault array_crash",
+    ),
+    "storage.pools.rack": "domain: rack keeps the copies in different racks",
     "clients.service": 'clients ask VMs; name all those of the service, such as vms: "web-*"',
 }
 
+#: A unit at the end of a key, as in ``memory_gb``. Ours are in the values.
+_UNIT = re.compile(r"_?[mgt]i?b$|^ghz$|_(m?s|secs?|seconds|minutes|hours)$")
+
 #: Places that a hint names. A key with more of them, such as ``name``, says little about its place.
 _MOST_PLACES = 3
-
-#: Keys that fit into a hint beside a place.
-_FEW_KEYS = 12
 
 #: Keys from the top of a file. A list has ``[]`` after its key, a mapping by names ``.NAME``.
 Place = tuple[str, ...]
@@ -125,30 +148,38 @@ def hint(path: Path, possible: Collection[str], top: type[Entry] | None) -> str:
     written = str(path[-1])
     plain = re.sub(r"(?<=[a-z])(?=[A-Z][a-z])|-", "_", written).lower()
     here = [step for step in path[:-1] if isinstance(step, str)]
-    if advice := _ADVICE.get(f"{'.'.join(here)}.{plain}", _ADVICE.get(plain)):
-        return advice
+    for wanted in (f"{'.'.join(here)}.{plain}", f"{''.join(here[:1])}.{plain}", plain):
+        if wanted in _ADVICE:
+            return _ADVICE[wanted]
     places = _nearest(places_of(written, cast(type, top)), here) if top is not None else []
+    bare = _UNIT.sub("", plain)
     meant = [
-        key for key in SYNONYMS.get(plain, SYNONYMS.get(written.lower(), ())) if key in possible
+        key
+        for word in (plain, written.lower(), bare)
+        for key in (*SYNONYMS.get(word, ()), word)
+        if key in possible
     ]
     if plain.endswith("affinity") and not meant:
         return _APART if "anti" in plain else _RULE("keep-together", "")
+    if (
+        here[:1] == ["storage"]
+        and re.search("mirror|replica|stretch|metro", plain)
+        and not (meant or places)
+    ):
+        return _MIRRORED
     if places and not meant:
         meant = get_close_matches(written, possible, n=1, cutoff=0.85)
-    if (
-        not meant
-        and places
-        and here
-        and not _shared(places[0], here)
-        and len(possible) <= _FEW_KEYS
-    ):
-        # A key of another part of the file may mean something else there.
-        return f"it belongs in {_either(places)}; possible here: {', '.join(possible)}"
+    if not meant and places and here and not _shared(places[0], here):
+        return (
+            f"possible here: {', '.join(possible)}; a key of this name, perhaps with another "
+            f"meaning, is in {_either(places)}"
+        )
     if not meant:
         return f"it belongs in {_either(places)}" if places else ""
     inside = [each for each in places if _shared(each, [*here, meant[0]]) > len(here)]
     where = f" {written} belongs in {_either(inside)}" if inside else ""
-    return f"did you mean {meant[0]}?{where}"
+    unit = " Write the unit in the value" if bare != plain else ""
+    return f"did you mean {meant[0]}?{where or unit}"
 
 
 @lru_cache(maxsize=100)  # a long file can have the same mistake in every entry

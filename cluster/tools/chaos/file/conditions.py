@@ -40,8 +40,7 @@ _USUAL = {
     **dict.fromkeys(("uptime", "sla"), "availability"),
     **dict.fromkeys(("rto", "recovery_time"), "rto_s"),
     "rpo": "rpo_s",
-    "latency": "latency_p95_s",
-    **dict.fromkeys(("data_loss", "lost_data", "lost_writes"), "lost_durable_entries"),
+    **dict.fromkeys(("data_loss", "data_lost", "lost_data", "lost_writes"), "lost_durable_entries"),
     "service_downtime": "service_lost_s",
     "service_outage": "service_longest_outage_s",
     **dict.fromkeys(("error_budget", "budget"), "service_error_budget_used"),
@@ -49,12 +48,17 @@ _USUAL = {
     "service_uptime": "service_availability",
 }
 
+#: Without ``when``, a hypothesis is not checked during the faults.
+_ALWAYS = "write hypotheses: [{{that: {}, when: continuous}}]".format
+
 #: Advice on other names, by a part of them. A figure that is spelt alike would mean something else.
 _TOPICS = {
-    "vms_down": "write hypotheses: [vms_running_share >= 100%]",
+    "vms_down": _ALWAYS("vms_running_share >= 100%") + ", without when for the end only",
     "restart": "did you mean failovers for their number, or rto_s for their time?",
-    "(error|success).?(rate|ratio)": "write the share of answers, such as availability >= 99%",
-    "p50|p9[09]|p95.latency|response": "did you mean latency_p95_s, the only percentile?",
+    "(error|success).?(rate|ratio)": "expect service_availability >= 99% for services, or "
+    "availability >= 99% for the requests to single VMs",
+    "p50|p9[09]|p95.latency|^latency(_m?s)?$|response": "only p95 exists; "
+    + _ALWAYS("latency_p95_s <= 1s"),
     "split.?brain": "violations == 0 says that no VM runs twice",
     "ceph|osd|vsan|pool": "pools have no figure; their effect shows in longest_gap_s of VMs",
 }

@@ -7,6 +7,7 @@ from typing import Any
 
 from cluster.files.datacenter.schema.unknown_keys import SYNONYMS
 from fusion.base.names import closest
+from fusion.chaos.faults.kinds import FaultKind
 
 #: Values that cause no mistakes elsewhere. Nothing happens after the end of so long an experiment.
 _VALUES: Mapping[str, Mapping[str, Any]] = {
@@ -40,8 +41,17 @@ def with_stand_ins(tree: object, places: Iterable[tuple[int | str, ...]]) -> obj
                 repaired.setdefault(meant, [_ENTRIES[meant]])
         elif isinstance(entries, list) and rest:
             repaired[key] = [
-                _ENTRIES[str(key)] if row == rest[0] else entry for row, entry in enumerate(entries)
+                _stand_in(str(key), entry) if row == rest[0] else entry
+                for row, entry in enumerate(entries)
             ]
         else:
             repaired[key] = [_ENTRIES[str(key)]]
     return repaired
+
+
+def _stand_in(key: str, entry: object) -> Any:
+    """Return the stand-in for ``entry``. An unknown kind of fault stays, to be reported too."""
+    kind = entry.get("kind") if key == "faults" and isinstance(entry, dict) else None
+    if isinstance(kind, str) and kind not in list(FaultKind):
+        return {"kind": kind}
+    return _ENTRIES[key]

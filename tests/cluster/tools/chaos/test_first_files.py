@@ -8,8 +8,10 @@ import yaml
 from hypothesis import given
 from hypothesis import strategies as st
 
+from cluster.files.datacenter.reading.totals import excesses
 from cluster.tools.chaos.file import ExperimentFileError, load
 from fusion.base.valid_names import is_name, similar_name
+from fusion.errors import InvalidInput
 from tests.released.interfaces import ROOT, fusion
 
 README = (ROOT / "README.md").read_text(encoding="utf-8")
@@ -39,8 +41,12 @@ def fault(**keys):
         ({"expectations": ["availability of records >= 9%"]}, "service_availability of records"),
         ({"expectations": ["service_lost_s of db-1 <= 9s"]}, "write longest_gap_s of db-1"),
         ({"expectations": ["longest_gap_s of db <= 9s"]}, "did you mean db*?"),
+        ({"expectations": ["p99 < 1s"]}, "{that: latency_p95_s <= 1s, when: continuous}"),
         (fault(kind="rack_failure"), "host_crash with targets: {rack: NAME}"),
         (fault(kind="vm_crash"), "did you mean guest_crash"),
+        (fault(kind="pod_kill", targets={"label": "db"}), "did you mean guest_crash"),
+        (fault(kind="partition", targets="db-*"), "{host_of: db-1}"),
+        (fault(targets={"host_of": "db-*"}), "no wildcard; write for example db-1"),
         (fault(kind="drain"), "enter_maintenance"),
         (fault(kind="host_failure"), "did you mean host_crash?"),
         (fault(kind="network_partition"), "did you mean partition?"),
@@ -103,14 +109,84 @@ def needs(**group):
     [
         (needs(primary="db-*", failover="15s"), "did you mean takeover?"),
         (needs(quorum="db-*"), "did you mean majority?"),
-        (needs(vms="db-*"), "did you mean any?"),
+        (needs(vms="db-*"), "any, all, majority or primary, or {at_least: 2, of: web-*}"),
+        ({"storage": {"arrays": [{"name": "san", "rack": "a"}]}}, "add the fault array_crash"),
+        ({"storage": {"arrays": [{"name": "san", "mirror": "b"}]}}, "with standby: true"),
+        ({"vms": [{"name": "v", "disk": "ceph:32"}]}, "written as volumes: [{size: 32GiB, "),
         (needs(any="db-*", at_least=2), "{at_least: 2, of:"),
         (needs(any="db-*", port=80), "possible here: any, all"),
-        ({"clients": [{"vms": "*"}]}, "or all"),
-        ({"clients": [{"vms": "all", "rate": 5}]}, "did you mean every?"),
+        ({"clients": [{"vms": "all", "rate": 5}]}, "every: 200ms for 5 a second"),
         ({"vms": [DATACENTER["vms"][0] | {"antiAffinity": True}]}, "keep-apart"),
     ],
 )
 def test_the_message_about_a_datacenter_has_the_fix(changes, fix, tmp_path):
     with pytest.raises(ExperimentFileError, match=re.escape(fix)):
         load(written(tmp_path, changes))
+
+
+@pytest.mark.parametrize(
+    ("key", "fix"),
+    [
+        ("memory_gb", "did you mean memory?"),
+        ("ramGB", "did you mean memory?"),
+        ("cpu_cores", "did you mean cores?"),
+        ("boot_time", "did you mean boot?"),
+        ("boot_ms", "did you mean boot? Write the unit in the value"),
+        ("vm_count", "possible here: name, "),
+        ("backup", "possible here: name, "),
+    ],
+)
+def test_a_key_is_suggested_only_if_it_means_the_same(key, fix, tmp_path):
+    file = written(tmp_path, {"hosts": [DATACENTER["hosts"][0] | {key: 4}]})
+    with pytest.raises(InvalidInput, match=re.escape(f"{key}: unknown key; {fix}")):
+        load(file)
+
+
+@pytest.mark.parametrize("vms", ["db-*", "db-?", "db-[12]", "db-{}", ["db-1", "d*"]])
+def test_clients_and_traffic_take_the_wildcards_of_services(vms, tmp_path):
+    more = {
+        "vms": [*DATACENTER["vms"], {"name": "web", "vcpus": 1, "memory": "1GiB"}],
+        "clients": [{"vms": vms}],
+        "traffic": [{"from": vms, "to": "w*"}],
+    }
+    datacenter = load(written(tmp_path, more)).datacenter
+    assert [client.name for client in datacenter.clients] == ["client-db-1", "client-db-2"]
+    pairs = [(each.sender, each.receiver) for each in datacenter.traffic.requests]
+    assert pairs == [("db-1", "web"), ("db-2", "web")]
+
+
+@pytest.mark.parametrize(
+    ("wildcard", "entries", "is_refused"),
+    [("db-*", 1000, False), ("db-*", 1001, True), ("*", 1000, True), ("w*", 1001, False)],
+)
+def test_wildcards_count_towards_the_limit_of_clients(wildcard, entries, is_refused):
+    vms = [{"name": "db-{}", "count": 1000}, {"name": "web"}]
+    assert bool(excesses({"vms": vms, "clients": [{"vms": wildcard}] * entries})) == is_refused
+
+
+@pytest.mark.parametrize("more", [[], [{"kind": "array_crash", "targets": "san-1"}]])
+def test_the_loss_of_a_rack_says_that_arrays_were_spared(more, tmp_path):
+    faults = [{"kind": "host_crash", "targets": {"rack": "room-a"}}, *more]
+    _, output = fusion("chaos", "run", written(tmp_path, faults=faults, duration="20s"))
+    assert "host_crash of esx-1" in output
+    assert ("Arrays are in no rack" in output) == (not more)
+
+
+def test_hosts_with_the_same_name_cause_no_mistake_about_their_racks(tmp_path):
+    rule = {"name": "db", "kind": "keep-apart", "vms": "db-*", "across": "racks"}
+    hosts = [DATACENTER["hosts"][0] | {"rack": rack} for rack in "ab"]
+    with pytest.raises(InvalidInput, match=r"hosts\[1\]") as refusal:
+        load(written(tmp_path, {"hosts": hosts, "clusters": [{"name": "c", "rules": [rule]}]}))
+    assert "across" not in str(refusal.value)
+
+
+@pytest.mark.parametrize("vms", ["db-*", "db-2"])
+def test_a_latency_names_the_requests_that_it_leaves_out(vms, tmp_path):
+    file = written(
+        tmp_path,
+        hypotheses=[{"that": f"latency_p95_s of {vms} <= 5s", "when": "continuous"}],
+        **fault(at="5s", targets={"host_of": "db-1"}),
+    )
+    code, output = fusion("chaos", "run", file)
+    assert code == 0, output
+    assert ("held for answered requests (" in output) == (vms == "db-*")
