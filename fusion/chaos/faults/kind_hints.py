@@ -13,6 +13,7 @@ from fusion.chaos.faults.kinds import FaultKind
 
 _PLACES = {"rack", "room", "zone"}
 _PLANNED = {"drain", "maintenance", "evacuate", "migrate", "migration", "vmotion", "patch"}
+_DISKS = {"osd", "ssd", "drive"}
 _GUESTS = {"vm", "pod", "container", "instance"}
 
 #: Words for what fails, and the beginnings of the kinds for it. The first match counts.
@@ -20,7 +21,6 @@ _SUBJECTS = (
     ("partition isolation isolate isolated split", ("partition",)),
     ("latency delay", ("slow_link",)),
     ("packet", ("lossy_link",)),
-    ("osd ssd drive", ("disk_loss",)),
     ("apd pdl", ("partition", "array_crash", "array_hang")),
     ("switch", ("switch",)),
     ("uplink nic cable", ("uplink", "slow_uplink")),
@@ -43,6 +43,8 @@ def kind_hint(written: str, of_rack: str) -> str:
         return f"for a whole rack, write host_crash with {of_rack}"
     if _PLANNED.intersection(words):
         return "planned work is an order, such as orders: [{enter_maintenance: HOST}]"
+    if _DISKS.intersection(words):
+        return "single disks are not modelled; disk_loss destroys all disks of a host"
     words = ["guest" if word in _GUESTS else word for word in words]  # vm is too close to vrm
     kinds = [kind.value for kind in FaultKind]
     meant = get_close_matches("_".join(words), kinds, n=1, cutoff=0.85)

@@ -21,7 +21,7 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
     "cpu_mhz": ("mhz",),
     "boot_time": ("boot",),
     "ghz": ("mhz",),
-    "storage": ("volumes", "capacity"),
+    "storage": ("volumes", "capacity", "datastore"),
     "disks": ("volumes",),
     "disk_size": ("volumes",),
     "datastore": ("volumes",),
@@ -127,6 +127,8 @@ _ADVICE = {
         "only hosts are in racks; to lose an array with its room, add the fault array_crash",
     ),
     "storage.pools.rack": "domain: rack keeps the copies in different racks",
+    ".hypothesis": "write a sentence as question, and conditions as a list in hypotheses",
+    "clusters.rules.restricted": "write strength: must",
     "clients.service": 'clients ask VMs; name all those of the service, such as vms: "web-*"',
 }
 

@@ -22,10 +22,12 @@ def check_contradictions(
             continue
         shared = common_target(first, second, parties)
         if shared:
+            earlier = min(first, second, key=lambda fault: fault.at_s)
+            endless = f"; {earlier.name} stays to the end unless it has lasts, such as lasts: 30s"
             mistakes.add(
                 f"faults[{index}]",
                 f"contradicts {first.name}, as both affect {shared} at once; "
-                "move one, or change its targets",
+                f"move one, or change its targets{endless if earlier.to_the_end else ''}",
             )
 
 

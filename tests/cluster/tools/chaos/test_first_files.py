@@ -47,6 +47,12 @@ def fault(**keys):
         (fault(kind="pod_kill", targets={"label": "db"}), "did you mean guest_crash"),
         (fault(kind="partition", targets="db-*"), "{host_of: db-1}"),
         (fault(targets={"host_of": "db-*"}), "no wildcard; write for example db-1"),
+        ({"hypothesis": "It stays up"}, "write a sentence as question"),
+        (
+            {"faults": [{"kind": "host_crash", "at": at, "targets": "esx-1"} for at in (50, 5)]},
+            "host_crash-2 stays to the end unless it has lasts",
+        ),
+        (fault(kind="osd_down"), "disk_loss destroys all disks of a host"),
         (fault(kind="drain"), "enter_maintenance"),
         (fault(kind="host_failure"), "did you mean host_crash?"),
         (fault(kind="network_partition"), "did you mean partition?"),
