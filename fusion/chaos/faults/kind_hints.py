@@ -14,14 +14,14 @@ from fusion.chaos.faults.kinds import FaultKind
 _PLACES = {"rack", "room", "zone"}
 _PLANNED = {"drain", "maintenance", "evacuate", "migrate", "migration", "vmotion", "patch"}
 _DISKS = {"osd", "ssd", "drive"}
-_GUESTS = {"vm", "pod", "container", "instance"}
+_STORAGE_PATH = re.compile(r"\b(apd|pdl|hba|(storage|san|fc|iscsi) (link|path|network))")
+_GUESTS = {"vm", "pod", "container", "instance", "process", "service", "app", "db", "database"}
 
 #: Words for what fails, and the beginnings of the kinds for it. The first match counts.
 _SUBJECTS = (
     ("partition isolation isolate isolated split", ("partition",)),
     ("latency delay", ("slow_link",)),
     ("packet", ("lossy_link",)),
-    ("apd pdl", ("partition", "array_crash", "array_hang")),
     ("switch", ("switch",)),
     ("uplink nic cable", ("uplink", "slow_uplink")),
     ("network net link", ("partition", "slow_link", "lossy_link", "bandwidth", "flapping")),
@@ -45,6 +45,8 @@ def kind_hint(written: str, of_rack: str) -> str:
         return "planned work is an order, such as orders: [{enter_maintenance: HOST}]"
     if _DISKS.intersection(words):
         return "single disks are not modelled; disk_loss destroys all disks of a host"
+    if _STORAGE_PATH.search(" ".join(words)):
+        return "for hosts that lose their storage, write partition with planes: storage"
     words = ["guest" if word in _GUESTS else word for word in words]  # vm is too close to vrm
     kinds = [kind.value for kind in FaultKind]
     meant = get_close_matches("_".join(words), kinds, n=1, cutoff=0.85)

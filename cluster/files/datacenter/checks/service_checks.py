@@ -83,6 +83,10 @@ def _check_group(
     if nobody := [each for each in others if not probe_members(each, vms, probes)]:
         known = [name for plan in vms for name in plan.names]
         hint = did_you_mean(nobody[0], [*known, *probes], "there is")
+        if any(
+            it.name == nobody[0] and group not in (*it.needs, *it.wants) for it in file.services
+        ):
+            hint = f"for that service, write {{service: {nobody[0]}}}"
         what = "VM or probe" if probes else "VM"
         mistakes.add(f"{place}.{key}", f"{nobody[0]!r} names no {what} of this file; {hint}")
     elif group.at_least is not None and group.at_least > len(ours):

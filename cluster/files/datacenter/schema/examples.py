@@ -15,7 +15,7 @@ EXAMPLES: Mapping[str, str] = {
     "packet": "1500B",
     "services": "[{name: shop, needs: [{any: web-*}]}]",
     "services.name": "shop",
-    "needs": "[{any: web-*}]",
+    "needs": "[{any: web-*}] for VMs, or [{service: NAME}]",
     "objective": "99.95%",
     "networks.mirrors": "[{name: copies, sources: [web-01], to: 99}]",
     "mirrors.name": "copies",

@@ -105,7 +105,7 @@ _ADVICE = {
         (".racks", ".rooms", ".zones"), "give each entry of hosts its rack, such as rack: r1"
     ),
     **dict.fromkeys(
-        ("vms.depends_on", "vms.startup", "vms.start_order", "vms.boot_order"),
+        ("vms.depends_on", "vms.startup", "vms.start_order", "vms.boot_order", "vms.start_delay"),
         "restart_priority: high restarts a VM before others, and services[].needs has what "
         "depends on it",
     ),
@@ -129,6 +129,7 @@ _ADVICE = {
     "storage.pools.rack": "domain: rack keeps the copies in different racks",
     ".hypothesis": "write a sentence as question, and conditions as a list in hypotheses",
     "clusters.rules.restricted": "write strength: must",
+    "clusters.drs.enabled": "leave it out; drs: false switches DRS off",
     "clients.service": 'clients ask VMs; name all those of the service, such as vms: "web-*"',
 }
 
@@ -171,7 +172,7 @@ def hint(path: Path, possible: Collection[str], top: type[Entry] | None) -> str:
         return _MIRRORED
     if places and not meant:
         meant = get_close_matches(written, possible, n=1, cutoff=0.85)
-    if not meant and places and here and not _shared(places[0], here):
+    if not meant and places and not _is_on_the_way(places[0], here):
         return (
             f"possible here: {', '.join(possible)}; a key of this name, perhaps with another "
             f"meaning, is in {_either(places)}"
@@ -212,6 +213,12 @@ def _nearest(places: Sequence[Place], here: Sequence[str]) -> list[Place]:
     }
     nearest = [each for each in places if distances[each] == min(distances.values())]
     return nearest if len(nearest) <= _MOST_PLACES else []
+
+
+def _is_on_the_way(place: Place, here: Sequence[str]) -> bool:
+    """Return whether ``place`` is inside the entry ``here``, or in an entry around it."""
+    shared = _shared(place, here)
+    return shared == len(here) or 0 < shared == len(place) - 1
 
 
 def _shared(place: Place, here: Sequence[str]) -> int:

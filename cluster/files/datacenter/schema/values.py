@@ -63,6 +63,11 @@ def _name(value: str) -> str:
             f"a name of {len(value)} characters is too long; at most {MAX_NAME_LENGTH}, for "
             f"example {similar_name(value)}"
         )
+    if "{" in value and _PATTERN.fullmatch(value):
+        raise InvalidInput(
+            f"{value!r} is not a name, and this key takes no pattern; write one name, and another "
+            "entry for each further one"
+        )
     if not NAME.fullmatch(value):
         hint = "; {:02d} is the running number" if any(sign in value for sign in "%*#$[") else ""
         raise InvalidInput(f"{value!r} is not a name; {name_remedy(value)}{hint}")

@@ -324,7 +324,7 @@ class _Conditions:
             return f" has a value at the end only; write it as an expectation, or one of {fit}"
         return (
             " is measured repeatedly during the run; write it as a hypothesis, in hypotheses: "
-            f"[{{that: CONDITION, when: continuous}}], or one of {fit}"
+            f"[{{that: CONDITION, when: continuous}}] (or when: end), or one of {fit}"
         )
 
     def _of_pattern(self, condition: Condition) -> str:

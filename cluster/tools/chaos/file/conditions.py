@@ -40,7 +40,7 @@ _USUAL = {
     **dict.fromkeys(("uptime", "sla"), "availability"),
     **dict.fromkeys(("rto", "recovery_time"), "rto_s"),
     "rpo": "rpo_s",
-    **dict.fromkeys(("data_loss", "data_lost", "lost_data", "lost_writes"), "lost_durable_entries"),
+    **dict.fromkeys(("data_loss", "lost_data", "lost_writes"), "lost_durable_entries"),
     "service_downtime": "service_lost_s",
     "service_outage": "service_longest_outage_s",
     **dict.fromkeys(("error_budget", "budget"), "service_error_budget_used"),
@@ -51,6 +51,8 @@ _USUAL = {
 #: Without ``when``, a hypothesis is not checked during the faults.
 _ALWAYS = "write hypotheses: [{{that: {}, when: continuous}}]".format
 
+_EXPLAINED = "'fusion docs experiment-file#figures' explains all figures"
+
 #: Advice on other names, by a part of them. A figure that is spelt alike would mean something else.
 _TOPICS = {
     "vms_down": _ALWAYS("vms_running_share >= 100%") + ", without when for the end only",
@@ -59,6 +61,7 @@ _TOPICS = {
     "availability >= 99% for the requests to single VMs",
     "p50|p9[09]|p95.latency|^latency(_m?s)?$|response": "only p95 exists; "
     + _ALWAYS("latency_p95_s <= 1s"),
+    "data.*los[st]|los[est].*data": "expect lost_durable_entries == 0",
     "split.?brain": "violations == 0 says that no VM runs twice",
     "ceph|osd|vsan|pool": "pools have no figure; their effect shows in longest_gap_s of VMs",
 }
@@ -78,12 +81,11 @@ def parse_condition(value: object) -> Condition:
     parts = _CONDITION.fullmatch(value) if isinstance(value, str) else None
     if parts is None or parts["comparison"] not in _COMPARISONS:
         form = (
-            "write a figure, one of >= > <= < =, and a bound, for example vms_running_share >= 95%"
+            "write a figure, one of >= > <= < =, and a bound, for example vms_running_share >= 95% "
+            "in hypotheses, or rto_s <= 30s in expectations"
         )
         advice = _advice(value) if isinstance(value, str) else ""
-        raise InvalidInput(
-            f"{shown(value)} is not a condition; {'; '.join(filter(None, (form, advice)))}"
-        )
+        raise InvalidInput(f"{shown(value)} is not a condition; {form}; {advice or _EXPLAINED}")
     figure = FIGURES.get(parts["figure"])
     if figure is None:
         meant = _USUAL.get(parts["figure"].lower().removesuffix("_s"))
