@@ -9,6 +9,7 @@ import numpy as np
 from cluster.tools.chaos.measurements import ClientRequests
 from fusion.arrays import Bools, Floats, Ints, percentiles
 from fusion.availability.services.clients import own_clients
+from fusion.networks.traffic.latencies import weights
 from fusion.spec import ClientSpec
 
 
@@ -70,7 +71,8 @@ class ClientGauges:
         if len(requests.client) + silent:
             self._last[share] = answered / (len(requests.client) + silent)
         if answered:
-            [self._last[latency]] = percentiles(requests.latency_s, (95,))
+            due = weights(requests.latency_s, self._every_s[requests.client[requests.answered]])
+            [self._last[latency]] = percentiles(np.repeat(requests.latency_s, due), (95,))
         for key in (share, latency):
             if key in self._last:
                 yield key, self._last[key]

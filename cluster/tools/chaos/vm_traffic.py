@@ -18,7 +18,7 @@ from cluster.tools.chaos.measurements import matching_rows
 from fusion.arrays import Bools, Floats, Ints
 from fusion.availability.services.silences import Periods
 from fusion.chaos.experiment.evidence import TrafficResult
-from fusion.networks.traffic.latencies import CLASSES, percentiles_s
+from fusion.networks.traffic.latencies import CLASSES, MIDDLES_S, percentiles_s, weights
 from fusion.networks.traffic.specification import RequestSpec
 
 #: Limit of the time before a run that its first gauges cover.
@@ -48,6 +48,8 @@ class VmTraffic:
         self._rows_of: Mapping[str, Ints] = {"": np.arange(len(requests)), **rows}
         self._totals: Ints = np.zeros((len(requests), 2 + CLASSES), np.int64)
         self._first = self._totals
+        every_s = np.array([each.every_s for each in requests])
+        self._weights = weights(MIDDLES_S, every_s[:, np.newaxis])  # [N, CLASSES]
         #: Time after the last request of a pair at which the next one has ended and is reported.
         self._usual_s = np.array(
             [each.every_s + each.time_limit_s + 2 * interval_s for each in requests]
@@ -84,6 +86,7 @@ class VmTraffic:
             seen.update((gap.from_s, gap.to_s) for gap in pair.gaps if gap.to_s >= 0)
         before, self._totals = self._totals, _totals(pairs, self._totals)
         new = self._totals - before
+        new[:, 2:] *= self._weights
         changed = new[:, 0] > 0
         self._lost[changed] = new[changed, 1] == 0
         self._changed_s[changed] = at_s

@@ -11,6 +11,9 @@ from fusion.arrays import Floats, Ints
 #: Shortest latency that is told apart, classes per power of ten, and their number: up to 100 s.
 SHORTEST_S, PER_DECADE, CLASSES = 1e-5, 20, 140
 
+#: Latency that stands for each class.
+MIDDLES_S: Floats = SHORTEST_S * 10 ** ((np.arange(CLASSES) + 0.5) / PER_DECADE)
+
 
 def classes_of(latency_s: Floats) -> Ints:
     """Return the class of each latency."""
@@ -28,5 +31,14 @@ def percentiles_s(counts: Ints, percents: Sequence[float]) -> list[float]:
     if not upto[-1]:
         return [0.0] * len(percents)
     found = np.searchsorted(upto, np.array(percents) / 100 * upto[-1])
-    middles = SHORTEST_S * 10 ** ((np.minimum(found, CLASSES - 1) + 0.5) / PER_DECADE)
-    return [float(middle) for middle in middles]
+    return [float(middle) for middle in MIDDLES_S[np.minimum(found, CLASSES - 1)]]
+
+
+def weights(latency_s: Floats, every_s: Floats) -> Ints:
+    """Return the number of requests that were due during each one, itself included.
+
+    A sender waits for its answer, so slow ones would drop out of a percentile of the requests that
+    were sent (coordinated omission).
+    """
+    found: Ints = np.maximum(np.ceil(latency_s / every_s), 1).astype(np.int64)
+    return found

@@ -205,3 +205,20 @@ def test_a_pass_names_a_sender_that_was_down(fusion, file, host, is_named):
     )
     found = fusion("chaos", "run", str(file))
     assert (found.code, "app-1 sent no requests" in found.out) == (0, is_named)
+
+
+@pytest.mark.parametrize("figure", ["latency_p95_s", "traffic_latency_p95_s"])
+@pytest.mark.parametrize(("delay", "code"), [("200ms", 1), ("20ms", 0)])
+def test_a_slow_sender_keeps_its_share_of_a_percentile(fusion, file, figure, delay, code):
+    often = "every: 10ms, time_limit: 2s"
+    senders = {
+        "latency_p95_s": f"clients: [{{vms: app-*, {often}}}]",
+        "traffic_latency_p95_s": f"traffic: [{{from: app-*, to: db, {often}}}]",
+    }
+    file.with_name("shop.yaml").write_text(DATACENTER.partition("traffic:")[0] + senders[figure])
+    file.write_text(
+        "question: Is it quick?\ndatacenter: shop.yaml\nduration: 8s\n"
+        f"faults: [{{kind: slow_link, latency: {delay}, at: 1s, lasts: 5s, targets: h1}}]\n"
+        f"hypotheses: [{{that: {figure} <= 300ms, when: continuous}}]\n"
+    )
+    assert fusion("chaos", "run", str(file)).code == code
