@@ -7,7 +7,6 @@ from collections.abc import Iterator, Sequence
 
 from cluster.live.actors.power import LivePower
 from cluster.live.chaos.book import Book
-from cluster.live.chaos.machines import GONE_S
 from cluster.live.chaos.process_lookup import ProcessLookup
 from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.machines import RAYLET, SUPERVISOR
@@ -18,8 +17,8 @@ from cluster.runtime.parties import VRM
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, Refused
 
-#: Wall time until hosts of a lost node are on again: Ray takes half a minute to detect the loss.
-ELSEWHERE_S = 120.0
+#: Wall time limit of steps that wait for Ray to detect the loss of a node, which can take a minute.
+DETECTED_S = 120.0
 RETRY_S = 1.0
 
 
@@ -52,20 +51,22 @@ class NodeLosses:
 
     async def begin(self, written: WrittenFault) -> None:
         await self._book.strike(written)
+        # Ray may report the death of a role only when it has restarted it, which can take long.
+        of_hosts = {each for each in written.victims if any(self._hosts_in(each))}
 
         def noticed() -> bool:
-            left = set(written.victims) & set(self._lookup.recorded())
+            left = of_hosts & set(self._lookup.recorded())
             return not left and not any(map(self._lookup.alive, written.victims))
 
         names = ", ".join(self._hosts(written))
         await self._lookup.until(
-            noticed, GONE_S, f"power control has not detected the loss of {names}"
+            noticed, DETECTED_S, f"power control has not detected the loss of {names}"
         )
 
     async def end(self, written: WrittenFault, others: Sequence[WrittenFault]) -> None:
         still = {host for other in others for host in self._hosts(other)}
         hosts = [host for host in self._hosts(written) if host not in still]
-        async with self._lookup.clock.timeout(ELSEWHERE_S):
+        async with self._lookup.clock.timeout(DETECTED_S):
             await asyncio.gather(*map(self._switch_on, hosts))
 
     async def health(self, written: WrittenFault) -> Health:
