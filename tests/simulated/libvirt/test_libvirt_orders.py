@@ -13,7 +13,7 @@ import pytest
 from cluster.frontends.libvirt.answers.found import described
 from cluster.frontends.libvirt.emulated.hosts import EmulatedHosts
 from cluster.frontends.libvirt.emulated.manager import Manager
-from cluster.frontends.libvirt.machines import Machine, Refused, State, WantedVolume
+from cluster.frontends.libvirt.machines import Event, Machine, Refused, State, WantedVolume
 from cluster.frontends.libvirt.protocol.flags import CONFIG, INACTIVE, LIVE, MAXIMUM
 from cluster.live.libvirt.calls import Calls
 from cluster.live.libvirt.frames import ERROR, head_of
@@ -200,3 +200,15 @@ def test_a_vm_takes_orders_as_soon_as_it_is_seen_shut_off(procedure: str, names:
             client.site.wait(0.05)
         client.order(procedure)
         assert client.names == names
+
+
+def test_a_destroyed_vm_stays_listed_although_views_come_late(monkeypatch):
+    with connected() as client:
+        world, see, events = client.site.world, EmulatedHosts._see, []
+        client.ask("DomainDefineXML", client.xml())
+        client.order("DomainCreate")
+        monkeypatch.setattr(EmulatedHosts, "_see", lambda *it: world.loop.call_later(3, see, *it))
+        monkeypatch.setattr(client.host, "_listeners", {"": lambda it: events.append(it.event)})
+        client.order("DomainDestroy")
+        assert events == [Event.STOPPED]
+        assert client.vm.state is State.OFF

@@ -88,6 +88,9 @@ class EmulatedHost:
                 state = vms.state_of(place)
                 present[number] = Present(state, copy.beginning, frozen=bool(copy.causes))
                 sources[number] = source
+            elif (listed := self._domain_list.entries.get(number)) and listed.state is not None:
+                # The agent's thread is ahead of this view. The VM would seem to have migrated.
+                present[number] = Present(vms.state_of(place))
         self._domain_list.see(present, lambda number: self._describe(number, sources[number]))
         self._described = {n: each for n, each in self._described.items() if n in present}
         self.undefined.intersection_update(present)
