@@ -17,7 +17,8 @@ class ClientGauges:
     """Calculates the gauges of all clients ``[C]``, and of those of each class of VMs.
 
     A client that has no answer since its last request failed, or since its next one is overdue,
-    counts as one unanswered request. The last values stay until the next request is due.
+    counts as one unanswered request. One whose last answer took longer than its interval keeps
+    that latency while it waits. The last values stay until the next request is due.
     """
 
     def __init__(self, clients: Sequence[ClientSpec], classes: Mapping[str, Ints]) -> None:
@@ -29,6 +30,8 @@ class ClientGauges:
         self._usual_s: Floats = np.array([each.every_s + each.time_limit_s for each in clients])
         self._ended_s: Floats = np.full(len(clients), np.nan)  # of the last request
         self._answered: Bools = np.zeros(len(clients), np.bool_)  # the last request
+        self._latency_s: Floats = np.zeros(len(clients))  # of the last request
+        self._measured_s = -np.inf
         self._last: dict[str, float] = {}
 
     def remember(self, requests: ClientRequests) -> None:
@@ -50,10 +53,13 @@ class ClientGauges:
         ended[requests.client] = True
         self._ended_s[requests.client] = requests.ended_s  # the last one of each counts
         self._answered[requests.client] = requests.answered
+        self._latency_s[requests.client] = requests.ended_s - requests.sent_s
+        period_s, self._measured_s = now_s - self._measured_s, now_s
         known = ~np.isnan(self._ended_s)
         overdue = known & (now_s - self._ended_s > self._usual_s)
         silent = ~ended & known & (~self._answered | overdue)
         due = known & (now_s - self._ended_s > self._every_s)
+        waiting = ~ended & ~silent & (self._latency_s > self._every_s)
         for pattern, rows in self._rows_of.items():
             every = len(rows) == len(self._every_s)
             ours = requests if every else requests.rows(np.isin(requests.client, rows))
@@ -61,7 +67,16 @@ class ClientGauges:
             if len(ours.client) or due[rows].any():
                 self._last.pop(f"answered_share{suffix}", None)
                 self._last.pop(f"latency_p95_s{suffix}", None)
+            if ours.answered.any():
+                p95_s = self._p95_s(ours, rows[waiting[rows]], period_s)
+                self._last[f"latency_p95_s{suffix}"] = p95_s
             yield from self._gauges(suffix, ours, int(np.count_nonzero(silent[rows])))
+
+    def _p95_s(self, requests: ClientRequests, waiting: Ints, period_s: float) -> float:
+        clients = np.concatenate([requests.client[requests.answered], waiting])
+        latency_s = np.concatenate([requests.latency_s, self._latency_s[waiting]])
+        due = weights(latency_s, self._every_s[clients], period_s)
+        return percentiles(np.repeat(latency_s, due), (95,))[0]
 
     def _gauges(
         self, suffix: str, requests: ClientRequests, silent: int
@@ -70,9 +85,6 @@ class ClientGauges:
         answered = int(np.count_nonzero(requests.answered))
         if len(requests.client) + silent:
             self._last[share] = answered / (len(requests.client) + silent)
-        if answered:
-            due = weights(requests.latency_s, self._every_s[requests.client[requests.answered]])
-            [self._last[latency]] = percentiles(np.repeat(requests.latency_s, due), (95,))
         for key in (share, latency):
             if key in self._last:
                 yield key, self._last[key]

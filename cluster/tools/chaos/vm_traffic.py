@@ -48,8 +48,11 @@ class VmTraffic:
         self._rows_of: Mapping[str, Ints] = {"": np.arange(len(requests)), **rows}
         self._totals: Ints = np.zeros((len(requests), 2 + CLASSES), np.int64)
         self._first = self._totals
-        every_s = np.array([each.every_s for each in requests])
-        self._weights = weights(MIDDLES_S, every_s[:, np.newaxis])  # [N, CLASSES]
+        self._every_s = np.array([each.every_s for each in requests])[:, np.newaxis]
+        self._interval_s = interval_s
+        self._measured_s = -math.inf
+        #: Latencies above the interval in the last report of each pair. They count while it waits.
+        self._slow: Ints = np.zeros((len(requests), CLASSES), np.int64)
         #: Time after the last request of a pair at which the next one has ended and is reported.
         self._usual_s = np.array(
             [each.every_s + each.time_limit_s + 2 * interval_s for each in requests]
@@ -86,12 +89,15 @@ class VmTraffic:
             seen.update((gap.from_s, gap.to_s) for gap in pair.gaps if gap.to_s >= 0)
         before, self._totals = self._totals, _totals(pairs, self._totals)
         new = self._totals - before
-        new[:, 2:] *= self._weights
         changed = new[:, 0] > 0
         self._lost[changed] = new[changed, 1] == 0
         self._changed_s[changed] = at_s
         sends = at_s - self._changed_s <= self._usual_s
         lost = self._lost & sends & ~changed
+        period_s, self._measured_s = max(at_s - self._measured_s, self._interval_s), at_s
+        self._slow[changed] = new[changed, 2:] * (self._every_s[changed] < MIDDLES_S)
+        latencies = np.where((sends & ~changed)[:, np.newaxis], self._slow, new[:, 2:])
+        latencies *= weights(MIDDLES_S, self._every_s, period_s)
         for pattern, rows in self._rows_of.items():
             suffix = f"@{pattern}" if pattern else ""
             share, latency = f"traffic_answered_share{suffix}", f"traffic_latency_p95_s{suffix}"
@@ -103,7 +109,7 @@ class VmTraffic:
             if requests:
                 self._last[share] = float(answered / requests)
             if found[2:].any():
-                [self._last[latency]] = percentiles_s(found[2:], (95,))
+                [self._last[latency]] = percentiles_s(latencies[rows].sum(axis=0), (95,))
             for key in (share, latency):
                 if key in self._last:
                     yield key, self._last[key]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import numpy as np
+import pytest
 
 from cluster.tools.chaos.client_gauges import ClientGauges
 from cluster.tools.chaos.measurements import ClientRequests
@@ -54,3 +55,15 @@ def test_a_client_that_had_no_answer_before_the_run_counts_from_the_beginning() 
     measured.remember(ended((0, 8.5, True), (1, 3.0, True), (1, 9.0, False)))
     first = dict(measured.measure(ended((0, 10.5, True)), 11.0))
     assert (first["answered_share"], first["answered_share@db"]) == (0.5, 0.0)
+
+
+@pytest.mark.parametrize(("slow", "p95_s"), [(4, 0.1), (6, 1.9)])
+def test_slow_clients_have_their_share_in_each_measurement(slow, p95_s):
+    measured = ClientGauges([ClientSpec(f"c{k}", "web") for k in range(100)], {})
+    [*measured.measure(ended(), 1.0)]
+    for now_s in (2.0, 3.0, 4.0):
+        quick = ended(*((k, now_s, True) for k in range(slow, 100)))
+        count = 0 if now_s == 3.0 else slow
+        late = ClientRequests.of(range(count), [now_s - 1.9] * count, [now_s] * count, [1] * count)
+        values = dict(measured.measure(ClientRequests.joined([quick, late]), now_s))
+        assert values["latency_p95_s"] == pytest.approx(p95_s)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 from unittest.mock import MagicMock
 
@@ -107,3 +108,12 @@ def test_a_pair_that_stopped_sending_before_the_end_has_no_availability() -> Non
     found = measured.results([pair(5, 5), pair(60, 60)], 0.0, 60.0, {"web-1", "db", "app-1"})
     assert [each.complete for each in found] == [False, True]
     assert dict(traffic_outcomes(found, "web-*")) == {}
+
+
+def test_a_slow_pair_keeps_its_latency_until_its_next_answer():
+    measured = VmTraffic(MagicMock(), [replace(it, every_s=0.01) for it in REQUESTS], [], 0.25)
+    found = [
+        dict(measured.gauges([slow, pair(25 * k, 25 * k)], k / 4))["traffic_latency_p95_s"]
+        for k, slow in enumerate([pair(1, 0, 1), pair(1, 0, 1), pair(9, 8, 1), pair(9, 8, 1)], 1)
+    ]
+    assert found == pytest.approx([0.5, 0.5, 0.001, 0.001], rel=0.07)
