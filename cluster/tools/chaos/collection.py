@@ -15,6 +15,7 @@ from cluster.tools.chaos.balancing_outcomes import (
     woken_hosts,
 )
 from cluster.tools.chaos.client_results import client_results
+from cluster.tools.chaos.faults import all_planned_faults
 from cluster.tools.chaos.measurements import ClientRequests
 from cluster.tools.chaos.observer import ONCE_S, Observer
 from cluster.tools.chaos.outcomes import (
@@ -116,7 +117,8 @@ async def collect_run(
     outcomes.update({key: after_s for key, after_s in first_s.items() if after_s is not None})
     services = await observer.service_results(lasts_s)
     if services:
-        splits = split_majorities(experiment, observer.datacenter.services, run, observer.host_of)
+        planned = replace(experiment, faults=all_planned_faults(experiment, observer.datacenter))
+        splits = split_majorities(planned, observer.datacenter.services, run, observer.host_of)
         services = with_doubts(services, observer.datacenter, run, splits)
         looks = with_final_gauges(looks, services, requested_services(experiment))
     for pattern in ("", *service_classes(experiment, [each.name for each in services])):

@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence, Set
 
 from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec, groups_of
 from fusion.chaos.experiment.evidence import ObservedFault, Run
-from fusion.chaos.experiment.spec import Experiment
+from fusion.chaos.experiment.spec import Experiment, PlannedFault
 from fusion.chaos.faults.drawing import GATEWAY
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkFault, LinkImpairment
@@ -31,11 +31,7 @@ def split_majorities(
     experiment: Experiment, services: Sequence[ServiceSpec], run: Run, host_of: Mapping[str, str]
 ) -> dict[str, str]:
     """Return the services with such a majority, each with the reason; ``host_of`` is at the end."""
-    harmless = {
-        each.name
-        for each in experiment.faults
-        if isinstance(each.parameters, LinkFault) and not _may_cut(each.parameters)
-    }
+    harmless = {each.name for each in experiment.faults if not _may_cut(each, experiment.faults)}
     cuts = [each for each in run.faults if each.name not in harmless and _is_unseen(each)]
     if not cuts:
         return {}
@@ -63,12 +59,21 @@ def _remedy(cut: ObservedFault) -> str:
     return "add gateway to the peers of the smaller side"
 
 
-def _may_cut(fault: LinkFault) -> bool:
-    if "service" not in fault.planes:
+def _may_cut(fault: PlannedFault, faults: Sequence[PlannedFault]) -> bool:
+    """Impairments at the same time add up, since they may be on the same links."""
+    if not isinstance(fault.parameters, LinkFault) or "service" not in fault.parameters.planes:
         return False
-    if isinstance(fault, LinkImpairment):
-        return fault.loss >= _CUTTING_LOSS or fault.latency_s + fault.jitter_s >= _CUTTING_DELAY_S
-    return True
+    if not isinstance(fault.parameters, LinkImpairment):
+        return True
+    together = [
+        each.parameters
+        for each in faults
+        if isinstance(each.parameters, LinkImpairment)
+        and "service" in each.parameters.planes
+        and -each.lasts_s < each.at_s - fault.at_s < fault.lasts_s
+    ]
+    delay_s = sum(each.latency_s + each.jitter_s for each in together)
+    return sum(each.loss for each in together) >= _CUTTING_LOSS or delay_s >= _CUTTING_DELAY_S
 
 
 def _hosts_during(run: Run, host_of: Mapping[str, str]) -> dict[str, set[str]]:

@@ -167,6 +167,23 @@ def test_patient_clients_do_not_prove_a_quorum_over_slow_links(fusion, file):
     assert_quorum_verdict(fusion, file, "slow_link, latency: 600ms", cuts, takeover="", code=3)
 
 
+def test_delays_between_members_add_up(fusion, file):
+    cuts, kind = ["h1, peers: [h2, h3]"] * 2, "slow_link, latency: 250ms"
+    assert_quorum_verdict(fusion, file, kind, cuts, takeover="", code=3)
+
+
+def test_slight_random_delays_do_not_split_a_majority(fusion, file):
+    plan = "faults: {slow_link: {after: 2s, lasts: 2s, latency: 1ms, between: host-host}, heal: 1s}"
+    file.with_name("shop.yaml").write_text(DATACENTER + plan)
+    file.write_text(
+        "question: Is there a quorum?\ndatacenter: shop.yaml\nduration: 15s\nrandom_faults: true\n"
+        "services: [{name: store, needs: [{majority: '*', takeover: 2s}]}]\n"
+        "expectations: [service_lost_s <= 5s]\n"
+    )
+    found = fusion("chaos", "run", str(file))
+    assert (found.code, "slow_link of" in found.out) == (0, True), found.out + found.err
+
+
 def assert_quorum_verdict(fusion, file, kind, cuts, *, takeover, code):
     faults = ", ".join(f"{{kind: {kind}, at: 2s, lasts: 8s, targets: {it}}}" for it in cuts)
     file.write_text(
