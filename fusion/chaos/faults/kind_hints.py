@@ -30,6 +30,7 @@ _SUBJECTS = (
     ("site datacenter", ("site",)),
     ("cpu memory stress", ("guest_memory", "load_burst")),
     ("guest", ("guest_crash", "guest_hang")),
+    ("reboot restart reset", ("reboot",)),
     ("power", ("power_off",)),
     ("hang freeze", ("host_hang",)),
     ("host node server esx esxi crash kill", ("host_crash",)),
@@ -46,8 +47,9 @@ def kind_hint(written: str, of_rack: str) -> str:
     if _DISKS.intersection(words):
         return "single disks are not modelled; disk_loss destroys all disks of a host"
     if _STORAGE_PATH.search(" ".join(words)):
-        return "for hosts that lose their storage, write partition with planes: storage"
-    words = ["guest" if word in _GUESTS else word for word in words]  # vm is too close to vrm
+        return "for paths to storage, write slow_link, lossy_link or partition with planes: storage"
+    if not {"host", "node"}.intersection(words):
+        words = ["guest" if word in _GUESTS else word for word in words]  # vm is too close to vrm
     kinds = [kind.value for kind in FaultKind]
     meant = get_close_matches("_".join(words), kinds, n=1, cutoff=0.85)
     for subjects, beginnings in _SUBJECTS:

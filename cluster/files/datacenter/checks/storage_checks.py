@@ -16,6 +16,7 @@ from cluster.files.datacenter.expansion.storage_expansion import (
     named,
 )
 from cluster.files.datacenter.schema import storage_schema as shape
+from cluster.files.datacenter.schema.examples import EXAMPLES
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile, Heartbeat
 from fusion import spec
@@ -132,6 +133,8 @@ def _check_volumes(plan: VmPlan, storage: shape.Storage, mistakes: Mistakes) -> 
         datastore = volume.datastore or next(iter(capacity))
         if datastore not in capacity:
             hint = did_you_mean(datastore, list(capacity), "there is")
+            if "local" in datastore and not storage.local:
+                hint += f"; disks of hosts are storage: {{local: {EXAMPLES['storage.local']}}}"
             mistakes.add(
                 f"{place}.datastore", f"{datastore!r} is not a datastore of this file; {hint}"
             )

@@ -17,7 +17,8 @@ from cluster.files.datacenter.schema.readers import Path
 SYNONYMS: Mapping[str, Sequence[str]] = {
     "ram": ("memory",),
     "mem": ("memory",),
-    **dict.fromkeys(("cpu", "cpus", "cpu_cores", "cpu_count"), ("vcpus", "cores")),
+    **dict.fromkeys(("cpu", "cpus", "cpu_cores"), ("vcpus", "cores")),
+    "cpu_count": ("vcpus", "sockets"),
     "cpu_mhz": ("mhz",),
     "boot_time": ("boot",),
     "ghz": ("mhz",),
@@ -117,7 +118,10 @@ _ADVICE = {
         ("osds", "osds_per_node", "osds_per_host", "disks_per_host"),
         "leave it out; storage.pools[].disks is their sum for one host, such as 8TiB",
     ),
-    "networks.speed": "give the hosts their links, such as nics: [{name: eth0, link: 10Gbit/s}]",
+    **dict.fromkeys(
+        ("networks.speed", "networks.bandwidth"),
+        "give the hosts their links, such as nics: [{name: eth0, link: 10Gbit/s}]",
+    ),
     **dict.fromkeys(
         ("services.needs.vms", "services.wants.vms"),
         "say how many must answer: any, all, majority or primary, or {at_least: 2, of: web-*}",
@@ -126,7 +130,11 @@ _ADVICE = {
         ("storage.rack", "storage.room", "storage.zone"),
         "only hosts are in racks; to lose an array with its room, add the fault array_crash",
     ),
-    "storage.pools.rack": "domain: rack keeps the copies in different racks",
+    **dict.fromkeys(
+        ("storage.pools.rack", "storage.pools.room", "storage.pools.zone"),
+        "domain: rack keeps the copies in different racks",
+    ),
+    "vms.pool": "for storage, write volumes: [{size: 40GiB, datastore: NAME}]",
     ".hypothesis": "write a sentence as question, and conditions as a list in hypotheses",
     "clusters.rules.restricted": "write strength: must",
     "clusters.drs.enabled": "leave it out; drs: false switches DRS off",

@@ -55,7 +55,7 @@ _EXPLAINED = "'fusion docs experiment-file#figures' explains all figures"
 
 #: Advice on other names, by a part of them. A figure that is spelt alike would mean something else.
 _TOPICS = {
-    "vms_down": _ALWAYS("vms_running_share >= 100%") + ", without when for the end only",
+    "vms_down": _ALWAYS("vms_running_share >= 100%") + ", or when: end to check only the end",
     "restart": "did you mean failovers for their number, or rto_s for their time?",
     "(error|success).?(rate|ratio)": "expect service_availability >= 99% for services, or "
     "availability >= 99% for the requests to single VMs",
