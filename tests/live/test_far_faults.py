@@ -242,6 +242,8 @@ def test_a_host_is_added_only_if_all_machines_have_its_ports(healthy):
     assert "cna-09" not in column(head, "name", "host", "list")
 
     done(typing, "host", "add", "cna-09")
+    used = [int(at.rpartition(":")[2]) for at in state_on(head)["addresses"].values()]
+    assert min(used) >= 20000, "Ray's workers can take lower ports"
     done(far, "vm", "migrate", "db-01", "--to", "cna-09")
     assert told(far, "chaos", "inject", "host_hang", "cna-09")["acting"]
     done(head, "chaos", "heal")

@@ -53,6 +53,8 @@ class Racks(power_pb2_grpc.RacksServicer):
         machines: OtherMachines | None = None,
     ) -> None:
         self._machines = machines
+        on_ray_cluster = bool(record.state.ray_address)
+        self._avoided = ports.left_to_ray(datacenter.first_port, on_ray_cluster=on_ray_cluster)
         self._spare: list[int] = []  # ports for the next host, which all machines have reserved
         self._datacenter = PresentDatacenter(datacenter)
         self._chassis = {each.name: each for each in layout.chassis}
@@ -94,7 +96,8 @@ class Racks(power_pb2_grpc.RacksServicer):
         """
         libvirt = self._record.state.libvirt
         count = 3 if libvirt is not None and libvirt.ports else 2
-        spare, self._spare = self._spare or await asyncio.to_thread(_reserve, count), []
+        spare = self._spare or await asyncio.to_thread(_reserve, count, self._avoided)
+        self._spare = []
         if self._machines is not None:
             await self._machines.reserve(spare[:2], spare[2:])
         self._spare = spare
@@ -129,10 +132,11 @@ class Racks(power_pb2_grpc.RacksServicer):
         return ChassisLayout(name, chassis.hosts, port, metrics_port, packed=False)
 
 
-def _reserve(count: int) -> list[int]:
+def _reserve(count: int, avoided: Sequence[int]) -> list[int]:
     """Return free ports, which stay reserved until this process ends."""
     with choosing_ports() as registry:
-        chosen = ports.choose([str(each) for each in range(count)], None, registry.reserved())
+        taken = [*registry.reserved(), *avoided]
+        chosen = ports.choose([str(each) for each in range(count)], None, taken)
         found = [*chosen.values()]
         registry.reserve(found)
     return found

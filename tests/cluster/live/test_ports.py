@@ -104,3 +104,14 @@ def test_the_reservation_of_a_killed_launcher_is_void(tmp_path: Path) -> None:
         launcher.kill()
     assert PortRegistry(tmp_path).reserved() == []
     assert list(tmp_path.iterdir()) == []
+
+
+@pytest.mark.parametrize(
+    ("first_port", "on_ray_cluster", "chosen"),
+    [(None, False, 17000), (None, True, 20000), (17000, True, 17000)],
+)
+def test_the_ports_of_ray_workers_are_avoided(first_port, on_ray_cluster, chosen, monkeypatch):
+    monkeypatch.setattr(ports, "FIRST_CHOICE", 17000)
+    monkeypatch.setattr(ports, "is_free", lambda port: True)
+    avoided = ports.left_to_ray(first_port, on_ray_cluster=on_ray_cluster)
+    assert ports.choose(["vrm"], first_port, avoided) == {"vrm": chosen}
