@@ -30,6 +30,11 @@ def remains(dc: Datacenter, truth: Truth, plan: Plan) -> dict[str, list[str]]:
         it["kind"] for it in tasks if it["status"] in ("failed", "succeeded") and it["reason"]
     }
     alarms = [it for it in dc.alarms.to_dicts() if it["name"] not in failed]
+    # A creation whose start has failed has the alarm of that start.
+    reasons = {
+        it["reason"] for it in tasks if (it["kind"], it["status"]) == ("vm.create", "failed")
+    }
+    alarms = [it for it in alarms if not (it["name"] == "vm.start" and it["message"] in reasons)]
     # A scheduled VM is not started again if a fault has struck its first start, as after an order.
     scheduled = {it["name"] for it in plan.file["vms"] if "created_at" in it}
     has_faults = any(step.fault for step in plan.script)
