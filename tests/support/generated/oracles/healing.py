@@ -72,7 +72,9 @@ def _is_right(vm: Row, truth: Truth, plan: Plan) -> bool:
         return name in truth.now.working or (name in truth.now.running and _is_left(name, plan))
     if name in truth.now.running:
         return name in truth.now.elsewhere
-    return vm["state"] in ("stopped", "paused", "hibernated") and _may_rest(name, plan)
+    # A VM that was off at a failover stays off at the other site, and this one has its copy.
+    rests = vm["state"] in ("stopped", "paused", "hibernated") or vm.get("copy", False)
+    return rests and _may_rest(name, plan)
 
 
 def _is_left(vm: str, plan: Plan) -> bool:
