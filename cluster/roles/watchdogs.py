@@ -44,7 +44,7 @@ class _Watchdog:
     #: The last count of votes that its host has sent, and the instant of its arrival.
     last: pb.FeedRequest
     last_s: float = 0.0
-    had_vms_s: float | None = None  # the last count without the quorum, and with HA VMs
+    had_vms_s: float | None = None  # the last count without the quorum, and with working HA VMs
     timer: Timer | None = None
     #: Instant at which ``timer`` resets the host.
     due_s: float = 0.0

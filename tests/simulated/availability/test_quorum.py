@@ -83,6 +83,21 @@ def test_the_outage_of_a_host_without_quorum_begins_when_its_guests_stop(hangs, 
         assert after_s - 6 <= failover.last_seen_s - at_s <= after_s
 
 
+@pytest.mark.parametrize(
+    "storage", [{}, {"pools": [{"name": "rbd", "like": "ceph", "hosts": "h*", "disks": "1TiB"}]}]
+)
+@pytest.mark.parametrize("after_s", [0, 30, 70])
+def test_the_outage_of_a_host_without_quorum_begins_when_it_loses_its_storage(storage, after_s):
+    with simulate("proxmox", storage=storage) as dc:
+        at_s = dc.now
+        cut(dc, "h1")
+        dc.run(after_s)
+        dc.fault("partition", "h1", planes="storage")
+        dc.run(140 - after_s)
+        lost_s = min(after_s, resets(dc, at_s)["h1"])
+        assert dc.failovers[0].last_seen_s - at_s == pytest.approx(lost_s, abs=3)
+
+
 def test_the_outage_of_a_host_that_halts_its_vms_begins_before_its_reset():
     with simulate("proxmox", cluster={"isolation_response": "stop"}) as dc:
         at_s = dc.now

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
 import math
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
 
 import grpc
 
@@ -11,8 +13,10 @@ from cluster.roles.agent.host.core import AgentCore
 from cluster.roles.agent.host.schedule import IntervalSchedule, Signal
 from cluster.roles.agent.isolation.votes import FIRST_LIMIT, VoteCount
 from cluster.roles.agent.vms.vm_copies import VmCopies
+from cluster.roles.agent.vms.vm_copy import VmCopy
 from cluster.rpc.v1.power_pb2 import FeedRequest
 from cluster.rpc.v1.power_pb2_grpc import WatchdogsStub
+from cluster.rpc.v1.storage_pb2 import ReadEpochsRequest
 from cluster.runtime.log import Logger
 from cluster.runtime.network import Plane, Stubs
 from cluster.runtime.parties import BMC
@@ -50,6 +54,8 @@ class QuorumWatch:
         self._retries_until_s = core.clock.now() + self._watchdog_s
         #: The VMs here at the last check; each change gives another object.
         self._seen_copies = copies.active()
+        #: Arrays that have answered a probe since the last count.
+        self._reached: set[str] = set()
         #: Starts a count before its round.
         self._changed = Signal()
         core.host_group.booted.follow(lambda _: self._changed.set())
@@ -60,16 +66,21 @@ class QuorumWatch:
         """Count the votes in every round, and more often while a watchdog may run out."""
         clock = self._core.clock
         rounds = IntervalSchedule(clock.now(), self._round_s)
-        while True:
-            await self._count()
-            now_s, again_s = clock.now(), math.inf
-            if self._votes.has_enough_hosts:
-                self._retries_until_s = now_s + self._watchdog_s
-            elif now_s < self._retries_until_s:
-                again_s = now_s + FIRST_LIMIT * self._round_s
-            if rounds.due_s <= now_s + FIRST_LIMIT * self._round_s:
-                rounds.advance(now_s)
-            await self._changed.wait_until(clock, min(rounds.due_s, again_s))
+        async with asyncio.TaskGroup() as probes:
+            while True:
+                await self._count()
+                self._reached.clear()
+                if not self._is_quorate:
+                    for array in sorted({it for copy in self._ha_copies() for it in copy.until_s}):
+                        probes.create_task(self._probe(array))
+                now_s, again_s = clock.now(), math.inf
+                if self._votes.has_enough_hosts:
+                    self._retries_until_s = now_s + self._watchdog_s
+                elif now_s < self._retries_until_s:
+                    again_s = now_s + FIRST_LIMIT * self._round_s
+                if rounds.due_s <= now_s + FIRST_LIMIT * self._round_s:
+                    rounds.advance(now_s)
+                await self._changed.wait_until(clock, min(rounds.due_s, again_s))
 
     def note_change(self, cluster: str) -> None:
         """Count all votes again, since a peer in ``cluster`` has found a change.
@@ -125,7 +136,7 @@ class QuorumWatch:
             hosts=hosts,
             incarnations=hosts.values(),
             armed=self._armed,
-            with_ha_vms=() if self._is_quorate else sorted(self._with_ha_vms()),
+            with_ha_vms=() if self._is_quorate else self._with_working_vms(),
             quorate=self._is_quorate,
             votes=votes,
         )
@@ -135,6 +146,26 @@ class QuorumWatch:
             log.warning("the watchdog does not answer", reason=failure.details())
         else:
             self._votes.voters = tuple(reply.voters)
+
+    async def _probe(self, array: str) -> None:
+        """Find out whether ``array`` answers, which no renewal shows without the quorum."""
+        with suppress(grpc.aio.AioRpcError):
+            await self._core.arrays[array].ReadEpochs(ReadEpochsRequest(), timeout=self._round_s)
+            self._reached.add(array)
+
+    def _with_working_vms(self) -> list[str]:
+        """Return the hosts whose HA VMs all reach their storage: their outage has not begun."""
+        blocked = {it.host for it in self._ha_copies() if not self._reached.issuperset(it.until_s)}
+        return sorted(self._with_ha_vms() - blocked)
+
+    def _ha_copies(self) -> Iterator[VmCopy]:
+        return filter(self._has_ha, self._copies.active())
+
+    def _has_ha(self, copy: VmCopy) -> bool:
+        if not self._cluster.ha or copy.host not in self._specs:
+            return False
+        spec = self._core.host_group.spec_of(copy.host, copy.vm)
+        return spec is not None and spec.ha
 
     def _note_copies(self) -> None:
         """Arm a host with its first HA VM at once, since it may hang before the next round."""
@@ -148,11 +179,9 @@ class QuorumWatch:
 
     def _with_ha_vms(self) -> set[str]:
         found: set[str] = set()
-        for copy in self._copies.active() if self._cluster.ha else ():
-            if copy.host not in found and copy.host in self._specs:
-                spec = self._core.host_group.spec_of(copy.host, copy.vm)
-                if spec is not None and spec.ha:
-                    found.add(copy.host)
+        for copy in self._copies.active():
+            if copy.host not in found and self._has_ha(copy):
+                found.add(copy.host)
         return found
 
 

@@ -215,7 +215,7 @@ class HighAvailability:
         quorum, (incarnation, counted_s) = cluster.quorum, failover.from_host.last_armed_count
         if quorum is None or not 0 <= failover.last_seen_s < lost_s - quorum.watchdog_s / 2:
             self.core.failovers.correct_last_seen(failover, lost_s)
-        # A host that was silent for long may have hung or halted its VMs; its counts show that.
+        # The counts of a silent host show whether it hung, halted its VMs or lost its storage.
         elif incarnation == failover.incarnation:
             is_last = lost_s - counted_s <= round_s(quorum, self.renewal_s)
             self.core.failovers.correct_last_seen(failover, lost_s if is_last else counted_s)

@@ -59,7 +59,7 @@ class Host:
     missed: tuple[str, ...] = ()  # arrays that it does not reach; see ``StorageReach``
     without_storage: bool = False  # it reaches none
     without_quorum: bool = False  # according to its watchdog; see ``lacks_quorum``
-    #: Incarnation and instant of its last count of votes without the quorum, and with HA VMs.
+    #: Incarnation and instant of its last count without the quorum, and with working HA VMs.
     last_armed_count: tuple[int, float] = (0, 0.0)
     switched_off: bool = False  # an operator or power management requested it to be off
     standby: bool = False  # power management has switched it off

@@ -195,8 +195,8 @@ _ALARM_AND_DETECT = (
 _OUTCOMES = (
     ("Service downtime", "service_lost_s", ""),
     ("Error budget used", "service_error_budget_used", ""),
-    (_DETECT, "detection_s", "from the last heartbeat until the failure was confirmed"),
-    ("Longest failover", "rto_s", "from the last heartbeat until the VM ran again"),
+    (_DETECT, "detection_s", "from the loss of a VM until the failure was confirmed"),
+    ("Longest failover", "rto_s", "from the loss of a VM until it ran again"),
     ("Longest gap", "longest_gap_s", ""),
     ("Availability for clients", "availability", ""),
     ("Lost durable entries", "lost_durable_entries", ""),
