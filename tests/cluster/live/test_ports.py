@@ -115,3 +115,8 @@ def test_the_ports_of_ray_workers_are_avoided(first_port, on_ray_cluster, chosen
     monkeypatch.setattr(ports, "is_free", lambda port: True)
     avoided = ports.left_to_ray(first_port, on_ray_cluster=on_ray_cluster)
     assert ports.choose(["vrm"], first_port, avoided) == {"vrm": chosen}
+
+
+@pytest.mark.parametrize(("first_port", "is_avoided"), [(19999, False), (20000, True)])
+def test_further_ports_stay_on_the_side_of_the_first_one(first_port, is_avoided):
+    assert (17000 in ports.left_to_ray(first_port, on_ray_cluster=True)) == is_avoided
