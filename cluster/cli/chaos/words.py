@@ -25,6 +25,7 @@ from fusion.chaos.experiment.evidence import (
     Evidence,
     Finding,
     Judgement,
+    ObservedFailover,
     ObservedFault,
     ServiceResult,
     Verdict,
@@ -76,6 +77,7 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
     for service in evidence.run.services:
         if when := periods(service):
             yield from paragraph(f"{service.name}: {_downtime(service)}{when}", "  ", indent=4)
+    yield from _not_restarted(evidence.run.recoveries)
     with_peers = {each.name for each in evidence.experiment.faults if each.peers is not None}
     for fault in evidence.run.faults:
         yield from paragraph(_fault(fault, has_own_peers=fault.name in with_peers), "  ", indent=4)
@@ -93,6 +95,16 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
     if evidence.timers:
         yield from paragraph(evidence.timers, indent=2)
     yield f"repeat: {evidence.command}"
+
+
+def _not_restarted(failovers: Sequence[ObservedFailover]) -> Iterator[str]:
+    """Yield the VMs that HA has left off, which no figure of failovers includes."""
+    by_reason: dict[str, list[str]] = {}
+    for each in failovers:
+        if reason := each.outcome.partition("gave up: ")[2]:
+            by_reason.setdefault(reason, []).append(each.vm)
+    for reason, vms in by_reason.items():
+        yield from paragraph(f"not restarted: {names(vms)} ({reason})", "  ", indent=4)
 
 
 def _spares_arrays(faults: Sequence[PlannedFault]) -> bool:

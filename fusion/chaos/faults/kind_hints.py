@@ -44,6 +44,8 @@ def kind_hint(written: str, of_rack: str) -> str:
         return f"for a whole rack, write host_crash with {of_rack}"
     if _PLANNED.intersection(words):
         return "planned work is an order, such as orders: [{enter_maintenance: HOST}]"
+    if "failover" in words and {"site", "dr"}.intersection(words):
+        return "that is an order for one of the site_groups, such as orders: [{fail_over: GROUP}]"
     if _DISKS.intersection(words):
         return "single disks are not modelled; disk_loss destroys all disks of a host"
     if _STORAGE_PATH.search(" ".join(words)):

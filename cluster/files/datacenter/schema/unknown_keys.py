@@ -89,8 +89,10 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
 _RULE = 'write it in clusters[].rules, such as {{name: web, kind: {}, vms: "web-*"{}}}'.format
 _APART = f"{_RULE('keep-apart', '')}, with across: racks for separate racks"
 
+_COPIED = 'site_groups: [{name: shop, vms: "web-*", every: 5m}] copies VMs to the second_site'
 _MIRRORED = (
-    "an array with standby: true is mirrored, and a pool has copies; see 'fusion docs array-pairs'"
+    "within a site, an array with standby: true is mirrored, and a pool has copies; "
+    f"{_COPIED}; see 'fusion docs array-pairs' and 'fusion docs sites'"
 )
 
 #: Advice on keys of other programs that no single key replaces. A place, or the section of the
@@ -133,6 +135,16 @@ _ADVICE = {
     **dict.fromkeys(
         ("storage.pools.rack", "storage.pools.room", "storage.pools.zone"),
         "domain: rack keeps the copies in different racks",
+    ),
+    **dict.fromkeys(
+        (".sites", "hosts.site", "vms.site", "storage.site", "second_site.hosts"),
+        "a file describes one site; write second_site: {name: dr} for the same hardware again, or "
+        "second_site: {file: dr.yaml}; the rooms of a stretched cluster are racks",
+    ),
+    **dict.fromkeys(("storage.rpo", "vms.rpo", "second_site.rpo"), _COPIED),
+    **dict.fromkeys(
+        ("services.standby", "services.secondary", "services.replica"),
+        'primary names all members, of which the first leads, such as primary: "db-*"',
     ),
     "vms.pool": "for storage, write volumes: [{size: 40GiB, datastore: NAME}]",
     ".hypothesis": "write a sentence as question, and conditions as a list in hypotheses",

@@ -270,6 +270,8 @@ def _meant_key(key: str, possible: Sequence[str], kind: FaultKind) -> str:
     """Return the end of a sentence about an unknown key of a fault."""
     if key in SelectorEntry.key_names():
         return f"it belongs in faults[].targets.{key}"
+    if key in ("until", "end", "heal_at") and kind.spec.has_duration:
+        return "write its length in place of its end, such as lasts: 30s"
     if key in ("between", "groups", "sides") and kind.spec.of_links:
         return "write targets for one side, and peers for the other"
     return did_you_mean(_USUAL_KEYS.get(key, key), possible, f"possible for {kind}")

@@ -60,6 +60,9 @@ def fault(**keys):
         ({"expectations": ["all is well"]}, "fusion docs experiment-file#figures"),
         (fault(kind="host_reboot"), "did you mean reboot?"),
         (fault(kind="db_host_crash"), "did you mean host_crash?"),
+        (fault(kind="site_failover"), "orders: [{fail_over: GROUP}]"),
+        (fault(until="9s"), "such as lasts: 30s"),
+        ({"services": [{"name": "a", "needs": [{"standby": "db-2"}]}]}, 'primary: "db-*"'),
         (fault(kind="drain"), "enter_maintenance"),
         (fault(kind="host_failure"), "did you mean host_crash?"),
         (fault(kind="network_partition"), "did you mean partition?"),
@@ -157,6 +160,7 @@ def test_the_message_about_a_datacenter_has_the_fix(changes, fix, tmp_path):
         ("cpu_cores", "did you mean cores?"),
         ("boot_time", "did you mean boot?"),
         ("boot_ms", "did you mean boot? Write the unit in the value"),
+        ("site", "a file describes one site; write second_site"),
         ("vm_count", "possible here: name, "),
         ("backup", "possible here: name, "),
     ],
@@ -215,3 +219,10 @@ def test_a_latency_names_the_requests_that_it_leaves_out(vms, tmp_path):
     code, output = fusion("chaos", "run", file)
     assert code == 0, output
     assert ("held for answered requests (" in output) == (vms == "db-*")
+
+
+@pytest.mark.parametrize("ha", [True, False])
+def test_the_summary_names_the_vms_that_stay_off(ha, tmp_path):
+    vms = [DATACENTER["vms"][0] | {"ha": ha}]
+    file = written(tmp_path, {"vms": vms}, **fault(at="5s", targets={"host_of": "db-1"}))
+    assert ("not restarted: db-1 (HA is off" in fusion("chaos", "run", file)[1]) == (not ha)
