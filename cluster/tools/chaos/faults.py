@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import count
 
 import numpy as np
 
@@ -40,7 +41,9 @@ def all_planned_faults(experiment: Experiment, datacenter: Datacenter) -> tuple[
         return experiment.faults
     plan = datacenter.faults or random_plan()
     drawn = draw(plan, datacenter, experiment.duration_s, experiment.seed)
-    random = (_planned(fault, k) for k, fault in enumerate(drawn, start=1))
+    taken = {fault.name for fault in experiment.faults}
+    names = (name for k in count(1) if (name := f"random-{k}") not in taken)
+    random = map(_planned, drawn, names)
     return (*experiment.faults, *_without_contradictions(random, Parties.of(datacenter)))
 
 
@@ -68,13 +71,13 @@ def target_generator(planned: PlannedFault, seed: int) -> np.random.Generator:
     return generator(seed, "experiment", planned.name)
 
 
-def _planned(fault: Fault, number: int) -> PlannedFault:
+def _planned(fault: Fault, name: str) -> PlannedFault:
     parameters, peers = fault.parameters, None
     if isinstance(parameters, LinkFault):
         peers = Selector(names=parameters.peers)
         parameters = replace(parameters, peers=())
     return PlannedFault(
-        name=f"random-{number}",
+        name=name,
         kind=fault.kind,
         at_s=fault.at_s,
         lasts_s=fault.lasts_s if fault.kind.spec.has_duration else 0.0,

@@ -11,14 +11,14 @@ from collections.abc import Mapping, Sequence, Set
 
 from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec, groups_of
 from fusion.chaos.experiment.evidence import ObservedFault, Run
-from fusion.chaos.experiment.spec import Experiment, PlannedFault
+from fusion.chaos.experiment.spec import Experiment
 from fusion.chaos.faults.drawing import GATEWAY
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkFault, LinkImpairment
 
 _CUTS = (FaultKind.PARTITION, FaultKind.FLAPPING)
 
-#: Clients may be patient enough for these, even if their own links have them too.
+#: Clients with long time limits may not notice these, even on their own links.
 _IMPAIRMENTS = (FaultKind.SLOW_LINK, FaultKind.LOSSY_LINK)
 
 #: Least loss and delay that are assumed to act as a cut. Such a round trip takes etcd's default
@@ -31,49 +31,64 @@ def split_majorities(
     experiment: Experiment, services: Sequence[ServiceSpec], run: Run, host_of: Mapping[str, str]
 ) -> dict[str, str]:
     """Return the services with such a majority, each with the reason; ``host_of`` is at the end."""
-    harmless = {each.name for each in experiment.faults if not _may_cut(each, experiment.faults)}
-    cuts = [each for each in run.faults if each.name not in harmless and _is_unseen(each)]
-    if not cuts:
+    planned = {each.name: each.parameters for each in experiment.faults}
+    unseen = {
+        fault: parameters
+        for fault in run.faults
+        if isinstance(parameters := planned.get(fault.name), LinkFault)
+        and _is_unseen(fault, parameters)
+    }
+    if not unseen:
         return {}
     hosts = _hosts_during(run, host_of)
     is_alone = len(run.faults) == 1 and not experiment.orders
     return {
-        service.name: f"fault {cut.name} separates members of {group.text} that still answer "
-        f"clients, so their quorum is not measured; {_remedy(cut)}"
-        for cut in reversed(cuts)
+        service.name: reason
         for service in services
         for group in groups_of(service.name, services)
-        if group.kind is GroupKind.MAJORITY and _may_break(cut, group, hosts, is_alone=is_alone)
+        if group.kind is GroupKind.MAJORITY
+        and (reason := _why_split(group, unseen, hosts, is_alone=is_alone))
     }
 
 
-def _is_unseen(fault: ObservedFault) -> bool:
-    """Return whether ``fault`` is one of links that clients may not notice."""
+def _is_unseen(fault: ObservedFault, parameters: LinkFault) -> bool:
+    """Return whether ``fault`` affects the links of VMs, and clients may not notice it."""
     spares_clients = GATEWAY not in (*fault.targets, *fault.peers)
-    return fault.kind in _IMPAIRMENTS or (fault.kind in _CUTS and spares_clients)
+    return "service" in parameters.planes and (
+        fault.kind in _IMPAIRMENTS or (fault.kind in _CUTS and spares_clients)
+    )
 
 
-def _remedy(cut: ObservedFault) -> str:
-    if cut.kind in _IMPAIRMENTS:
-        return "only real programs show whether it holds over such links"
-    return "add gateway to the peers of the smaller side"
-
-
-def _may_cut(fault: PlannedFault, faults: Sequence[PlannedFault]) -> bool:
-    """Impairments at the same time add up, since they may be on the same links."""
-    if not isinstance(fault.parameters, LinkFault) or "service" not in fault.parameters.planes:
-        return False
-    if not isinstance(fault.parameters, LinkImpairment):
-        return True
-    together = [
-        each.parameters
-        for each in faults
-        if isinstance(each.parameters, LinkImpairment)
-        and "service" in each.parameters.planes
-        and -each.lasts_s < each.at_s - fault.at_s < fault.lasts_s
-    ]
-    delay_s = sum(each.latency_s + each.jitter_s for each in together)
-    return sum(each.loss for each in together) >= _CUTTING_LOSS or delay_s >= _CUTTING_DELAY_S
+def _why_split(
+    group: ServiceGroup,
+    faults: Mapping[ObservedFault, LinkFault],
+    hosts: Mapping[str, Set[str]],
+    *,
+    is_alone: bool,
+) -> str:
+    """Impairments between members add up while they overlap, since they may share links."""
+    between = [each for each in faults if _may_break(each, group, hosts, is_alone=is_alone)]
+    for fault in between:
+        if fault.kind in _CUTS:
+            return (
+                f"fault {fault.name} separates members of {group.text} that still answer clients, "
+                "so their quorum is not measured; add gateway to the peers of the smaller side"
+            )
+        together = {
+            each.name: impairment
+            for each in between
+            if isinstance(impairment := faults[each], LinkImpairment)
+            and each.began_s <= fault.began_s < each.ended_s
+        }
+        loss = round(sum(each.loss for each in together.values()), 9)
+        delay_s = round(sum(each.latency_s + each.jitter_s for each in together.values()), 9)
+        if loss >= _CUTTING_LOSS or delay_s >= _CUTTING_DELAY_S:
+            return (
+                f"messages between members of {group.text} are slow or lost "
+                f"({', '.join(together)}), so their quorum is not measured; only real programs "
+                "show whether it holds over such links"
+            )
+    return ""
 
 
 def _hosts_during(run: Run, host_of: Mapping[str, str]) -> dict[str, set[str]]:
