@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 import numpy as np
 
+from cluster.tools.chaos.client_results import SLACK_S
 from cluster.tools.chaos.measurements import ClientRequests
 from fusion.arrays import Bools, Floats, Ints, percentiles
 from fusion.availability.services.clients import own_clients
@@ -18,7 +19,8 @@ class ClientGauges:
 
     A client that has no answer since its last request failed, or since its next one is overdue,
     counts as one unanswered request. One whose last answer took longer than its interval keeps
-    that latency while it waits. The last values stay until the next request is due.
+    that latency while it waits, and a request that is open for long counts with its age. The last
+    values stay until the next request is due.
     """
 
     def __init__(self, clients: Sequence[ClientSpec], classes: Mapping[str, Ints]) -> None:
@@ -30,7 +32,7 @@ class ClientGauges:
         self._usual_s: Floats = np.array([each.every_s + each.time_limit_s for each in clients])
         self._ended_s: Floats = np.full(len(clients), np.nan)  # of the last request
         self._answered: Bools = np.zeros(len(clients), np.bool_)  # the last request
-        self._latency_s: Floats = np.zeros(len(clients))  # of the last request
+        self._latency_s: Floats = np.zeros(len(clients))  # of the last or the open request
         self._measured_s = -np.inf
         self._last: dict[str, float] = {}
 
@@ -59,7 +61,10 @@ class ClientGauges:
         overdue = known & (now_s - self._ended_s > self._usual_s)
         silent = ~ended & known & (~self._answered | overdue)
         due = known & (now_s - self._ended_s > self._every_s)
-        waiting = ~ended & ~silent & (self._latency_s > self._every_s)
+        open_s = now_s - self._ended_s - self._every_s
+        late = open_s > SLACK_S
+        waiting = ~ended & ~silent & (late | (self._latency_s > self._every_s))
+        np.maximum(self._latency_s, open_s, out=self._latency_s, where=late)
         for pattern, rows in self._rows_of.items():
             every = len(rows) == len(self._every_s)
             ours = requests if every else requests.rows(np.isin(requests.client, rows))
@@ -75,7 +80,9 @@ class ClientGauges:
     def _p95_s(self, requests: ClientRequests, waiting: Ints, period_s: float) -> float:
         clients = np.concatenate([requests.client[requests.answered], waiting])
         latency_s = np.concatenate([requests.latency_s, self._latency_s[waiting]])
-        due = weights(latency_s, self._every_s[clients], period_s)
+        every_s = self._every_s[clients]
+        slow = np.bincount(clients[latency_s > every_s], minlength=len(self._every_s))
+        due = weights(latency_s, every_s, period_s, slow[clients])
         return percentiles(np.repeat(latency_s, due), (95,))[0]
 
     def _gauges(

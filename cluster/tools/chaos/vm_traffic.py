@@ -14,11 +14,12 @@ from cluster.rpc.v1 import traffic_pb2 as pb
 from cluster.rpc.v1.traffic_pb2_grpc import TrafficStub
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
+from cluster.tools.chaos.client_results import SLACK_S
 from cluster.tools.chaos.measurements import matching_rows
 from fusion.arrays import Bools, Floats, Ints
 from fusion.availability.services.silences import Periods
 from fusion.chaos.experiment.evidence import TrafficResult
-from fusion.networks.traffic.latencies import CLASSES, MIDDLES_S, percentiles_s, weights
+from fusion.networks.traffic.latencies import CLASSES, MIDDLES_S, classes_of, percentiles_s, weights
 from fusion.networks.traffic.specification import RequestSpec
 
 #: Limit of the time before a run that its first gauges cover.
@@ -97,7 +98,8 @@ class VmTraffic:
         period_s, self._measured_s = max(at_s - self._measured_s, self._interval_s), at_s
         self._slow[changed] = new[changed, 2:] * (self._every_s[changed] < MIDDLES_S)
         latencies = np.where((sends & ~changed)[:, np.newaxis], self._slow, new[:, 2:])
-        latencies *= weights(MIDDLES_S, self._every_s, period_s)
+        at_worst = self._weighted(self._with_open_ones(latencies, sends & ~lost, at_s), period_s)
+        latencies = self._weighted(latencies, period_s)
         for pattern, rows in self._rows_of.items():
             suffix = f"@{pattern}" if pattern else ""
             share, latency = f"traffic_answered_share{suffix}", f"traffic_latency_p95_s{suffix}"
@@ -110,9 +112,25 @@ class VmTraffic:
                 self._last[share] = float(answered / requests)
             if found[2:].any():
                 [self._last[latency]] = percentiles_s(latencies[rows].sum(axis=0), (95,))
+                [worst_s] = percentiles_s(at_worst[rows].sum(axis=0), (95,))
+                if worst_s > max(self._last[latency], SLACK_S):
+                    del self._last[latency]  # a sender that waits looks like one that is dead
             for key in (share, latency):
                 if key in self._last:
                     yield key, self._last[key]
+
+    def _with_open_ones(self, latencies: Ints, sends: Bools, at_s: float) -> Ints:
+        """Return ``latencies`` with the age of the request of each pair that is overdue."""
+        open_s = at_s - self._changed_s - self._every_s[:, 0] - self._interval_s
+        late = np.flatnonzero(sends & (open_s > SLACK_S))
+        found = latencies.copy()
+        found[late] = 0
+        found[late, classes_of(open_s[late])] = 1
+        return found
+
+    def _weighted(self, latencies: Ints, period_s: float) -> Ints:
+        slow = (latencies * (self._every_s < MIDDLES_S)).sum(axis=1, keepdims=True)
+        return latencies * weights(MIDDLES_S, self._every_s, period_s, slow)
 
     def results(
         self, pairs: Pairs, zero_s: float, lasts_s: float, existing: AbstractSet[str]

@@ -68,8 +68,12 @@ def open_requests(condition: Condition, run: Run, value: float) -> str:
     ours = _parties(condition, run)
     if not (waiting := [each for each in ours if each.pending]):
         return ""
+    due = sum(it.due + it.pending for it in ours)
+    waiting_share = sum(it.due + it.pending for it in waiting) / due
     at_worst = {
-        "availability": sum(it.answered for it in ours) / sum(it.due + it.pending for it in ours),
+        "availability": sum(it.answered for it in ours) / due,
+        "answered_share": value * (1 - waiting_share),
+        "latency_p95_s": math.inf if waiting_share > 0.05 else value,
         "errors": value + len(waiting),
         "longest_gap_s": math.inf,
     }.get(condition.figure.removeprefix("traffic_"), value)
@@ -91,7 +95,7 @@ def without_errors(condition: Condition, run: Run) -> str:
     """Return a clause on the requests that a latency leaves out, if any."""
     ours = _parties(condition, run) if condition.figure in _OF_LATENCY else ()
     errors = sum(each.requests - each.answered for each in ours)
-    return f" for answered requests ({errors:,} of the run had no answer)" if errors else ""
+    return f" for answered requests ({errors:,} more in the run had no answer)" if errors else ""
 
 
 def _is_expected(party: ClientResult | TrafficResult) -> bool:

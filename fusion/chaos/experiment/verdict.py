@@ -232,8 +232,13 @@ def _found(hypothesis: Hypothesis, run: Run, faults: Sequence[ObservedFault]) ->
                 if any(fault.began_s <= look.at_s <= fault.ended_s for fault in faults)
             ]
             found = _throughout(hypothesis, struck)
-            fails_at_end &= any(fault.to_the_end for fault in faults)
-    return replace(found, fails_at_end=fails_at_end)
+    return replace(found, fails_at_end=fails_at_end and _covers_end(hypothesis, faults))
+
+
+def _covers_end(hypothesis: Hypothesis, faults: Sequence[ObservedFault]) -> bool:
+    if hypothesis.when is When.ON_CHAOS:
+        return any(fault.to_the_end for fault in faults)
+    return hypothesis.when is not When.START
 
 
 def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: bool) -> Finding:
@@ -259,6 +264,9 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
         rare_s = missable_s(condition, run) if is_over_time else 0.0
         if rare_s and found.lasted_s + rare_s > hypothesis.tolerance_s:
             missing = missing or _too_rare(rare_s)
+        if _covers_end(hypothesis, run.faults):
+            last = _at_last(hypothesis, run.looks).value or 0.0
+            missing = missing or open_requests(condition, run, last)
         if found.fails_at_end:
             missing = (
                 "it still failed at the end, and may exceed its tolerance; lengthen the duration"

@@ -34,12 +34,13 @@ def percentiles_s(counts: Ints, percents: Sequence[float]) -> list[float]:
     return [float(middle) for middle in MIDDLES_S[np.minimum(found, CLASSES - 1)]]
 
 
-def weights(latency_s: Floats, every_s: Floats, period_s: float) -> Ints:
+def weights(latency_s: Floats, every_s: Floats, period_s: float, slow: Ints) -> Ints:
     """Return the number of requests that each one stands for in a measurement of ``period_s``.
 
     A sender waits for its answer, so slow ones would drop out of a percentile of the requests that
-    were sent (coordinated omission).
+    were sent (coordinated omission). The ``slow`` requests of one sender share the period.
     """
-    due = np.minimum(np.ceil(latency_s / every_s), np.round(period_s / every_s))
+    most = np.ceil(np.round(period_s / every_s) / np.maximum(slow, 1))
+    due = np.minimum(np.ceil(latency_s / every_s), most)
     found: Ints = np.maximum(due, 1).astype(np.int64)
     return found

@@ -172,6 +172,24 @@ def test_delays_between_members_add_up(fusion, file):
     assert_quorum_verdict(fusion, file, kind, cuts, takeover="", code=3)
 
 
+@pytest.mark.parametrize(("peer", "code"), [("h2", 3), ("h4", 0)])
+def test_only_losses_between_members_add_up(fusion, file, peer, code):
+    cuts = ["h1, peers: h2, loss: 9%", f"h1, peers: {peer}, loss: 1%"]
+    assert_quorum_verdict(fusion, file, "lossy_link", cuts, takeover="", code=code)
+
+
+def test_a_random_fault_does_not_take_the_name_of_another(fusion, file):
+    plan = "faults: {slow_link: {after: 2s, lasts: 2s, latency: 1ms}, heal: 1s}"
+    file.with_name("shop.yaml").write_text(DATACENTER + plan)
+    file.write_text(
+        "question: Up?\ndatacenter: shop.yaml\nduration: 8s\nrandom_faults: true\n"
+        "faults: [{name: random-1, kind: host_crash, targets: h4}]\nexpectations: [given_up == 0]"
+    )
+    faults = fusion("chaos", "run", str(file), "--json").document["run"]["faults"]
+    kinds = {each["name"]: each["kind"] for each in faults}
+    assert (kinds["random-1"], kinds["random-2"]) == ("host_crash", "slow_link")
+
+
 def test_slight_random_delays_do_not_split_a_majority(fusion, file):
     plan = "faults: {slow_link: {after: 2s, lasts: 2s, latency: 1ms, between: host-host}, heal: 1s}"
     file.with_name("shop.yaml").write_text(DATACENTER + plan)
@@ -239,3 +257,30 @@ def test_a_slow_sender_keeps_its_share_of_a_percentile(fusion, file, figure, del
         f"hypotheses: [{{that: {figure} <= 300ms, when: continuous}}]\n"
     )
     assert fusion("chaos", "run", str(file)).code == code
+
+
+@pytest.mark.parametrize(
+    ("that", "lasts", "code"),
+    [
+        ("latency_p95_s <= 300ms, tolerance: 3s", "7s", 1),
+        ("traffic_latency_p95_s <= 300ms, tolerance: 3s", "7s", 3),
+        ("latency_p95_s <= 300ms, tolerance: 9s", "7s", 0),
+        ("traffic_latency_p95_s <= 300ms, tolerance: 9s", "7s", 0),
+        ("latency_p95_s <= 20s", "", 3),
+        ("traffic_latency_p95_s <= 20s, tolerance: 20s", "", 3),
+        ("answered_share >= 60%", "", 3),
+        ("answered_share >= 40%", "", 0),
+    ],
+)
+def test_a_request_counts_while_it_is_open(fusion, file, that, lasts, code):
+    patient = "every: 100ms, time_limit: 30s"
+    senders = f"clients: [{{vms: app-*, {patient}}}]\ntraffic: [{{from: app-*, to: db, {patient}}}]"
+    file.with_name("shop.yaml").write_text(DATACENTER.partition("traffic:")[0] + senders)
+    delay = f"4s, lasts: {lasts}" if lasts else "8s"
+    file.write_text(
+        "question: Is it quick?\ndatacenter: shop.yaml\nduration: 15s\n"
+        f"faults: [{{kind: slow_link, at: 2s, targets: h1, planes: service, latency: {delay}}}]\n"
+        f"hypotheses: [{{when: continuous, that: {that}}}]\n"
+    )
+    found = fusion("chaos", "run", str(file))
+    assert found.code == code, found.out

@@ -67,3 +67,12 @@ def test_slow_clients_have_their_share_in_each_measurement(slow, p95_s):
         late = ClientRequests.of(range(count), [now_s - 1.9] * count, [now_s] * count, [1] * count)
         values = dict(measured.measure(ClientRequests.joined([quick, late]), now_s))
         assert values["latency_p95_s"] == pytest.approx(p95_s)
+
+
+def test_two_slow_answers_in_one_measurement_do_not_double_the_share_of_their_client():
+    measured = ClientGauges([ClientSpec(f"c{k}", "web", every_s=0.125) for k in range(30)], {})
+    [*measured.measure(ended(), 1.0)]
+    quick = ended(*((k, 1 + n / 8, True) for n in range(1, 9) for k in range(1, 30)))
+    slow = ClientRequests.of([0, 0], [0.2, 1.1], [1.1, 2.0], [1, 1])
+    values = dict(measured.measure(ClientRequests.joined([quick, slow]), 2.0))
+    assert values["latency_p95_s"] == pytest.approx(0.1)
