@@ -98,6 +98,16 @@ def test_the_outage_of_a_host_without_quorum_begins_when_it_loses_its_storage(st
         assert dc.failovers[0].last_seen_s - at_s == pytest.approx(lost_s, abs=3)
 
 
+def test_the_outage_of_a_host_without_quorum_begins_when_its_pool_blocks():
+    pool = {"name": "rbd", "like": "ceph", "hosts": "h*", "disks": "1TiB"}
+    with simulate("proxmox", storage={"pools": [pool]}) as dc:
+        at_s = dc.now
+        dc.fault("host_crash", "h2", "h3", duration="70s")
+        dc.run("200s")
+        (failover,) = (it for it in dc.failovers if it.from_host == "h1")
+        assert failover.last_seen_s - at_s < 10
+
+
 def test_the_outage_of_a_host_that_halts_its_vms_begins_before_its_reset():
     with simulate("proxmox", cluster={"isolation_response": "stop"}) as dc:
         at_s = dc.now

@@ -54,8 +54,8 @@ class QuorumWatch:
         self._retries_until_s = core.clock.now() + self._watchdog_s
         #: The VMs here at the last check; each change gives another object.
         self._seen_copies = copies.active()
-        #: Arrays that have answered a probe since the last count.
-        self._reached: set[str] = set()
+        #: The VMs that each array serves, by the probes since the last count.
+        self._served: dict[str, set[int]] = {}
         #: Starts a count before its round.
         self._changed = Signal()
         core.host_group.booted.follow(lambda _: self._changed.set())
@@ -69,7 +69,7 @@ class QuorumWatch:
         async with asyncio.TaskGroup() as probes:
             while True:
                 await self._count()
-                self._reached.clear()
+                self._served.clear()
                 if not self._is_quorate:
                     for array in sorted({it for copy in self._ha_copies() for it in copy.until_s}):
                         probes.create_task(self._probe(array))
@@ -148,14 +148,20 @@ class QuorumWatch:
             self._votes.voters = tuple(reply.voters)
 
     async def _probe(self, array: str) -> None:
-        """Find out whether ``array`` answers, which no renewal shows without the quorum."""
+        """Find the HA VMs that ``array`` serves, which no renewal shows without the quorum."""
+        vms = [copy.vm for copy in self._ha_copies() if array in copy.until_s]
+        request = ReadEpochsRequest(vm_number=vms)
         with suppress(grpc.aio.AioRpcError):
-            await self._core.arrays[array].ReadEpochs(ReadEpochsRequest(), timeout=self._round_s)
-            self._reached.add(array)
+            reply = await self._core.arrays[array].ReadEpochs(request, timeout=self._round_s)
+            self._served[array] = set(vms) - set(reply.unserved_vm)
 
     def _with_working_vms(self) -> list[str]:
         """Return the hosts whose HA VMs all reach their storage: their outage has not begun."""
-        blocked = {it.host for it in self._ha_copies() if not self._reached.issuperset(it.until_s)}
+        blocked = {
+            it.host
+            for it in self._ha_copies()
+            if any(it.vm not in self._served.get(array, ()) for array in it.until_s)
+        }
         return sorted(self._with_ha_vms() - blocked)
 
     def _ha_copies(self) -> Iterator[VmCopy]:
