@@ -100,11 +100,11 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
 def _not_restarted(failovers: Sequence[ObservedFailover]) -> Iterator[str]:
     """Yield the VMs that HA has left off, which no figure of failovers includes."""
     by_reason: dict[str, list[str]] = {}
-    for each in failovers:
+    for each in {it.vm: it for it in failovers}.values():
         if reason := each.outcome.partition("gave up: ")[2]:
             by_reason.setdefault(reason, []).append(each.vm)
     for reason, vms in by_reason.items():
-        yield from paragraph(f"not restarted: {names(vms)} ({reason})", "  ", indent=4)
+        yield from paragraph(f"not restarted by HA: {names(vms)} ({reason})", "  ", indent=4)
 
 
 def _spares_arrays(faults: Sequence[PlannedFault]) -> bool:

@@ -18,7 +18,7 @@ from cluster.tools.chaos.client_results import SLACK_S
 from cluster.tools.chaos.measurements import matching_rows
 from fusion.arrays import Bools, Floats, Ints
 from fusion.availability.services.silences import Periods
-from fusion.chaos.experiment.evidence import TrafficResult
+from fusion.chaos.experiment.evidence import AT_WORST, TrafficResult
 from fusion.networks.traffic.latencies import CLASSES, MIDDLES_S, classes_of, percentiles_s, weights
 from fusion.networks.traffic.specification import RequestSpec
 
@@ -50,6 +50,7 @@ class VmTraffic:
         self._totals: Ints = np.zeros((len(requests), 2 + CLASSES), np.int64)
         self._first = self._totals
         self._every_s = np.array([each.every_s for each in requests])[:, np.newaxis]
+        self._limit_s = np.array([each.time_limit_s for each in requests])
         self._interval_s = interval_s
         self._measured_s = -math.inf
         #: Latencies above the interval in the last report of each pair. They count while it waits.
@@ -112,9 +113,9 @@ class VmTraffic:
                 self._last[share] = float(answered / requests)
             if found[2:].any():
                 [self._last[latency]] = percentiles_s(latencies[rows].sum(axis=0), (95,))
-                [worst_s] = percentiles_s(at_worst[rows].sum(axis=0), (95,))
-                if worst_s > max(self._last[latency], SLACK_S):
-                    del self._last[latency]  # a sender that waits looks like one that is dead
+            [worst_s] = percentiles_s(at_worst[rows].sum(axis=0), (95,))
+            if worst_s > max(self._last.get(latency, math.inf), SLACK_S):
+                yield AT_WORST + latency, worst_s
             for key in (share, latency):
                 if key in self._last:
                     yield key, self._last[key]
@@ -122,6 +123,7 @@ class VmTraffic:
     def _with_open_ones(self, latencies: Ints, sends: Bools, at_s: float) -> Ints:
         """Return ``latencies`` with the age of the request of each pair that is overdue."""
         open_s = at_s - self._changed_s - self._every_s[:, 0] - self._interval_s
+        open_s = np.minimum(open_s, self._limit_s)
         late = np.flatnonzero(sends & (open_s > SLACK_S))
         found = latencies.copy()
         found[late] = 0

@@ -95,7 +95,7 @@ def without_errors(condition: Condition, run: Run) -> str:
     """Return a clause on the requests that a latency leaves out, if any."""
     ours = _parties(condition, run) if condition.figure in _OF_LATENCY else ()
     errors = sum(each.requests - each.answered for each in ours)
-    return f" for answered requests ({errors:,} more in the run had no answer)" if errors else ""
+    return f" for answered requests (unanswered in the run: {errors:,})" if errors else ""
 
 
 def _is_expected(party: ClientResult | TrafficResult) -> bool:

@@ -11,6 +11,7 @@ from fusion.availability.services.clients import own_clients
 from fusion.base.names import format_names
 from fusion.base.time_status import format_waits
 from fusion.chaos.experiment.evidence import (
+    AT_WORST,
     Finding,
     Judgement,
     Measurement,
@@ -264,6 +265,7 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
         rare_s = missable_s(condition, run) if is_over_time else 0.0
         if rare_s and found.lasted_s + rare_s > hypothesis.tolerance_s:
             missing = missing or _too_rare(rare_s)
+        missing = missing or _silent_senders(hypothesis, run)
         if _covers_end(hypothesis, run.faults):
             last = _at_last(hypothesis, run.looks).value or 0.0
             missing = missing or open_requests(condition, run, last)
@@ -284,6 +286,25 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
     if beside.failed:
         return finding(INCONCLUSIVE, f"{failure}, but it also fails without faults.")
     return finding(FAIL, f"{failure}.")
+
+
+def _silent_senders(hypothesis: Hypothesis, run: Run) -> str:
+    """Return a clause if ``hypothesis`` holds only as long as silent senders are left out."""
+    key = key_of(hypothesis.condition)
+    worst = AT_WORST + key
+    if not any(worst in look.values for look in run.looks):
+        return ""
+    looks = tuple(
+        Measurement(look.at_s, {key: look.values[worst]}) if worst in look.values else look
+        for look in run.looks
+    )
+    found = _found(hypothesis, replace(run, looks=looks), run.faults)
+    if found.failed is False:
+        return ""
+    return (
+        f"from {format_seconds(found.from_s)} on, senders were down or waited longer than the "
+        "limit; leave out those that were down with 'of'"
+    )
 
 
 def _at_what(hypothesis: Hypothesis, found: _Found) -> str:

@@ -266,6 +266,8 @@ def test_a_slow_sender_keeps_its_share_of_a_percentile(fusion, file, figure, del
         ("traffic_latency_p95_s <= 300ms, tolerance: 3s", "7s", 3),
         ("latency_p95_s <= 300ms, tolerance: 9s", "7s", 0),
         ("traffic_latency_p95_s <= 300ms, tolerance: 9s", "7s", 0),
+        ("traffic_latency_p95_s of app-1 <= 300ms, tolerance: 3s", "7s", 3),
+        ("traffic_latency_p95_s <= 10s", "7s", 0),
         ("latency_p95_s <= 20s", "", 3),
         ("traffic_latency_p95_s <= 20s, tolerance: 20s", "", 3),
         ("answered_share >= 60%", "", 3),
@@ -282,5 +284,5 @@ def test_a_request_counts_while_it_is_open(fusion, file, that, lasts, code):
         f"faults: [{{kind: slow_link, at: 2s, targets: h1, planes: service, latency: {delay}}}]\n"
         f"hypotheses: [{{when: continuous, that: {that}}}]\n"
     )
-    found = fusion("chaos", "run", str(file))
+    found = fusion("chaos", "run", str(file), "--report", str(file.with_name("report")))
     assert found.code == code, found.out

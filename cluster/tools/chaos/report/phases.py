@@ -65,7 +65,7 @@ def stacked(recoveries: Sequence[ObservedFailover]) -> Markup:
         element(
             "div",
             background(axis, [], None),
-            lane("Since the last heartbeat", scale(axis), "scale"),
+            lane("Since the loss", scale(axis), "scale"),
             rows_as_lanes(axis, rows, "restart"),
             class_="timeline",
             data_end=f"{axis.end_s:g}",

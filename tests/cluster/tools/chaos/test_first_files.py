@@ -225,4 +225,4 @@ def test_a_latency_names_the_requests_that_it_leaves_out(vms, tmp_path):
 def test_the_summary_names_the_vms_that_stay_off(ha, tmp_path):
     vms = [DATACENTER["vms"][0] | {"ha": ha}]
     file = written(tmp_path, {"vms": vms}, **fault(at="5s", targets={"host_of": "db-1"}))
-    assert ("not restarted: db-1 (HA is off" in fusion("chaos", "run", file)[1]) == (not ha)
+    assert ("not restarted by HA: db-1 (HA is off" in fusion("chaos", "run", file)[1]) == (not ha)
