@@ -163,8 +163,15 @@ class VmCopies:
                         self._notices.add_about_vm(
                             "vm.resumed", copy, f"runs again, because {why}", severe=False
                         )
+                elif copy.causes == FreezeCause.HAND_OVER:
+                    self._end_alarm(copy, why)
                 if cause is FreezeCause.HAND_OVER:
                     self._decide(copy)
+
+    def _end_alarm(self, copy: VmCopy, why: str) -> None:
+        """Report the end of a freeze during a hand-over, whose own end is not reported."""
+        what = f"is no longer frozen, because {why}"
+        self._notices.add_about_vm("vm.resumed", copy, what, severe=False)
 
     def discard(self, copies: Iterable[VmCopy], why: str) -> None:
         """Drop copies at once, in any state; the loss of a stopped one is not reported."""
@@ -212,6 +219,8 @@ class VmCopies:
     def drop_handed_over(self, copy: VmCopy) -> None:
         """Drop a copy after its hand-over to another host; no effect if it is gone."""
         if self._present([copy]):
+            if copy.causes & ~FreezeCause.HAND_OVER:
+                self._end_alarm(copy, "it has left the host")
             with self._host_group.change() as fleet:
                 self._drop(fleet, copy)
 
