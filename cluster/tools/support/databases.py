@@ -10,7 +10,7 @@ from contextlib import closing, contextmanager
 from pathlib import Path
 
 from cluster.roles.active_standby import node_state_store
-from fusion.policy.active_standby import ACTIVE
+from fusion.policy.active_standby import ACTIVE, PairRole
 
 #: A process that hangs may never release its lock.
 _LOCK_S = 0.25
@@ -68,6 +68,7 @@ def node_state_of(node: Path) -> tuple[int, bool]:
     try:
         with snapshot(node / f"{node_state_store.NAME}.sqlite") as store:
             role, term = store.execute("SELECT role, term FROM seat").fetchone()
-        return int(term), role in ACTIVE
+        # A node that arms its standby gives it the next term before it has that itself.
+        return int(term) + (role == PairRole.ARMING), role in ACTIVE
     except (sqlite3.Error, OSError, TypeError, ValueError):
         return 0, False
