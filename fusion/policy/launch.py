@@ -100,7 +100,7 @@ def place_launch(datacenter: Datacenter, policies: Mapping[str, PlacementPolicy]
                 continue
             requests = [request_of(vm.spec) for vm in members]
             policy = policies.get(cluster.name) or of_cluster[cluster.name]
-            room = now.for_restarts() if datacenter.starts_overfull else now
+            room = _failover_room(now) if datacenter.starts_overfull else now
             decisions = place_initially(requests, [vm.initial_host for vm in members], room, policy)
             for vm, request, decision in zip(members, requests, decisions, strict=True):
                 asked[request.vm] = request
@@ -123,6 +123,11 @@ def place_launch(datacenter: Datacenter, policies: Mapping[str, PlacementPolicy]
         policy = policies.get(request.cluster) or of_cluster[request.cluster]
         standbys.add(request, row, now, policy)
     return Launch(now, without_vms, standbys, asked, placed, without)
+
+
+def _failover_room(hosts: HostsSnapshot) -> HostsSnapshot:
+    """Return ``hosts`` with the memory and the spare hosts that only failovers may use."""
+    return replace(hosts.for_restarts(), kept_back=np.zeros(len(hosts.names), np.bool_))
 
 
 def place_initially(

@@ -49,6 +49,8 @@ class ReservedCapacity(Invariant):
         self._facts, self._before = facts, known
         arrived = _arrived(before, known) if before and scene.known_vms_changed else []
         asleep = self._new_on_standby(facts) if scene.known_hosts_changed else []
+        if scene.datacenter.starts_overfull and facts.deploying:
+            return  # the launch repeats a state after failovers
         if not (arrived or asleep):
             return
         restarted = {each.vm.number for each in facts.failovers() if not each.ended}

@@ -19,7 +19,8 @@ def launchable(datacenter: Datacenter) -> tuple[Datacenter, list[str]]:
     if any(it.cluster in reserving and (it.maintenance or not it.start) for it in datacenter.hosts):
         datacenter = replace(datacenter, starts_overfull=True)  # VMs may run in the reserve
     launch = place_launch(datacenter, policies)
-    if any(host.restart_ratio for host in datacenter.hosts) and any(_notes(datacenter, launch)):
+    has_failover_room = reserving or any(host.restart_ratio for host in datacenter.hosts)
+    if has_failover_room and any(_notes(datacenter, launch)):
         datacenter = replace(datacenter, starts_overfull=True)
         launch = place_launch(datacenter, policies)
     vms = (

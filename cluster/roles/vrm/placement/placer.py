@@ -183,8 +183,9 @@ class Placer:
         return found, hosts
 
     def _hosts_for(self, vms: Sequence[Vm]) -> HostsSnapshot:
-        hosts = self.snapshot(self.kept_back())
-        return hosts.for_restarts() if all(map(self.has_run_before_launch, vms)) else hosts
+        if all(map(self.has_run_before_launch, vms)):
+            return self.snapshot(self.kept_back(but_spares=True)).for_restarts()
+        return self.snapshot(self.kept_back())
 
     def has_run_before_launch(self, vm: Vm) -> bool:
         """Return whether this is the first start of a VM that ran in the state after failovers."""

@@ -1,5 +1,9 @@
 """Forecasts for a cluster whose failover reserve is in use."""
 
+import pytest
+
+from cluster import Datacenter
+from tests.support.exports import export
 from tests.support.platform_estates import running, simulate
 
 
@@ -12,3 +16,17 @@ def test_a_second_failure_is_forecast_although_admission_control_would_refuse_th
         assert len(running(dc)) == 4
         found = dc.forecast("host_crash", "h2")
     assert sorted((vm.vm, vm.restarts_on) for vm in found.vms) == [("vm-2", None), ("vm-3", None)]
+
+
+@pytest.mark.parametrize("lasts", ["30s", "1h"])
+def test_vms_that_have_failed_over_to_a_spare_host_die_with_it(lasts, tmp_path):
+    spare = {"admission": {"policy": "spare-hosts", "hosts": ["h3"]}}
+    with simulate("none", vms={"vm-3": {"initial_host": "h2"}}, cluster=spare) as dc:
+        dc.fault("host_crash", "h1", duration=lasts)
+        dc.run("2m")
+        found = dc.forecast("host_crash", "h3")
+        file = export(dc, tmp_path / "now.json")
+    assert [(vm.vm, vm.host, bool(vm.restarts_on)) for vm in found.vms] == [("vm-1", "h3", True)]
+    assert not found.notes
+    with Datacenter.simulate(file) as dc:
+        assert dc.vms["vm-1"].to_dict()["host"] == "h3"
