@@ -127,7 +127,7 @@ def place_launch(datacenter: Datacenter, policies: Mapping[str, PlacementPolicy]
 
 def _failover_room(hosts: HostsSnapshot) -> HostsSnapshot:
     """Return ``hosts`` with the memory and the spare hosts that only failovers may use."""
-    return replace(hosts.for_restarts(), kept_back=np.zeros(len(hosts.names), np.bool_))
+    return replace(hosts.for_restarts(), kept_back=None)
 
 
 def place_initially(

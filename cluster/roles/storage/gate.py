@@ -54,8 +54,8 @@ class VolumeGate:
         volume = self._volumes.get(vm_number, index)
         return volume is not None and self.keeper is not None and volume.id in self.keeper.unserved
 
-    def any_waits(self, vm_number: int) -> bool:
-        return any(self.waits(vm_number, index) for index in self._volumes.attached_to(vm_number))
+    def unserved_indexes(self, vm_number: int) -> list[int]:
+        return [it for it in self._volumes.attached_to(vm_number) if self.waits(vm_number, it)]
 
     def stall_left_s(self, vm_number: int) -> float:
         assert self.keeper is not None

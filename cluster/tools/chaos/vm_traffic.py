@@ -99,8 +99,9 @@ class VmTraffic:
         period_s, self._measured_s = max(at_s - self._measured_s, self._interval_s), at_s
         self._slow[changed] = new[changed, 2:] * (self._every_s[changed] < MIDDLES_S)
         latencies = np.where((sends & ~changed)[:, np.newaxis], self._slow, new[:, 2:])
-        at_worst = self._weighted(self._with_open_ones(latencies, sends & ~lost, at_s), period_s)
-        latencies = self._weighted(latencies, period_s)
+        slow = (latencies * (self._every_s < MIDDLES_S)).sum(axis=1, keepdims=True)
+        latencies *= weights(MIDDLES_S, self._every_s, period_s, slow)
+        at_worst = self._with_open_ones(latencies, sends & ~lost, at_s, period_s)
         for pattern, rows in self._rows_of.items():
             suffix = f"@{pattern}" if pattern else ""
             share, latency = f"traffic_answered_share{suffix}", f"traffic_latency_p95_s{suffix}"
@@ -120,19 +121,16 @@ class VmTraffic:
                 if key in self._last:
                     yield key, self._last[key]
 
-    def _with_open_ones(self, latencies: Ints, sends: Bools, at_s: float) -> Ints:
+    def _with_open_ones(self, latencies: Ints, sends: Bools, at_s: float, period_s: float) -> Ints:
         """Return ``latencies`` with the age of the request of each pair that is overdue."""
         open_s = at_s - self._changed_s - self._every_s[:, 0] - self._interval_s
         open_s = np.minimum(open_s, self._limit_s)
         late = np.flatnonzero(sends & (open_s > SLACK_S))
         found = latencies.copy()
         found[late] = 0
-        found[late, classes_of(open_s[late])] = 1
+        ages, every_s = classes_of(open_s[late]), self._every_s[late, 0]
+        found[late, ages] = weights(MIDDLES_S[ages], every_s, period_s, np.ones_like(late))
         return found
-
-    def _weighted(self, latencies: Ints, period_s: float) -> Ints:
-        slow = (latencies * (self._every_s < MIDDLES_S)).sum(axis=1, keepdims=True)
-        return latencies * weights(MIDDLES_S, self._every_s, period_s, slow)
 
     def results(
         self, pairs: Pairs, zero_s: float, lasts_s: float, existing: AbstractSet[str]

@@ -69,10 +69,7 @@ class QuorumWatch:
         async with asyncio.TaskGroup() as probes:
             while True:
                 await self._count()
-                self._served.clear()
-                if not self._is_quorate:
-                    for array in sorted({it for copy in self._ha_copies() for it in copy.until_s}):
-                        probes.create_task(self._probe(array))
+                self._start_probes(probes)
                 now_s, again_s = clock.now(), math.inf
                 if self._votes.has_enough_hosts:
                     self._retries_until_s = now_s + self._watchdog_s
@@ -146,6 +143,13 @@ class QuorumWatch:
             log.warning("the watchdog does not answer", reason=failure.details())
         else:
             self._votes.voters = tuple(reply.voters)
+
+    def _start_probes(self, probes: asyncio.TaskGroup) -> None:
+        """Probe in the background, so that a silent array delays no count."""
+        self._served.clear()
+        if not self._is_quorate:
+            for array in sorted({it for copy in self._ha_copies() for it in copy.until_s}):
+                probes.create_task(self._probe(array))
 
     async def _probe(self, array: str) -> None:
         """Find the HA VMs that ``array`` serves, which no renewal shows without the quorum."""

@@ -147,7 +147,7 @@ class Placer:
 
     def possible_if_empty(self, vm: Vm) -> list[str]:
         """Return the hosts that would take ``vm`` in a failover if they had no other VMs."""
-        hosts = self.snapshot(self.kept_back(but_spares=True)).for_restarts().emptied()
+        hosts = self._failover_room().emptied()
         fits = possible(self.request_of(vm.spec), hosts)
         return [hosts.names[row] for row in np.flatnonzero(fits)]
 
@@ -184,8 +184,11 @@ class Placer:
 
     def _hosts_for(self, vms: Sequence[Vm]) -> HostsSnapshot:
         if all(map(self.has_run_before_launch, vms)):
-            return self.snapshot(self.kept_back(but_spares=True)).for_restarts()
+            return self._failover_room()
         return self.snapshot(self.kept_back())
+
+    def _failover_room(self) -> HostsSnapshot:
+        return self.snapshot(self.kept_back(but_spares=True)).for_restarts()
 
     def has_run_before_launch(self, vm: Vm) -> bool:
         """Return whether this is the first start of a VM that ran in the state after failovers."""

@@ -7,7 +7,7 @@ from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.charts.lanes import lane
 from cluster.files.reports.charts.plots import Curve, curves
 from cluster.files.reports.charts.values import short_value
-from fusion.chaos.experiment.evidence import AT_WORST, Evidence, Run
+from fusion.chaos.experiment.evidence import Evidence, Run
 from fusion.chaos.experiment.figures import FIGURES, FigureKind
 from fusion.chaos.experiment.formatting import FigureKey, format_bound
 from fusion.chaos.experiment.spec import Condition
@@ -27,9 +27,7 @@ def gauge_lanes(axis: TimeAxis, evidence: Evidence) -> list[Markup]:
 
 def shown_gauges(evidence: Evidence) -> list[FigureKey]:
     """Return the gauges of hypotheses and aborts, then those that changed during the run."""
-    measured = dict.fromkeys(
-        key for look in evidence.run.looks for key in look.values if not key.startswith(AT_WORST)
-    )
+    measured = dict.fromkeys(key for look in evidence.run.looks for key in look.values)
     asked = [str(FigureKey.of(condition)) for condition in _conditions(evidence)]
     changed = [key for key in measured if key in FIGURES and _moved(evidence.run, key)]
     if not evidence.run.recommendations:
