@@ -256,7 +256,7 @@ _PLATFORM = PanelRow(
         Bars(
             "Phases of recovery",
             "Mean time that the VMs restarted in the selected time range spent in each phase "
-            "(emulated seconds). The sum is the time from the last heartbeat until they ran.",
+            "(emulated seconds). The sum is the time from their loss until they ran again.",
             (
                 Query(
                     "sum by (phase) (increase("
