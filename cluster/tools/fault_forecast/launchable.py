@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
+import numpy as np
+
 from cluster.runtime.policies import loading as policy
-from fusion.policy.launch import Launch, place_launch
+from fusion.policy.availability.restarts import Waiting, next_turns
+from fusion.policy.launch import Launch, empty_hosts, place_launch
+from fusion.policy.placement import POLICIES, PlacementPolicy
 from fusion.spec import AdmissionKind, Datacenter
 
 
@@ -15,6 +19,7 @@ def launchable(datacenter: Datacenter) -> tuple[Datacenter, list[str]]:
     that begin elsewhere than they are.
     """
     policies = policy.made(policy.sources(datacenter))
+    datacenter, without_room = _after_restarts(datacenter, policies)
     reserving = {it.name for it in datacenter.clusters if it.admission.kind != AdmissionKind.NONE}
     if any(it.cluster in reserving and (it.maintenance or not it.start) for it in datacenter.hosts):
         datacenter = replace(datacenter, starts_overfull=True)  # VMs may run in the reserve
@@ -26,7 +31,43 @@ def launchable(datacenter: Datacenter) -> tuple[Datacenter, list[str]]:
     vms = (
         replace(vm, start=vm.start and vm.spec.name not in launch.why_none) for vm in datacenter.vms
     )
-    return replace(datacenter, vms=tuple(vms)), list(_notes(datacenter, launch))
+    return replace(datacenter, vms=tuple(vms)), [*without_room, *_notes(datacenter, launch)]
+
+
+def _after_restarts(
+    datacenter: Datacenter, policies: Mapping[str, PlacementPolicy]
+) -> tuple[Datacenter, list[str]]:
+    """Give the VMs that have lost their hosts those that HA would choose; return sentences on VMs
+    that get none. In the order of a launch, they could take the places of VMs that run.
+    """
+    lost = {vm.spec.name: vm for vm in datacenter.vms if vm.at_launch and not vm.initial_host}
+    if not lost:
+        return datacenter, []
+    others = tuple(
+        replace(vm, start=False) if vm.spec.name in lost else vm for vm in datacenter.vms
+    )
+    hosts = place_launch(replace(datacenter, vms=others, starts_overfull=True), policies).hosts
+    _, request_of = empty_hosts(datacenter)
+    waiting = [
+        Waiting(number, vm.spec.restart_priority, request_of(vm.spec))
+        for number, vm in enumerate(lost.values())
+    ]
+    notes = []
+    for cluster in datacenter.clusters:
+        for turn in next_turns(
+            [each for each in waiting if each.request.cluster == cluster.name],
+            replace(hosts, kept_back=None),
+            np.zeros(len(hosts.names), np.int64),
+            policy=policies.get(cluster.name) or POLICIES[cluster.placement],
+            restarts_per_host=len(waiting) + 1,  # no VM waits for the boot of another
+            now_s=0.0,
+        ):
+            name = turn.waiting.request.vm
+            lost[name] = replace(lost[name], initial_host=turn.host or "", start=bool(turn.host))
+            if turn.host is None:
+                notes.append(f"{name} does not run in the simulation: {turn.why}")
+    vms = tuple(lost.get(vm.spec.name, vm) for vm in datacenter.vms)
+    return replace(datacenter, vms=vms), notes
 
 
 def _notes(datacenter: Datacenter, launch: Launch) -> Iterator[str]:

@@ -30,3 +30,19 @@ def test_vms_that_have_failed_over_to_a_spare_host_die_with_it(lasts, tmp_path):
     assert not found.notes
     with Datacenter.simulate(file) as dc:
         assert dc.vms["vm-1"].to_dict()["host"] == "h3"
+
+
+@pytest.mark.parametrize("memory", ["2GiB", "12GiB"])
+@pytest.mark.parametrize("crashed", [["h1"], ["h1", "h3"]])
+def test_an_export_during_a_failover_has_the_places_after_it(memory, crashed, tmp_path):
+    spare = {"admission": {"policy": "spare-hosts", "hosts": ["h3"]}}
+    vms = {name: {"memory": memory} for name in ("vm-1", "vm-2", "vm-3")}
+    vms["vm-3"]["initial_host"] = "h2"
+    with simulate("none", vms=vms, cluster=spare) as dc:
+        dc.fault("host_crash", *crashed, duration="1h")
+        dc.run("2s")
+        file = export(dc, tmp_path / "now.json")
+        dc.run("2m")
+        later = {vm["name"]: vm["host"] for vm in dc.vms.to_dicts()}
+    with Datacenter.simulate(file) as dc:
+        assert {vm["name"]: vm["host"] for vm in dc.vms.to_dicts()} == later
