@@ -115,6 +115,8 @@ class VmTraffic:
             if found[2:].any():
                 [self._last[latency]] = percentiles_s(latencies[rows].sum(axis=0), (95,))
             [worst_s] = percentiles_s(at_worst[rows].sum(axis=0), (95,))
+            # The middle of a class can lie above the time limit, which no request exceeds.
+            worst_s = min(worst_s, float(self._limit_s[rows].max(initial=0.0)))
             if worst_s > max(self._last.get(latency, math.inf), SLACK_S):
                 yield AT_WORST + latency, worst_s
             for key in (share, latency):

@@ -30,7 +30,7 @@ _NEEDS_ALL_THE_TIME = frozenset(
 )
 
 #: Figures that need answers.
-_OF_LATENCY = frozenset({"latency_p95_s", "traffic_latency_p95_s"})
+OF_LATENCY = frozenset({"latency_p95_s", "traffic_latency_p95_s"})
 
 
 def missing_requests(condition: Condition, run: Run) -> str:
@@ -47,7 +47,7 @@ def missing_requests(condition: Condition, run: Run) -> str:
         return next(
             (it.unknown for it in found if it.unknown and fnmatchcase(it.name, pattern)), ""
         )
-    ours = _parties(condition, run)
+    ours = parties_of(condition, run)
     silent = [
         each.name
         for each in ours
@@ -65,7 +65,7 @@ def open_requests(condition: Condition, run: Run, value: float) -> str:
     """Return a clause on the requests that were open at the end, if ``condition`` holds for
     ``value`` but not once they fail; otherwise empty.
     """
-    ours = _parties(condition, run)
+    ours = parties_of(condition, run)
     if not (waiting := [each for each in ours if each.pending]):
         return ""
     due = sum(it.due + it.pending for it in ours)
@@ -85,7 +85,7 @@ def open_requests(condition: Condition, run: Run, value: float) -> str:
 
 def without_pauses(condition: Condition, run: Run) -> str:
     """Return the end of a sentence on the time that a figure of traffic leaves out, if any."""
-    pairs = (each for each in _parties(condition, run) if isinstance(each, TrafficResult))
+    pairs = (each for each in parties_of(condition, run) if isinstance(each, TrafficResult))
     senders = [*dict.fromkeys(each.sender for each in pairs if each.exists and each.paused)]
     names = format_names(senders, NAMED)
     return f", without the time in which {names} sent no requests" if senders else ""
@@ -93,7 +93,7 @@ def without_pauses(condition: Condition, run: Run) -> str:
 
 def without_errors(condition: Condition, run: Run) -> str:
     """Return a clause on the requests that a latency leaves out, if any."""
-    ours = _parties(condition, run) if condition.figure in _OF_LATENCY else ()
+    ours = parties_of(condition, run) if condition.figure in OF_LATENCY else ()
     errors = sum(each.requests - each.answered for each in ours)
     return f" for answered requests (unanswered in the run: {errors:,})" if errors else ""
 
@@ -112,9 +112,9 @@ def unanswered(condition: Condition, run: Run, *, at_end: bool) -> str:
     end, if the figure of ``condition`` is a latency, which they would lower by their absence; empty
     if there are none.
     """
-    if condition.figure not in _OF_LATENCY:
+    if condition.figure not in OF_LATENCY:
         return ""
-    ours = [each for each in _parties(condition, run) if each.exists]
+    ours = [each for each in parties_of(condition, run) if each.exists]
     silent = [each.name for each in ours if not each.answered]
     if silent:
         return f"no request of {format_names(silent, NAMED)} was answered"
@@ -123,7 +123,7 @@ def unanswered(condition: Condition, run: Run, *, at_end: bool) -> str:
     return f"at the end, {format_names(away, NAMED)} still had no answer" if away else ""
 
 
-def _parties(condition: Condition, run: Run) -> Sequence[ClientResult | TrafficResult]:
+def parties_of(condition: Condition, run: Run) -> Sequence[ClientResult | TrafficResult]:
     """Return the clients, or the VMs that send to others, behind the figure of ``condition``."""
     if FIGURES[condition.figure].by is not FigureScope.VM or condition.figure in _OF_STATES:
         return ()

@@ -11,7 +11,6 @@ from fusion.availability.services.clients import own_clients
 from fusion.base.names import format_names
 from fusion.base.time_status import format_waits
 from fusion.chaos.experiment.evidence import (
-    AT_WORST,
     Finding,
     Judgement,
     Measurement,
@@ -34,6 +33,7 @@ from fusion.chaos.experiment.lasting_outages import (
     why_incomplete,
 )
 from fusion.chaos.experiment.missing_requests import (
+    OF_LATENCY,
     OF_LEDGERS,
     missing_requests,
     open_requests,
@@ -43,6 +43,11 @@ from fusion.chaos.experiment.missing_requests import (
 )
 from fusion.chaos.experiment.service_figures import period_of, worst_of
 from fusion.chaos.experiment.service_outages import SERVICE_GAUGE, exact_looks, missable_s
+from fusion.chaos.experiment.slow_requests import (
+    dated_back,
+    until_requests_end,
+    with_silent_senders,
+)
 from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis, When
 
 #: Modes that cover the time before the first fault, and modes that cover the end.
@@ -243,8 +248,9 @@ def _covers_end(hypothesis: Hypothesis, faults: Sequence[ObservedFault]) -> bool
 
 
 def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: bool) -> Finding:
-    found = _found(hypothesis, run, run.faults)
-    beside = _found(hypothesis, control, run.faults)
+    condition = hypothesis.condition
+    faults = until_requests_end(condition, key_of(condition), run)
+    found, beside = _found(hypothesis, run, faults), _found(hypothesis, control, faults)
 
     def finding(judgement: Judgement, sentence: str) -> Finding:
         return Finding(hypothesis, judgement, sentence, found.value, beside.value)
@@ -258,15 +264,14 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
     if found.failed is None:
         return finding(INCONCLUSIVE, f"Could not be measured{_at_what(hypothesis, found)}.")
     if not found.failed:
-        condition = hypothesis.condition
         at_end = hypothesis.when in AT_END
         missing = missing_requests(condition, run) or unanswered(condition, run, at_end=at_end)
         is_over_time = hypothesis.when in (When.CONTINUOUS, When.ON_CHAOS)
         rare_s = missable_s(condition, run) if is_over_time else 0.0
         if rare_s and found.lasted_s + rare_s > hypothesis.tolerance_s:
             missing = missing or _too_rare(rare_s)
-        missing = missing or _silent_senders(hypothesis, run)
-        if _covers_end(hypothesis, run.faults):
+        missing = missing or _waiting_senders(hypothesis, run, faults)
+        if hypothesis.when is not When.START:
             last = _at_last(hypothesis, run.looks).value or 0.0
             missing = missing or open_requests(condition, run, last)
         if found.fails_at_end:
@@ -288,22 +293,21 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
     return finding(FAIL, f"{failure}.")
 
 
-def _silent_senders(hypothesis: Hypothesis, run: Run) -> str:
-    """Return a clause if ``hypothesis`` holds only as long as silent senders are left out."""
-    key = key_of(hypothesis.condition)
-    worst = AT_WORST + key
-    if not any(worst in look.values for look in run.looks):
+def _waiting_senders(hypothesis: Hypothesis, run: Run, faults: Sequence[ObservedFault]) -> str:
+    """Return a clause if ``hypothesis`` on a latency holds only without the open requests."""
+    if hypothesis.condition.figure not in OF_LATENCY:
         return ""
-    looks = tuple(
-        Measurement(look.at_s, {key: look.values[worst]}) if worst in look.values else look
-        for look in run.looks
-    )
-    found = _found(hypothesis, replace(run, looks=looks), run.faults)
+    key = key_of(hypothesis.condition)
+    looks = with_silent_senders(key, run.looks)
+    if hypothesis.tolerance_s:
+        looks = dated_back(key, looks)
+    found = _found(hypothesis, replace(run, looks=looks), faults)
     if found.failed is False:
         return ""
     return (
-        f"from {format_seconds(found.from_s)} on, senders were down or waited longer than the "
-        "limit; leave out those that were down with 'of'"
+        f"for {format_seconds(found.lasted_s)}, starting at {format_seconds(found.from_s)}, "
+        "senders waited longer than it allows, or were down; if the report shows that a sender "
+        "was down, name the others with 'of'"
     )
 
 

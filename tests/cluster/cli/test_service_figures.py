@@ -268,6 +268,7 @@ def test_a_slow_sender_keeps_its_share_of_a_percentile(fusion, file, figure, del
         ("traffic_latency_p95_s <= 300ms, tolerance: 9s", "7s", 0),
         ("traffic_latency_p95_s of app-1 <= 300ms, tolerance: 3s", "7s", 3),
         ("traffic_latency_p95_s <= 10s", "7s", 0),
+        ("traffic_latency_p95_s <= 300ms, tolerance: 6s", "7s", 3),
         ("latency_p95_s <= 20s", "", 3),
         ("traffic_latency_p95_s <= 20s, tolerance: 20s", "", 3),
         ("answered_share >= 60%", "", 3),
@@ -285,4 +286,31 @@ def test_a_request_counts_while_it_is_open(fusion, file, that, lasts, code):
         f"hypotheses: [{{when: continuous, that: {that}}}]\n"
     )
     found = fusion("chaos", "run", str(file), "--report", str(file.with_name("report")))
+    assert found.code == code, found.out
+
+
+@pytest.mark.parametrize("prefix", ["", "traffic_"])
+@pytest.mark.parametrize(
+    ("that", "time_limit", "duration", "code"),
+    [
+        ("latency_p95_s <= 6s", "30s", "25s", 1),
+        ("latency_p95_s <= 20s", "30s", "25s", 0),
+        ("latency_p95_s <= 20s", "30s", "9s", 3),
+        ("answered_share >= 99%", "7s", "25s", 1),
+        ("answered_share >= 99%", "30s", "25s", 0),
+        ("answered_share >= 99%", "30s", "9s", 3),
+    ],
+)
+def test_on_chaos_covers_requests_that_end_after_the_fault(
+    fusion, file, *, prefix, that, time_limit, duration, code
+):
+    keys = f"every: 200ms, time_limit: {time_limit}"
+    senders = f"clients: [{{vms: app-*, {keys}}}]\ntraffic: [{{from: app-*, to: db, {keys}}}]"
+    file.with_name("shop.yaml").write_text(DATACENTER.partition("traffic:")[0] + senders)
+    file.write_text(
+        f"question: Is it quick?\ndatacenter: shop.yaml\nduration: {duration}\n"
+        "faults: [{kind: slow_link, at: 2s, lasts: 4s, targets: h1, planes: service, latency: 8s}]"
+        f"\nhypotheses: [{{when: on-chaos, that: {prefix}{that}}}]\n"
+    )
+    found = fusion("chaos", "run", str(file))
     assert found.code == code, found.out

@@ -1,0 +1,66 @@
+"""Slow requests show in a gauge later than they were sent. Here they count where they belong."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import pairwise
+
+from fusion.chaos.experiment.evidence import AT_WORST, Measurement, ObservedFault, Run
+from fusion.chaos.experiment.missing_requests import OF_LATENCY, parties_of
+from fusion.chaos.experiment.spec import Condition
+
+_OF_ANSWERS = frozenset({"answered_share", "traffic_answered_share"})
+
+
+def until_requests_end(condition: Condition, key: str, run: Run) -> list[ObservedFault]:
+    """Return the faults of ``run``, each lengthened to the measurement at which the gauge ``key``
+    shows the requests that were open at its end.
+    """
+    waits: list[tuple[float, float]] = []
+    if condition.figure in OF_LATENCY:
+        waits = [*_waits_for_answers(key, with_silent_senders(key, run.looks))]
+    elif condition.figure in _OF_ANSWERS:
+        waits = [*_waits_for_errors(condition, key, run)]
+    return [
+        replace(it, ended_s=max([it.ended_s, *(to_s for at_s, to_s in waits if at_s < it.ended_s)]))
+        for it in run.faults
+    ]
+
+
+def _waits_for_answers(key: str, looks: Sequence[Measurement]) -> Iterator[tuple[float, float]]:
+    """Yield when each latency that spans a measurement began at the earliest, and was measured."""
+    for before, look in pairwise(looks):
+        latency_s = look.values.get(key, 0.0)
+        if latency_s > look.at_s - before.at_s:
+            yield before.at_s - latency_s, look.at_s
+
+
+def _waits_for_errors(condition: Condition, key: str, run: Run) -> Iterator[tuple[float, float]]:
+    """Yield when each gap in the answers began, and when the next error was measured."""
+    errors_s = [look.at_s for look in run.looks if look.values.get(key, 1.0) < 1.0]
+    for party in parties_of(condition, run):
+        if party.answered < party.requests:
+            for from_s, _ in party.gaps:
+                yield from_s, next((at_s for at_s in errors_s if at_s > from_s), from_s)
+
+
+def with_silent_senders(key: str, looks: Sequence[Measurement]) -> tuple[Measurement, ...]:
+    """Return ``looks`` with the latency ``key`` as it is if silent senders wait for answers."""
+    worst = AT_WORST + key
+    return tuple(
+        Measurement(look.at_s, {key: look.values[worst]}) if worst in look.values else look
+        for look in looks
+    )
+
+
+def dated_back(key: str, looks: Sequence[Measurement]) -> tuple[Measurement, ...]:
+    """Return ``looks`` in which each latency ``key`` also counts before, with its age then."""
+    found, sent_s = [], math.inf
+    for look in reversed(looks):
+        latency_s, age_s = look.values.get(key), look.at_s - sent_s
+        is_older = latency_s is not None and age_s > latency_s
+        found.append(Measurement(look.at_s, {key: age_s}) if is_older else look)
+        sent_s = min(sent_s, look.at_s - (latency_s or 0.0))
+    return tuple(reversed(found))
