@@ -400,8 +400,9 @@ class Reasons:
         if reason := self._delay(result, awaited):
             return reason
         if self._specs[awaited.vm].fault_tolerance is not None:
-            text = f"{awaited.vm} was lost together with its standby, and is restarted"
-            return Reason(Sort.TOGETHER, awaited.vm, text)
+            text = f"{awaited.vm} has no standby that survives, and is restarted"
+            remedy = "give its standby a host that is no spare, in another rack if possible"
+            return Reason(Sort.TOGETHER, awaited.vm, text, remedy=remedy)
         if len(group.vms) > 1 and under is not None:
             text = f"{self._gathered(result, group, under)}, and have to restart elsewhere"
             return Reason(Sort.TOGETHER, str(group), text)
