@@ -122,12 +122,19 @@ def _validate(source: str, speed: float | None, datasets: Path | None) -> Result
 
 
 def _validate_experiment(source: str, datasets: Path | None) -> Result:
+    from cluster.files.datacenter.room import vms_without_room
     from cluster.tools.chaos.file import load
     from fusion.availability.timers import timers_of
+    from fusion.base.shared_reasons import sentences
 
     loaded = load(source, datasets=datasets)
     found = loaded.experiment
-    notes = []
+    try:
+        notes = list(sentences(vms_without_room(loaded.datacenter), "will not start"))
+    except InvalidInput as error:  # a policy that cannot be created is no mistake of the file
+        notes = [str(error)]
+    for sentence in notes:
+        output.warning(sentence)
     if loaded.datacenter.programs is not None:
         note = "its programs, probes and checks were not tried; they need --run-programs"
         notes.append(note)

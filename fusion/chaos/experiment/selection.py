@@ -158,6 +158,8 @@ def candidates(
                     there = f"for that rack, write {{rack: {pattern}}} in a file, or --rack"
                 elif PartyRole.HOST in wanted and (vm := _first_vm(pattern, parties)):
                     there += f"; a file selects the host of a VM by {{host_of: {vm}}}"
+                elif pattern.lower() in ("random", "any", "one"):
+                    there += "; a file selects one at random by {count: 1}"
                 raise NotFound(f"{pattern!r} is not the name of any {_either(wanted)}; {there}")
         found = tuple(n for n in found if any(fnmatchcase(n, p) for p in selector.names))
     if selector.rack:
@@ -259,7 +261,7 @@ def _hosting(
         hosts = parties.names[PartyRole.HOST]
         return tuple(name for name in found if name in hosts or name in parties.host_of)
     if not host_of.get(vm) and vm in parties.guest_clusters:
-        raise NotFound(f"the guest cluster {vm} has no active member")
+        raise NotFound(f"the guest cluster {vm} has no active member, or the VRM cannot tell it")
     if not host_of.get(vm):
         raise NotFound(f"the VM {vm} is on no host")
     if host_of[vm] not in parties.names[PartyRole.HOST]:

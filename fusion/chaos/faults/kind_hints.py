@@ -29,11 +29,12 @@ _SUBJECTS = (
     ("vrm vcenter manager", ("vrm_crash", "vrm_hang")),
     ("site datacenter", ("site",)),
     ("cpu memory stress", ("guest_memory", "load_burst")),
-    ("guest", ("guest_crash", "guest_hang")),
+    ("panic", ("host_crash", "guest_crash")),
+    ("guest bsod", ("guest_crash", "guest_hang")),
     ("reboot restart reset", ("reboot",)),
     ("power", ("power_off",)),
     ("hang freeze", ("host_hang",)),
-    ("host node server esx esxi crash kill", ("host_crash",)),
+    ("host node server esx esxi crash kill psod", ("host_crash",)),
 )
 
 

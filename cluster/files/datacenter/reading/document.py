@@ -75,6 +75,13 @@ def _hint(error: yaml.MarkedYAMLError, line: str) -> str:
     if bare is not None:
         return f'; put the name in quotes: "{bare[0]}"'
     began, problem = error.context_mark, error.problem or ""
+    if "mapping values" in problem:
+        has_colon = line.count(": ") > 1
+        return (
+            "; put a text with a colon in quotes"
+            if has_colon
+            else "; check its indentation, and the colon in the line before"
+        )
     if began is None:
         return ""
     place = f"line {began.line + 1}, column {began.column + 1}"

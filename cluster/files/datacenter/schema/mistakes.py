@@ -133,6 +133,8 @@ def _sentence(
             what = _CHOICES.get(path[-2], "a kind of distribution")
             hint = did_you_mean(str(value), flaw.details["possible"])
             text = f"{shown(str(value))} is not {what}; {hint}"
+        case "list" if isinstance(value, dict) and _is_by_names(value):
+            text = f"entries by their names; write a list, with the name in each entry{example}"
         case "list" if isinstance(value, dict):
             text = f"one entry without a list; begin it with a dash{example}"
         case "mapping" if isinstance(value, list) and not path:
@@ -141,6 +143,10 @@ def _sentence(
             text = f"{shown(value)} {_wrong(flaw, example)}"
     place = place_of(path)
     return f"{place}: {text}" if place else text
+
+
+def _is_by_names(entries: dict[object, object]) -> bool:
+    return bool(entries) and all(isinstance(each, dict) for each in entries.values())
 
 
 def _meant_key(path: Path, keys: Collection[str], top: type[Entry] | None) -> str:

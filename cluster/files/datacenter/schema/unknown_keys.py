@@ -146,6 +146,11 @@ _ADVICE = {
         ("services.standby", "services.secondary", "services.replica"),
         'primary names all members, of which the first leads, such as primary: "db-*"',
     ),
+    **dict.fromkeys(
+        ("hosts.standby", "hosts.spare"),
+        "start: false leaves a host off; to keep it for failovers, give its cluster "
+        "admission: {policy: spare-hosts, hosts: [NAME]}",
+    ),
     "vms.pool": "for storage, write volumes: [{size: 40GiB, datastore: NAME}]",
     ".hypothesis": "write a sentence as question, and conditions as a list in hypotheses",
     "clusters.rules.restricted": "write strength: must",

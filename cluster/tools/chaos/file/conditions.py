@@ -92,6 +92,8 @@ def parse_condition(value: object) -> Condition:
         hint = f"did you mean {meant}?" if meant else _advice(parts["figure"])
         if meant in FOR_SERVICES:
             hint = f"write {FOR_SERVICES[meant]} for a service, or {meant} for VMs"
+        if meant == "longest_gap_s":
+            hint += ", whose limit must exceed the time between two requests"
         hint = hint or did_you_mean(parts["figure"], list(FIGURES), "there are")
         raise InvalidInput(f"{parts['figure']} is not a known figure; {hint}")
     comparison = _COMPARISONS[parts["comparison"]]

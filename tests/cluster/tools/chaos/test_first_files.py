@@ -68,6 +68,7 @@ def fault(**keys):
         (fault(kind="network_partition"), "did you mean partition?"),
         (fault(target="esx-1"), "target: unknown key; did you mean targets?"),
         (fault(duration="9s"), "duration: unknown key; did you mean lasts?"),
+        (fault(targets="random"), "{count: 1}"),
         (fault(targets="room-a"), "{rack: room-a}"),
         (fault(targets="db-1"), "{host_of: db-1}"),
         *((fault(targets="esx-1", lasts=it), "leave lasts out") for it in ("forever", "0s", "1h")),
@@ -124,6 +125,8 @@ def needs(**group):
     ("changes", "fix"),
     [
         (needs(primary="db-*", failover="15s"), "did you mean takeover?"),
+        ({"hosts": {"pve1": {"cores": 8}}}, "write a list, with the name in each entry"),
+        ({"hosts": [{"name": "h", "standby": True}]}, "policy: spare-hosts"),
         (needs(quorum="db-*"), "did you mean majority?"),
         (needs(vms="db-*"), "any, all, majority or primary, or {at_least: 2, of: web-*}"),
         ({"storage": {"arrays": [{"name": "san", "rack": "a"}]}}, "add the fault array_crash"),
@@ -226,3 +229,18 @@ def test_the_summary_names_the_vms_that_stay_off(ha, tmp_path):
     vms = [DATACENTER["vms"][0] | {"ha": ha}]
     file = written(tmp_path, {"vms": vms}, **fault(at="5s", targets={"host_of": "db-1"}))
     assert ("not restarted by HA: db-1 (HA is off" in fusion("chaos", "run", file)[1]) == (not ha)
+
+
+def test_a_question_with_a_colon_needs_quotes(tmp_path):
+    (tmp_path / "x.yaml").write_text("question: Pull the cable: is it back?")
+    with pytest.raises(InvalidInput, match="put a text with a colon in quotes"):
+        load(str(tmp_path / "x.yaml"))
+
+
+@pytest.mark.parametrize(("count", "warns"), [(3, False), (4, True)])
+def test_validating_an_experiment_names_vms_that_do_not_fit(count, warns, tmp_path):
+    vms = [DATACENTER["vms"][0] | {"count": count}]
+    clusters = [{"name": "c", "rules": [{"name": "r", "kind": "keep-apart", "vms": "db-*"}]}]
+    file, report = written(tmp_path, {"vms": vms, "clusters": clusters}), tmp_path / "junit.xml"
+    assert fusion("validate", file, "--junit", str(report))[0] == 0
+    assert ("db-4 will not start" in report.read_text()) == warns
