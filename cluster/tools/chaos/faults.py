@@ -12,6 +12,7 @@ import numpy as np
 from cluster.roles.faults.inventory import Inventory
 from cluster.runtime.injector import Health, Injector
 from cluster.tools.chaos.file.contradictions import excludes
+from cluster.tools.chaos.measurements import STALE_INTERVALS
 from fusion.base.seeds import generator
 from fusion.chaos.experiment.evidence import ObservedFault
 from fusion.chaos.experiment.selection import Parties, candidates, select, size_of
@@ -228,6 +229,7 @@ class RunFaults:
 
     def struck(self, end_s: float) -> tuple[ObservedFault, ...]:
         """Return the faults of a run that ended at ``end_s``, in the order of their beginning."""
+        stale_s = STALE_INTERVALS * self._present().heartbeat_interval_s
         return tuple(
             ObservedFault(
                 name=name,
@@ -242,6 +244,7 @@ class RunFaults:
                 unseen=each.unseen or next(iter(each.spared.values()), ""),
                 missed=(*each.missed, *each.spared),
                 to_the_end=each.planned.to_the_end,
+                is_late=each.planned.kind.spec.stops_vms and each.began_s > end_s - stale_s,
             )
             for name, each in self._episodes.items()
         )

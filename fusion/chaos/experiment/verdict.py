@@ -425,6 +425,10 @@ def _overall(
         if decided:
             more = f" ({len(decided) - 1} more did not hold.)" if len(decided) > 1 else ""
             return judgement, explain_finding(decided[0]) + (more if judgement is FAIL else "")
+    planned = {fault.name for fault in experiment.faults}
+    if late := [fault.name for fault in run.faults if fault.is_late and fault.name in planned]:
+        why = f"The fault {late[0]} began too late for its effect to show; lengthen the duration."
+        return INCONCLUSIVE, why
     if len(findings) == 1:
         return PASS, explain_finding(findings[0])
     return PASS, f"All {len(findings)} hypotheses and expectations held."

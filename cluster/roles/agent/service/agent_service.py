@@ -23,7 +23,6 @@ from cluster.roles.agent.reporting.report_details import cause_number
 from cluster.roles.agent.vms.ledgers.build import Ledgers
 from cluster.roles.agent.vms.starter import DomainStarter, parse_vm_number
 from cluster.roles.agent.vms.vm_copies import VmCopies
-from cluster.roles.agent.vms.vm_copy import NOT_FROZEN
 from cluster.roles.agent.vms.volume_plugging import VolumePlugger
 from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.errors import streaming, unary
@@ -35,7 +34,7 @@ from fusion.arrays import Floats
 from fusion.errors import FusionError
 from fusion.fleet.fleet import Fleet
 from fusion.vms.rules import check, migrating, violations
-from fusion.vms.states import VmState, vm_id
+from fusion.vms.states import VmState
 
 log = Logger(__name__)
 
@@ -254,10 +253,10 @@ class AgentService(agent_pb2_grpc.AgentServicer):
     @unary
     async def ListHosts(self, request: pb.ListHostsRequest) -> pb.ListHostsReply:
         reply = list_hosts_reply(self._host_group.current_view(), self._host_group.powered)
-        causes = {(one.host, vm_id(one.vm)): one.causes for one in self._copies.frozen()}
-        for host in reply.hosts if causes else ():
+        for host in reply.hosts:
             for vm in host.vms:
-                vm.held = cause_number(causes.get((host.name, vm.vm), NOT_FROZEN))
+                if copy := self._copies.get(host.name, parse_vm_number(vm.vm)):
+                    vm.held, vm.epoch = cause_number(copy.causes), copy.epoch
         return reply
 
     async def _reconfigure(
