@@ -19,6 +19,7 @@ from cluster.runtime.injector import NO_WORKING_GUEST
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
 from fusion.chaos.experiment.selection import Parties
+from fusion.chaos.experiment.split_majorities import split_services
 from fusion.chaos.faults.kinds import FaultKind, FaultSort, PartyRole
 from fusion.chaos.faults.reach import RunningVm
 from fusion.chaos.faults.schedule import Fault
@@ -87,6 +88,20 @@ class Inventory:
         if fault.kind in MODEL_ONLY:
             return spared_vms(fault, datacenter, vms)
         return programs_on(paths, datacenter, vms)
+
+    async def newly_split_services(
+        self, fault: Fault, datacenter: PresentDatacenter, others: Sequence[Fault]
+    ) -> list[str]:
+        """Return the services whose majority ``fault`` splits, alone or with the ``others``."""
+        services, host_of = datacenter.services, None
+        if not split_services([fault, *others], services, host_of):
+            return []  # wherever the members are
+        with suppress(FusionError):
+            host_of = {vm.name: vm.host for vm in await self.running_vms()}
+        before = split_services(others, services, host_of)
+        return [
+            it for it in split_services([fault, *others], services, host_of) if it not in before
+        ]
 
     async def running_vms(self) -> list[RunningVm]:
         """Return the VMs that are on hosts; without the VRM, by its last answer.

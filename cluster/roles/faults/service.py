@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Coroutine
+from collections.abc import Coroutine, Sequence
 from contextlib import AbstractContextManager, suppress
 from dataclasses import replace
 from typing import Any, Protocol
@@ -16,6 +16,7 @@ from cluster.runtime.network import Network
 from fusion.base.names import format_names
 from fusion.chaos.experiment.chosen_fault import check_switch, chosen_fault
 from fusion.chaos.experiment.selection import NAMED, Parties
+from fusion.chaos.experiment.split_majorities import why_unmeasured
 from fusion.chaos.faults.kinds import FaultKind, FaultSort
 from fusion.chaos.faults.reach import Reach, reach
 from fusion.chaos.faults.schedule import Fault
@@ -95,7 +96,9 @@ class FaultService:
                 return await self._examined(earlier)
         fault = await self.plan(wanted)
         await self._inventory.check_guests(fault)
-        spared = await self._check_programs(fault)
+        datacenter, others = self._world.datacenter(), [it.fault for it in self._world.under_way()]
+        spared = await self._check_programs(fault, datacenter, others)
+        split = await self._inventory.newly_split_services(fault, datacenter, others)
         name, health = await self._world.inject(fault, request)
         if not health.acting and fault.kind.spec.sort is FaultSort.GUEST:
             await self.end(name)
@@ -103,9 +106,10 @@ class FaultService:
         if spared:
             self._spared[name] = spared
         listed = (each for each in self._world.under_way() if each.name == name)
-        started = replace(
-            next(listed, StartedFault(name, fault)), health=self._with_spared(name, fault, health)
-        )
+        health = self._with_spared(name, fault, health)
+        if split:
+            health = _missing(health, split, why_unmeasured(split))
+        started = replace(next(listed, StartedFault(name, fault)), health=health)
         if not fault.kind.spec.has_duration:
             await self.end(name)
         elif fault.lasts_s:
@@ -139,12 +143,13 @@ class FaultService:
             task.cancel()
         await asyncio.gather(*self._tasks, return_exceptions=True)
 
-    async def _check_programs(self, fault: Fault) -> tuple[str, ...]:
+    async def _check_programs(
+        self, fault: Fault, datacenter: PresentDatacenter, others: Sequence[Fault]
+    ) -> tuple[str, ...]:
         """Return the VMs whose programs do not get a fault, or only once they are frozen.
 
         Raises ``Refused`` for a fault of storage that they would never get.
         """
-        datacenter, others = self._world.datacenter(), [it.fault for it in self._world.under_way()]
         spared = await self._inventory.spared_programs(fault, datacenter, others)
         if spared and fault.kind not in MODEL_ONLY and not can_freeze(fault, datacenter):
             planes = "name only other planes, or " if fault.kind.spec.of_links else ""
@@ -158,8 +163,7 @@ class FaultService:
     def _with_spared(self, name: str, fault: Fault, health: Health) -> Health:
         if not (spared := self._spared.get(name)):
             return health
-        detail = f"{health.detail}, but {why_spared(fault.kind)} ({format_names(spared, NAMED)})"
-        return Health(health.acting, detail, (*health.missed, *spared))
+        return _missing(health, spared, f"{why_spared(fault.kind)} ({format_names(spared, NAMED)})")
 
     async def _heal(self, name: str) -> str:
         """Return the reason of a failure, or nothing."""
@@ -200,3 +204,7 @@ class FaultService:
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
         return task
+
+
+def _missing(health: Health, names: Sequence[str], why: str) -> Health:
+    return Health(health.acting, f"{health.detail}, but {why}", (*health.missed, *names))

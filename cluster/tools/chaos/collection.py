@@ -118,7 +118,9 @@ async def collect_run(
     services = await observer.service_results(lasts_s)
     if services:
         planned = replace(experiment, faults=all_planned_faults(experiment, observer.datacenter))
-        splits = split_majorities(planned, observer.datacenter.services, run, observer.host_of)
+        splits = split_majorities(
+            planned, observer.datacenter.services, run, observer.host_of, observer.probes
+        )
         services = with_doubts(services, observer.datacenter, run, splits)
         looks = with_final_gauges(looks, services, requested_services(experiment))
     for pattern in ("", *service_classes(experiment, [each.name for each in services])):

@@ -8,7 +8,7 @@ from contextlib import suppress
 from glob import escape
 from typing import Any
 
-from cluster.api.operations.faults import wanted_fault
+from cluster.api.operations.faults import shortfall, wanted_fault
 from cluster.runtime.clock import Clock
 from cluster.runtime.faults import FaultControl, StartedFault
 from cluster.runtime.log import Logger
@@ -96,8 +96,8 @@ class FaultRequests:
         except FusionError:
             self._starts.pop(request, None)
             raise
-        health = started.health
-        return {"fault": started.name, "detail": "" if health.acting else health.detail}
+        is_complete = started.health.acting and not shortfall(started)
+        return {"fault": started.name, "detail": "" if is_complete else started.health.detail}
 
     async def end(self, document: Json) -> Json:
         """End a fault, whoever started it. It may be over already."""

@@ -21,6 +21,8 @@ from fusion.errors import FusionError
 from tests.browser.datacenters import halle
 from tests.browser.orders import dispatcher_of, outside
 
+OTHER_HOSTS = [f"cna-{number:02d}" for number in range(2, 7)]
+
 
 @pytest.fixture
 def world(tmp_path) -> Iterator[SimulatedWorld]:
@@ -68,6 +70,19 @@ def test_every_kind_can_be_started_with_its_examples(doubled: SimulatedWorld) ->
             outside(lambda: doubled.run_until(doubled.loop.now_s + 6))  # its target is back
 
     asyncio.run(started())
+
+
+@pytest.mark.parametrize(("peers", "warns"), [(OTHER_HOSTS, True), (["san-1"], False)])
+def test_a_fault_that_splits_a_majority_begins_with_a_warning(tmp_path, peers, warns) -> None:
+    halle(tmp_path)
+    services = [{"name": "store", "needs": [{"majority": "*", "takeover": "1s"}]}]
+    datacenter = load(str(tmp_path / "halle.yaml"), replaced={"services": services})
+    with SimulatedWorld(datacenter, seed=1) as world:
+        world.launch()
+        world.run_until(20)
+        document = {"kind": "partition", "targets": ["cna-01"], "peers": peers, "request": "1"}
+        detail = asyncio.run(faults_of(world).start(document))["detail"]
+    assert ("the quorum of store is not measured" in detail, bool(detail)) == (warns, warns)
 
 
 def test_a_repeated_request_starts_one_fault(world: SimulatedWorld) -> None:
