@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Annotated, Any
+from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
@@ -18,6 +18,10 @@ from cluster.files.junit import Status, verdict_suite
 from cluster.files.output_files import write_new_files
 from fusion.errors import InvalidInput, Refused
 from fusion.units import format_count, format_mhz, format_size
+
+if TYPE_CHECKING:
+    from fusion.base.shared_reasons import SharedReason
+    from fusion.spec import Datacenter
 
 #: Enough for ten thousand VMs over five weeks.
 MAX_SAMPLES = 100_000_000
@@ -64,11 +68,9 @@ def _validate(source: str, speed: float | None, datasets: Path | None) -> Result
     from cluster.files.datacenter import check_heartbeat_speed, check_pair_speed
     from cluster.files.datacenter.assumptions import assumptions
     from cluster.files.datacenter.loader import load_checked
-    from cluster.files.datacenter.room import foreseen_launch, why_exposed, why_unprotected
     from cluster.studies.storage_notes import storage_notes
     from cluster.tools.chaos.file import is_experiment
     from fusion.availability.timers import timers_of
-    from fusion.base.shared_reasons import grouped, sentences
     from fusion.programs.notes import notes_on_models
 
     if is_experiment(source):
@@ -82,16 +84,8 @@ def _validate(source: str, speed: float | None, datasets: Path | None) -> Result
     memory_bytes = sum(host.vm_memory_bytes for host in found.hosts)
     assumed = () if file is None else assumptions(file.hosts, file.vms)
     notes = [*assumed, *found.notes, *notes_on_models(found), *storage_notes(found)]
-    try:
-        launch = foreseen_launch(found)
-        crowded_out = grouped(launch.why_none)
-        notes += filter(None, [why_exposed(found, launch), why_unprotected(launch)])
-    except InvalidInput as error:  # a policy that cannot be created is no mistake of the file
-        crowded_out = ()
-        output.warning(str(error))
-    warnings = list(sentences(crowded_out, "will not start"))
-    for sentence in warnings:
-        output.warning(sentence)
+    crowded_out, warnings, exposed = _foresee_launch(found)
+    notes += exposed
     try:
         check_heartbeat_speed(found.speed, found.heartbeat_interval_s)
         check_pair_speed(found)
@@ -121,23 +115,34 @@ def _validate(source: str, speed: float | None, datasets: Path | None) -> Result
     return _valid(source, content, document, [*warnings, *notes])
 
 
+def _foresee_launch(datacenter: Datacenter) -> tuple[Sequence[SharedReason], list[str], list[str]]:
+    """Warn of the VMs that will not start; return them, the warnings, and notes on the others."""
+    from cluster.files.datacenter.room import foreseen_launch, why_exposed, why_unprotected
+    from fusion.base.shared_reasons import grouped, sentences
+
+    try:
+        launch = foreseen_launch(datacenter)
+    except InvalidInput as error:  # a policy that cannot be created is no mistake of the file
+        output.warning(str(error))
+        return (), [str(error)], []
+    crowded_out = grouped(launch.why_none)
+    warnings = list(sentences(crowded_out, "will not start"))
+    for sentence in warnings:
+        output.warning(sentence)
+    notes = filter(None, [why_exposed(datacenter, launch), why_unprotected(launch)])
+    return crowded_out, warnings, list(notes)
+
+
 def _validate_experiment(source: str, datasets: Path | None) -> Result:
-    from cluster.files.datacenter.room import vms_without_room
     from cluster.tools.chaos.file import load
     from fusion.availability.timers import timers_of
-    from fusion.base.shared_reasons import sentences
 
     loaded = load(source, datasets=datasets)
     found = loaded.experiment
-    try:
-        notes = list(sentences(vms_without_room(loaded.datacenter), "will not start"))
-    except InvalidInput as error:  # a policy that cannot be created is no mistake of the file
-        notes = [str(error)]
-    for sentence in notes:
-        output.warning(sentence)
+    _, warnings, notes = _foresee_launch(loaded.datacenter)
     if loaded.datacenter.programs is not None:
-        note = "its programs, probes and checks were not tried; they need --run-programs"
-        notes.append(note)
+        notes.append("its programs, probes and checks were not tried; they need --run-programs")
+    for note in notes:
         output.message("note", note, colour="36")
     conditions = len(found.hypotheses) + len(found.expectations)
     counts = {"faults": len(found.faults), "conditions": conditions}
@@ -153,7 +158,7 @@ def _validate_experiment(source: str, datasets: Path | None) -> Result:
         f"experiment {found.name} on {found.scenario} with "
         f"{format_count(len(found.faults), 'fault')} and {format_count(conditions, 'condition')}"
     )
-    return _valid(source, content, document, notes)
+    return _valid(source, content, document, [*warnings, *notes])
 
 
 def _valid(source: str, content: str, document: dict[str, Any], notes: Sequence[str]) -> Result:

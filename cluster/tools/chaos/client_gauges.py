@@ -34,6 +34,8 @@ class ClientGauges:
         self._answered: Bools = np.zeros(len(clients), np.bool_)  # the last request
         self._latency_s: Floats = np.zeros(len(clients))  # of the last or the open request
         self._measured_s = -np.inf
+        #: First measurement since the gateway responds again. No request is known to be older.
+        self._back_s: float | None = -np.inf
         self._last: dict[str, float] = {}
 
     def remember(self, requests: ClientRequests) -> None:
@@ -45,7 +47,7 @@ class ClientGauges:
 
     def forget(self) -> None:
         """Forget the last values: the gateway does not respond."""
-        self._last = {}
+        self._last, self._back_s = {}, None
 
     def measure(self, requests: ClientRequests, now_s: float) -> Iterator[tuple[str, float]]:
         """Yield the gauges at ``now_s`` on the gateway's clock, from the ``requests`` that ended
@@ -61,7 +63,9 @@ class ClientGauges:
         overdue = known & (now_s - self._ended_s > self._usual_s)
         silent = ~ended & known & (~self._answered | overdue)
         due = known & (now_s - self._ended_s > self._every_s)
-        open_s = now_s - self._ended_s - self._every_s
+        if self._back_s is None:
+            self._back_s = now_s
+        open_s = np.minimum(now_s - self._ended_s - self._every_s, now_s - self._back_s)
         late = open_s > SLACK_S
         waiting = ~ended & ~silent & (late | (self._latency_s > self._every_s))
         np.maximum(self._latency_s, open_s, out=self._latency_s, where=late)

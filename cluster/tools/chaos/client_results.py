@@ -91,6 +91,7 @@ def _result_of(
         began_s=began_s,
         unsent=int(np.floor(np.round(waits_s.clip(0.0) / spec.every_s, 6)).sum()),
         pending=math.ceil(open_s / spec.every_s) if is_overdue else 0,
+        fails_after_s=spec.every_s + float(waits_s.max(initial=0.0)),
     )
 
 

@@ -12,14 +12,14 @@ import numpy as np
 from cluster.roles.faults.inventory import Inventory
 from cluster.runtime.injector import Health, Injector
 from cluster.tools.chaos.file.contradictions import excludes
-from cluster.tools.chaos.measurements import STALE_INTERVALS
+from cluster.tools.chaos.lost_vms import unnoticed_s
 from fusion.base.seeds import generator
 from fusion.chaos.experiment.evidence import ObservedFault
 from fusion.chaos.experiment.selection import Parties, candidates, select, size_of
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.drawing import draw
 from fusion.chaos.faults.kinds import ENDS, FaultKind, FaultSort
-from fusion.chaos.faults.parameters import LinkFault
+from fusion.chaos.faults.parameters import LinkCut, LinkFault
 from fusion.chaos.faults.plan import random_plan
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
@@ -31,6 +31,8 @@ Elapsed = Callable[[], float]
 
 _BUSY = "another fault there excluded it"
 _ADDED = "it was added after the fault had begun"
+
+_OF_STORAGE = (FaultKind.ARRAY_CRASH, FaultKind.ARRAY_HANG)
 
 #: Time for reading the results. A live fault expires by itself, in case its experiment is killed.
 _READING_S = 600.0
@@ -86,6 +88,19 @@ def _planned(fault: Fault, name: str) -> PlannedFault:
         peers=peers,
         parameters=parameters,
     )
+
+
+def _shows_after_s(fault: PlannedFault, datacenter: Datacenter) -> float:
+    """Return the time after which the VRM has noticed the VMs that ``fault`` stops or freezes.
+
+    A cut that is healed before may have no such effect, and that is a result.
+    """
+    kind = fault.kind
+    cut = fault.parameters
+    planes = cut.planes if isinstance(cut, LinkCut) and fault.to_the_end else ()
+    if (kind in _OF_STORAGE and fault.to_the_end) or "storage" in planes:
+        return datacenter.lease_s + unnoticed_s(kind, datacenter)  # VMs freeze at the lease's end
+    return unnoticed_s(kind, datacenter) if kind.spec.stops_vms or planes else 0.0
 
 
 @dataclass(slots=True)
@@ -229,7 +244,7 @@ class RunFaults:
 
     def struck(self, end_s: float) -> tuple[ObservedFault, ...]:
         """Return the faults of a run that ended at ``end_s``, in the order of their beginning."""
-        stale_s = STALE_INTERVALS * self._present().heartbeat_interval_s
+        datacenter = self._present()
         return tuple(
             ObservedFault(
                 name=name,
@@ -244,7 +259,7 @@ class RunFaults:
                 unseen=each.unseen or next(iter(each.spared.values()), ""),
                 missed=(*each.missed, *each.spared),
                 to_the_end=each.planned.to_the_end,
-                is_late=each.planned.kind.spec.stops_vms and each.began_s > end_s - stale_s,
+                is_late=end_s - each.began_s < _shows_after_s(each.planned, datacenter),
             )
             for name, each in self._episodes.items()
         )

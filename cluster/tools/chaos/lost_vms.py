@@ -16,11 +16,17 @@ _OF_GUESTS = (FaultKind.GUEST_CRASH, FaultKind.GUEST_HANG)
 _STOPPING = frozenset(kind for kind in FaultKind if kind.spec.stops_vms)
 
 
+def unnoticed_s(kind: str, datacenter: Datacenter) -> float:
+    """Return the time for which the VRM may not notice that a fault has stopped a VM."""
+    stale_s = STALE_INTERVALS * datacenter.heartbeat_interval_s
+    return stale_s + HANG_DETECTED_S * (kind == FaultKind.GUEST_HANG)
+
+
 class LostVms:
     """Follows the VMs that are down before their failover, which waits for a lease or a delay."""
 
     def __init__(self, datacenter: Datacenter) -> None:
-        #: Time for which a fault can go unnoticed by the VRM.
+        self._datacenter = datacenter
         self._stale_s = STALE_INTERVALS * datacenter.heartbeat_interval_s
         clusters = {each.name for each in datacenter.clusters if each.ha}
         specs = [it.spec for it in datacenter.vms if it.spec.ha and it.spec.cluster in clusters]
@@ -89,7 +95,7 @@ class LostVms:
         """Yield the VMs that faults have stopped too late for the last answer of the VRM."""
         for fault in faults:
             ours = self._monitored if fault.kind in _OF_GUESTS else self._with_ha
-            hidden_s = self._stale_s + HANG_DETECTED_S * (fault.kind == FaultKind.GUEST_HANG)
+            hidden_s = unnoticed_s(fault.kind, self._datacenter)
             if fault.kind in _STOPPING and fault.began_s > self._seen_s - hidden_s:
                 since_s = zero_s + fault.began_s - self._stale_s
                 noticed = {each.vm_name for each in failovers if began_s(each) >= since_s}

@@ -23,18 +23,22 @@ from fusion.spec import Datacenter
 _ANSWER_S = 0.25
 
 
-async def present_host(
+async def find_current_host(
     network: Network, vm: str, recorded: str, hosts: Sequence[str], earlier: Iterable[ObservedFault]
 ) -> str:
     """Return the one of ``hosts`` that runs ``vm`` now, or else the ``recorded`` one."""
     if recorded not in hosts:
         return recorded  # of another site
     # A primary that is cut off runs on for a while, although its standby has taken over.
-    is_struck = any(vm in it.vms or recorded in it.peers for it in earlier)
-    if not is_struck and await _epoch(network, recorded, vm) >= 0:
+    if not _is_struck(vm, recorded, earlier) and await _epoch(network, recorded, vm) >= 0:
         return recorded
     epochs = await asyncio.gather(*(_epoch(network, host, vm) for host in hosts))
     return max([recorded, *hosts], key=dict(zip(hosts, epochs, strict=True)).__getitem__)
+
+
+def _is_struck(vm: str, host: str, faults: Iterable[ObservedFault]) -> bool:
+    """Return whether one of ``faults`` has hit ``vm``, its ``host``, or a link of that host."""
+    return any(vm in it.vms or vm in it.targets or host in it.peers for it in faults)
 
 
 async def _epoch(network: Network, host: str, vm: str) -> int:
@@ -62,15 +66,14 @@ class ActiveMembers:
         self._active: dict[str, tuple[str, str]] = {}  # first active VM and its host, by cluster
         self._is_current = False  # the VRM has answered the last request
 
-    def hosts(self, earlier: Iterable[ObservedFault]) -> dict[str, str]:
+    def hosts(self, earlier: Sequence[ObservedFault]) -> dict[str, str]:
         """Return the host of the active member of each guest cluster. Without the VRM, it is
         unknown once an ``earlier`` fault has struck that member.
         """
-        struck = {name for it in earlier for name in (*it.vms, *it.targets)}
         return {
             cluster: host
             for cluster, (vm, host) in self._active.items()
-            if self._is_current or vm not in struck
+            if self._is_current or not _is_struck(vm, host, earlier)
         }
 
     async def refresh(self) -> None:

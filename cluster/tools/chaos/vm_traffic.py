@@ -174,6 +174,7 @@ class VmTraffic:
             complete=silent_s <= usual_s,
             pending=math.ceil(silent_s / spec.every_s) if is_overdue else 0,
             paused=lasts_s - result.due * spec.every_s > usual_s,
+            fails_after_s=usual_s,
         )
 
 

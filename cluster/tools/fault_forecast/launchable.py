@@ -11,6 +11,7 @@ from cluster.runtime.policies import loading as policy
 from fusion.policy.availability.restarts import Waiting, next_turns
 from fusion.policy.launch import Launch, empty_hosts, place_launch
 from fusion.policy.placement import POLICIES, PlacementPolicy
+from fusion.policy.snapshot import companions
 from fusion.spec import AdmissionKind, Datacenter
 
 
@@ -37,8 +38,9 @@ def launchable(datacenter: Datacenter) -> tuple[Datacenter, list[str]]:
 def _after_restarts(
     datacenter: Datacenter, policies: Mapping[str, PlacementPolicy]
 ) -> tuple[Datacenter, list[str]]:
-    """Give the VMs that have lost their hosts those that HA would choose; return sentences on VMs
-    that get none. In the order of a launch, they could take the places of VMs that run.
+    """Place the VMs of failed hosts as HA would; return sentences on VMs that get no host.
+
+    In the order of a launch, they could take the places of VMs that run.
     """
     lost = {vm.spec.name: vm for vm in datacenter.vms if vm.at_launch and not vm.initial_host}
     if not lost:
@@ -52,6 +54,9 @@ def _after_restarts(
         Waiting(number, vm.spec.restart_priority, request_of(vm.spec))
         for number, vm in enumerate(lost.values())
     ]
+    if hosts.tenancy is not None:
+        together = companions((each.request for each in waiting), hosts.tenancy.rules)
+        hosts = replace(hosts, companions=together)
     notes = []
     for cluster in datacenter.clusters:
         for turn in next_turns(

@@ -401,7 +401,9 @@ class Reasons:
             return reason
         if self._specs[awaited.vm].fault_tolerance is not None:
             text = f"{awaited.vm} has no standby that survives, and is restarted"
-            remedy = "give its standby a host that is no spare, in another rack if possible"
+            remedy = (
+                "add a host for its standby, in another rack if possible; spare hosts take none"
+            )
             return Reason(Sort.TOGETHER, awaited.vm, text, remedy=remedy)
         if len(group.vms) > 1 and under is not None:
             text = f"{self._gathered(result, group, under)}, and have to restart elsewhere"

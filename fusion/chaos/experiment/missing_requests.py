@@ -32,6 +32,9 @@ _NEEDS_ALL_THE_TIME = frozenset(
 #: Figures that need answers.
 OF_LATENCY = frozenset({"latency_p95_s", "traffic_latency_p95_s"})
 
+#: Share of the requests that may be slower than their 95th percentile.
+_ABOVE_P95 = 0.05
+
 
 def missing_requests(condition: Condition, run: Run) -> str:
     """Return a clause on the parties whose requests the figure of ``condition`` needs, and that
@@ -73,7 +76,7 @@ def open_requests(condition: Condition, run: Run, value: float) -> str:
     at_worst = {
         "availability": sum(it.answered for it in ours) / due,
         "answered_share": value * (1 - waiting_share),
-        "latency_p95_s": math.inf if waiting_share > 0.05 else value,
+        "latency_p95_s": math.inf if waiting_share > _ABOVE_P95 else value,
         "errors": value + len(waiting),
         "longest_gap_s": math.inf,
     }.get(condition.figure.removeprefix("traffic_"), value)
@@ -123,9 +126,18 @@ def unanswered(condition: Condition, run: Run, *, at_end: bool) -> str:
     return f"at the end, {format_names(away, NAMED)} still had no answer" if away else ""
 
 
+def is_of_requests(condition: Condition) -> bool:
+    """Return whether requests measure the figure of ``condition``, so that it needs no VRM."""
+    return _is_of_parties(condition) or FIGURES[condition.figure].by is FigureScope.SERVICE
+
+
+def _is_of_parties(condition: Condition) -> bool:
+    return FIGURES[condition.figure].by is FigureScope.VM and condition.figure not in _OF_STATES
+
+
 def parties_of(condition: Condition, run: Run) -> Sequence[ClientResult | TrafficResult]:
     """Return the clients, or the VMs that send to others, behind the figure of ``condition``."""
-    if FIGURES[condition.figure].by is not FigureScope.VM or condition.figure in _OF_STATES:
+    if not _is_of_parties(condition):
         return ()
     pattern = condition.pattern or "*"
     if condition.figure.startswith("traffic_"):

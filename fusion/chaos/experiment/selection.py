@@ -261,7 +261,7 @@ def _hosting(
         hosts = parties.names[PartyRole.HOST]
         return tuple(name for name in found if name in hosts or name in parties.host_of)
     if not host_of.get(vm) and vm in parties.guest_clusters:
-        raise NotFound(f"the guest cluster {vm} has no active member, or the VRM cannot tell it")
+        raise NotFound(f"the guest cluster {vm} has no active member, or the VRM does not answer")
     if not host_of.get(vm):
         raise NotFound(f"the VM {vm} is on no host")
     if host_of[vm] not in parties.names[PartyRole.HOST]:

@@ -1,4 +1,4 @@
-"""Slow requests show in a gauge later than they were sent. Here they count where they belong."""
+"""Slow requests, which a gauge shows when they end. Hypotheses count them from their sending."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def until_requests_end(condition: Condition, key: str, run: Run) -> list[Observe
 
 
 def _waits_for_answers(key: str, looks: Sequence[Measurement]) -> Iterator[tuple[float, float]]:
-    """Yield when each latency that spans a measurement began at the earliest, and was measured."""
+    """Yield the earliest sending and the measurement of each latency that spans a measurement."""
     for before, look in pairwise(looks):
         latency_s = look.values.get(key, 0.0)
         if latency_s > look.at_s - before.at_s:
@@ -38,12 +38,17 @@ def _waits_for_answers(key: str, looks: Sequence[Measurement]) -> Iterator[tuple
 
 
 def _waits_for_errors(condition: Condition, key: str, run: Run) -> Iterator[tuple[float, float]]:
-    """Yield when each gap in the answers began, and when the next error was measured."""
+    """Yield the beginning of each gap in the answers, and the measurement of its first error.
+
+    The errors of parties with shorter time limits may come before it.
+    """
     errors_s = [look.at_s for look in run.looks if look.values.get(key, 1.0) < 1.0]
     for party in parties_of(condition, run):
         if party.answered < party.requests:
-            for from_s, _ in party.gaps:
+            for from_s, to_s in party.gaps:
+                failed_s = min(from_s + party.fails_after_s, to_s)
                 yield from_s, next((at_s for at_s in errors_s if at_s > from_s), from_s)
+                yield from_s, next((it.at_s for it in run.looks if it.at_s >= failed_s), failed_s)
 
 
 def with_silent_senders(key: str, looks: Sequence[Measurement]) -> tuple[Measurement, ...]:

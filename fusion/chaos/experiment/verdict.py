@@ -35,6 +35,7 @@ from fusion.chaos.experiment.lasting_outages import (
 from fusion.chaos.experiment.missing_requests import (
     OF_LATENCY,
     OF_LEDGERS,
+    is_of_requests,
     missing_requests,
     open_requests,
     unanswered,
@@ -59,6 +60,9 @@ NAMED = 5
 
 #: Number of consecutive measurements of which at least one must have a value.
 RECENT = 3
+
+#: Time after which a request that a fault has stopped has failed, or counts as overdue.
+CLIENTS_NOTICE_S = 4.0
 
 PASS, FAIL, INCONCLUSIVE = Judgement.PASS, Judgement.FAIL, Judgement.INCONCLUSIVE
 
@@ -270,7 +274,7 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
         rare_s = missable_s(condition, run) if is_over_time else 0.0
         if rare_s and found.lasted_s + rare_s > hypothesis.tolerance_s:
             missing = missing or _too_rare(rare_s)
-        missing = missing or _waiting_senders(hypothesis, run, faults)
+        missing = missing or _why_senders_wait(hypothesis, run, faults)
         if hypothesis.when is not When.START:
             last = _at_last(hypothesis, run.looks).value or 0.0
             missing = missing or open_requests(condition, run, last)
@@ -293,7 +297,7 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
     return finding(FAIL, f"{failure}.")
 
 
-def _waiting_senders(hypothesis: Hypothesis, run: Run, faults: Sequence[ObservedFault]) -> str:
+def _why_senders_wait(hypothesis: Hypothesis, run: Run, faults: Sequence[ObservedFault]) -> str:
     """Return a clause if ``hypothesis`` on a latency holds only without the open requests."""
     if hypothesis.condition.figure not in OF_LATENCY:
         return ""
@@ -304,10 +308,12 @@ def _waiting_senders(hypothesis: Hypothesis, run: Run, faults: Sequence[Observed
     found = _found(hypothesis, replace(run, looks=looks), faults)
     if found.failed is False:
         return ""
+    period = f"for {format_seconds(found.lasted_s)}, starting at {format_seconds(found.from_s)}"
+    if not key.startswith("traffic_"):
+        return f"{period}, clients waited longer than it allows"
     return (
-        f"for {format_seconds(found.lasted_s)}, starting at {format_seconds(found.from_s)}, "
-        "senders waited longer than it allows, or were down; if the report shows that a sender "
-        "was down, name the others with 'of'"
+        f"{period}, senders waited longer than it allows, or were down; if the report shows that a "
+        "sender was down, name the others with 'of'"
     )
 
 
@@ -425,13 +431,26 @@ def _overall(
         if decided:
             more = f" ({len(decided) - 1} more did not hold.)" if len(decided) > 1 else ""
             return judgement, explain_finding(decided[0]) + (more if judgement is FAIL else "")
-    planned = {fault.name for fault in experiment.faults}
-    if late := [fault.name for fault in run.faults if fault.is_late and fault.name in planned]:
+    if late := _late_faults(experiment, run):
         why = f"The fault {late[0]} began too late for its effect to show; lengthen the duration."
         return INCONCLUSIVE, why
     if len(findings) == 1:
         return PASS, explain_finding(findings[0])
     return PASS, f"All {len(findings)} hypotheses and expectations held."
+
+
+def _late_faults(experiment: Experiment, run: Run) -> list[str]:
+    """Return the planned faults whose effects the conditions could not have seen before the end."""
+    planned = {fault.name for fault in experiment.faults}
+    conditions = (*(each.condition for each in experiment.hypotheses), *experiment.expectations)
+    # Requests between VMs are reported by heartbeats.
+    needs_vrm = any(not is_of_requests(it) or it.figure.startswith("traffic_") for it in conditions)
+    seen_s = run.looks[-1].at_s - CLIENTS_NOTICE_S if run.looks else 0.0
+    return [
+        fault.name
+        for fault in run.faults
+        if fault.is_late and fault.name in planned and (needs_vrm or fault.began_s > seen_s)
+    ]
 
 
 def _reason_for_doubt(experiment: Experiment, run: Run) -> str:

@@ -314,3 +314,31 @@ def test_on_chaos_covers_requests_that_end_after_the_fault(
     )
     found = fusion("chaos", "run", str(file))
     assert found.code == code, found.out
+
+
+def test_an_early_error_does_not_hide_the_timeouts_after_a_fault(fusion, file):
+    clients = (
+        "clients: [{vms: db, every: 200ms}, {name: hasty, vms: app-1, time_limit: 300ms}, "
+        + ", ".join(f"{{name: patient-{n}, vms: app-1, time_limit: 7s}}" for n in range(8))
+        + "]"
+    )
+    file.with_name("shop.yaml").write_text(DATACENTER + clients)
+    file.write_text(
+        "question: Up?\ndatacenter: shop.yaml\nduration: 15s\n"
+        "faults:\n"
+        "  - {kind: slow_link, at: 2s, lasts: 4s, targets: h1, planes: service, latency: 8s}\n"
+        "hypotheses: [{that: answered_share >= 75%, when: on-chaos}]"
+    )
+    assert fusion("chaos", "run", str(file)).code == 1
+
+
+def test_the_time_without_a_gateway_is_no_latency(fusion, file):
+    clients = "clients: [{vms: db, every: 200ms}, {vms: app-1, every: 5s, time_limit: 30s}]"
+    file.with_name("shop.yaml").write_text(DATACENTER + clients)
+    file.write_text(
+        "question: Fast?\ndatacenter: shop.yaml\nduration: 25s\n"
+        "faults: [{kind: gateway_crash, at: 5s, lasts: 10s}]\n"
+        "hypotheses: [{that: latency_p95_s <= 1s, when: continuous, tolerance: 11s}]"
+    )
+    found = fusion("chaos", "run", str(file))
+    assert found.code == 0, found.out

@@ -76,7 +76,7 @@ def _hint(error: yaml.MarkedYAMLError, line: str) -> str:
         return f'; put the name in quotes: "{bare[0]}"'
     began, problem = error.context_mark, error.problem or ""
     if "mapping values" in problem:
-        has_colon = line.count(": ") > 1
+        has_colon = error.problem_mark is not None and ": " in line[: error.problem_mark.column]
         return (
             "; put a text with a colon in quotes"
             if has_colon

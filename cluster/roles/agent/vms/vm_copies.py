@@ -169,7 +169,7 @@ class VmCopies:
                     self._decide(copy)
 
     def _end_alarm(self, copy: VmCopy, why: str) -> None:
-        """Report that a freeze ends during a hand-over, since no later notice would say so."""
+        """Report that a freeze ends during a hand-over, since no later notice would report it."""
         what = f"is no longer frozen, because {why}"
         self._notices.add_about_vm("vm.resumed", copy, what, severe=False)
 

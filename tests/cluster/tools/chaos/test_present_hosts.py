@@ -13,12 +13,13 @@ VMS = [
 ]
 NO_VRM = {"kind": "vrm_crash", "at": "1s", "lasts": "20s"}
 CRASH = {"kind": "host_crash", "at": "3s", "lasts": "8s", "targets": "h1"}
+CUT = {"kind": "partition", "at": "3s", "lasts": "8s", "targets": "san-1"}
 
 
-def run(folder, faults, **datacenter):
+def run(folder, faults, hypothesis="vrm_up = 1", duration="30s", **datacenter):
     (folder / "dc.yaml").write_text(json.dumps({"hosts": HOSTS, "vms": VMS} | datacenter))
-    experiment = {"question": "Q?", "datacenter": "dc.yaml", "duration": "30s", "faults": faults}
-    (folder / "x.yaml").write_text(json.dumps(experiment | {"hypotheses": ["vrm_up = 1"]}))
+    experiment = {"question": "Q?", "datacenter": "dc.yaml", "duration": duration, "faults": faults}
+    (folder / "x.yaml").write_text(json.dumps(experiment | {"hypotheses": [hypothesis]}))
     code, output = fusion("chaos", "run", str(folder / "x.yaml"), "--json")
     assert code != 2, output
     return code, json.loads(output)["run"]["faults"][-1]["targets"]
@@ -44,7 +45,13 @@ def test_a_fault_follows_a_protected_vm_to_its_standby(earlier, host, tmp_path):
 
 @pytest.mark.parametrize(
     ("earlier", "expected"),
-    [([NO_VRM], (0, ["h1"])), ([CRASH], (0, ["h2"])), ([NO_VRM, CRASH], (3, []))],
+    [
+        ([NO_VRM], (0, ["h1"])),
+        ([CRASH], (0, ["h2"])),
+        ([NO_VRM, CRASH], (3, [])),
+        ([NO_VRM, CUT | {"peers": "h1"}], (3, [])),
+        ([NO_VRM, CUT | {"peers": "h2"}], (0, ["h1"])),
+    ],
 )
 def test_a_fault_does_not_strike_a_former_active_member(earlier, expected, tmp_path):
     clusters = [{"name": "orders", "vms": "db-*"}]
@@ -54,3 +61,34 @@ def test_a_fault_does_not_strike_a_former_active_member(earlier, expected, tmp_p
 @pytest.mark.parametrize(("at", "code"), [("25.5s", 0), ("26.5s", 3)])
 def test_a_crash_just_before_the_end_proves_nothing(at, code, tmp_path):
     assert run(tmp_path, [{"kind": "host_crash", "at": at, "targets": "h1"}]) == (code, ["h1"])
+
+
+@pytest.mark.parametrize(
+    ("fault", "needs_s"),
+    [
+        ({"kind": "guest_hang", "targets": "db-1"}, 34),
+        ({"kind": "array_crash", "targets": "san-1"}, 13),
+        ({"kind": "partition", "targets": "h1"}, 13),
+        ({"kind": "partition", "targets": "h1", "planes": "management"}, 4),
+    ],
+)
+@pytest.mark.parametrize(("more_s", "code"), [(0.5, 0), (-0.5, 3)])
+def test_a_lasting_fault_needs_the_time_until_the_vrm_notices(
+    fault, needs_s, more_s, code, tmp_path
+):
+    found = run(tmp_path, [fault | {"at": "1.5s"}], duration=f"{1.5 + needs_s + more_s}s")
+    assert found[0] == code
+
+
+@pytest.mark.parametrize(
+    ("hypothesis", "at", "code"),
+    [
+        ("answered_share >= 99%", "25.5s", 0),
+        ("answered_share >= 99%", "26.5s", 3),
+        ("vrm_up = 1", "25.5s", 3),
+    ],
+)
+def test_clients_notice_a_crash_without_heartbeats(hypothesis, at, code, tmp_path):
+    crash = {"kind": "host_crash", "at": at, "targets": "h1"}
+    slow = {"heartbeat": {"interval": "3s"}, "clients": [{"vms": "db-2"}]}
+    assert run(tmp_path, [crash], hypothesis, **slow)[0] == code

@@ -46,3 +46,15 @@ def test_an_export_during_a_failover_has_the_places_after_it(memory, crashed, tm
         later = {vm["name"]: vm["host"] for vm in dc.vms.to_dicts()}
     with Datacenter.simulate(file) as dc:
         assert {vm["name"]: vm["host"] for vm in dc.vms.to_dicts()} == later
+
+
+def test_an_export_during_a_failover_keeps_room_for_vms_that_stay_together(tmp_path):
+    vms = {name: {"memory": "8GiB"} for name in ("vm-1", "vm-3")} | {"vm-2": {"memory": "18GiB"}}
+    vms["log"] = {"memory": "8GiB", "initial_host": "h1"}
+    rule = {"name": "app", "kind": "keep-together", "vms": ["vm-1", "log"]}
+    with simulate("none", vms=vms, cluster={"placement": "pack", "rules": [rule]}) as dc:
+        dc.fault("host_crash", "h1", duration="1h")
+        dc.run("2s")
+        file = export(dc, tmp_path / "now.json")
+    with Datacenter.simulate(file) as dc:
+        assert [dc.vms[name].to_dict()["host"] for name in ("vm-1", "log")] == ["h3", "h3"]
