@@ -77,6 +77,9 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
     for service in evidence.run.services:
         if when := periods(service):
             yield from paragraph(f"{service.name}: {_downtime(service)}{when}", "  ", indent=4)
+        if groups := ", ".join(service.instant_takeovers):
+            assumed = f"users are assumed to leave a failed VM at once; give {groups} a takeover"
+            yield from paragraph(f"{service.name}: {assumed}", "  ", indent=4)
     yield from _not_restarted(evidence.run.recoveries)
     with_peers = {each.name for each in evidence.experiment.faults if each.peers is not None}
     for fault in evidence.run.faults:
@@ -153,7 +156,8 @@ def _finding(finding: Finding, widest: int) -> Iterator[str]:
 
 def _downtime(service: ServiceResult) -> str:
     least = "at least " if service.unknown else ""
-    lost = f"{least}{format_seconds(service.lost_s)} ({budget_use(service)})"
+    objective = f"{100 * service.objective:.10g} %"
+    lost = f"{least}{format_seconds(service.lost_s)} ({budget_use(service)} at {objective})"
     return f"down for {lost}, " if service.outages else ""
 
 

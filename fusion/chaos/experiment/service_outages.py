@@ -105,6 +105,16 @@ def with_doubts(
         others = (key for group in service.groups for key in asked.get(group.service, ()))
         asked[service.name] = tuple(dict.fromkeys((*service.asked, *others)))
 
+    silent = {each.vm for each in run.clients if each.gaps}
+    instant = {
+        service.name: tuple(
+            str(group)
+            for group in service.needs
+            if not group.takeover_s and len(group.vms) > group.least and silent & {*group.vms}
+        )
+        for service in datacenter.services
+    }
+
     def doubted(result: ServiceResult) -> ServiceResult:
         keys = asked[result.name]
         unused = next((over for _, over in keys if over and over not in used), "")
@@ -115,6 +125,7 @@ def with_doubts(
             or (unused and f"no request of {unused} ended during the run")
             or splits.get(result.name, ""),
             missable_s=longest_s if longest_s > LONGEST_WAIT_S else 0.0,
+            instant_takeovers=instant[result.name],
         )
 
     return tuple(map(doubted, results))

@@ -1,23 +1,15 @@
-"""Descriptions and defaults of keys, from their declarations.
-
-Python discards the docstrings of attributes, so they cost nothing while files are read. They are
-taken from the source here.
-"""
+"""Descriptions and defaults of keys, from their declarations."""
 
 from __future__ import annotations
 
-import ast
-import inspect
 import re
-import sys
-from collections.abc import Iterator, Mapping
-from functools import cache
-from itertools import pairwise
+from collections.abc import Iterator
 from typing import Any, NamedTuple, get_args
 
 import yaml
 
 from cluster.files.datacenter.editors.quantities import QUANTITIES, Quantity
+from cluster.files.datacenter.schema.descriptions import descriptions_of
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.readers import Before, Parsed
 
@@ -45,32 +37,11 @@ class Key(NamedTuple):
 
 def keys_of(entry: type[Entry]) -> Iterator[Key]:
     """Yield the keys of ``entry``. Raises ``KeyError`` if one has no docstring."""
-    docstrings: dict[str, str] = {}
-    for each in reversed(entry.__mro__):
-        own = _docstrings(each.__module__).get(each.__name__, {})
-        docstrings |= vars(each).get("key_docstrings", own)
+    docstrings = descriptions_of(entry)
     for name in entry.key_names():
         description, _, default = docstrings[name].partition(" Default: ")
         default = default.removesuffix(".") or _default(entry, name)
         yield Key(name, entry.type_of(name), description, default)
-
-
-@cache
-def _docstrings(module: str) -> Mapping[str, Mapping[str, str]]:
-    """Return the docstrings of attributes by the names of their classes."""
-    if module == "builtins":
-        return {}
-    return {
-        each.name: {
-            ast.unparse(key.target): " ".join(str(after.value.value).split())
-            for key, after in pairwise(each.body)
-            if isinstance(key, ast.AnnAssign)
-            and isinstance(after, ast.Expr)
-            and isinstance(after.value, ast.Constant)
-        }
-        for each in ast.parse(inspect.getsource(sys.modules[module])).body
-        if isinstance(each, ast.ClassDef)
-    }
 
 
 def _default(entry: type[Entry], name: str) -> str:

@@ -6,10 +6,16 @@ from typing import Annotated, Literal
 
 from cluster.files.datacenter.schema.readers import Before, Parsed
 from cluster.files.datacenter.schema.values import lower
+from fusion.errors import InvalidInput
 from fusion.vms.hot_plug.spec import ScaleBounds, parse_bounds
 
 
 def _bounds(value: object) -> ScaleBounds | None:
+    if isinstance(value, dict):
+        raise InvalidInput(
+            "write the least and the most vCPUs of each VM, such as 2..8; the number of VMs does "
+            "not follow the load"
+        )
     return None if value is None else parse_bounds(value)
 
 

@@ -118,6 +118,11 @@ def _sentence(
     example, value = _example(path, examples), flaw.value
     if path == ("storage",) and re.search("ceph|rbd|vsan", _SHORT.repr(value), re.IGNORECASE):
         example = f"; write for example storage: {{pools: {EXAMPLES['storage.pools']}}}"
+    if path == ("faults",) and flaw.kind == "mapping" and isinstance(value, list):
+        return (
+            "faults: a list of planned faults belongs in an experiment, whose datacenter: names "
+            f"this file. Here are only random faults{example}"
+        )
     if value is None:
         return f"{place_of(path) or 'the file'}: empty; write a value, or leave the key out"
     match flaw.kind:
@@ -153,7 +158,13 @@ def _meant_key(path: Path, keys: Collection[str], top: type[Entry] | None) -> st
     """Return the end of a sentence with the key or the place that was meant, or with all keys."""
     from cluster.files.datacenter.schema.unknown_keys import hint  # only mistakes need it
 
-    return hint(path, keys, top) or did_you_mean(str(path[-1]), keys, "possible here")
+    return hint(path, keys, top) or meant_or_possible(str(path[-1]), keys, "possible here")
+
+
+def meant_or_possible(key: str, keys: Collection[str], label: str) -> str:
+    """Return ``did_you_mean`` for a key, and what to do if none of the ``keys`` is meant."""
+    found = did_you_mean(key, keys, label)
+    return f"{found}; if none fits, leave it out" if found.startswith(label) else found
 
 
 def _wrong(flaw: Flaw, example: str) -> str:

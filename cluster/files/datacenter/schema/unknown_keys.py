@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from difflib import get_close_matches
 from functools import lru_cache
 from itertools import takewhile
 from typing import Any, cast, get_args, get_origin
 
+from cluster.files.datacenter.schema.descriptions import descriptions_of
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.readers import Path
+from fusion.base.names import closest, is_misspelt
 
 #: Keys that other programs have for those of the datacenter file. If the same value would mean
 #: something else under our key, it needs ``_ADVICE`` instead.
@@ -87,7 +89,10 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
 
 
 _RULE = 'write it in clusters[].rules, such as {{name: web, kind: {}, vms: "web-*"{}}}'.format
-_APART = f"{_RULE('keep-apart', '')}, with across: racks for separate racks"
+_APART = (
+    f"{_RULE('keep-apart', '')}; add across: racks for separate racks, and strength: should to "
+    "spread more VMs than there are hosts or racks"
+)
 
 _COPIED = 'site_groups: [{name: shop, vms: "web-*", every: 5m}] copies VMs to the second_site'
 _MIRRORED = (
@@ -153,7 +158,27 @@ _ADVICE = {
     ),
     "vms.pool": "for storage, write volumes: [{size: 40GiB, datastore: NAME}]",
     ".hypothesis": "write a sentence as question, and conditions as a list in hypotheses",
-    "clusters.rules.restricted": "write strength: must",
+    "clusters.rules.restricted": "write strength: must for true, and strength: should for false",
+    **dict.fromkeys(
+        ("nofailback", "failback"),
+        "leave it out; only DRS moves VMs back, to the hosts that a rule prefers",
+    ),
+    **dict.fromkeys(
+        ("labels", "tags", "annotations"),
+        'leave it out; VMs and hosts are selected by names, "db-*"',
+    ),
+    **dict.fromkeys(
+        ("vms.readiness_probe", "vms.liveness_probe", "vms.health_check", "vms.healthcheck"),
+        "write the time until a failed VM gets no more requests as services[].needs[].takeover",
+    ),
+    **dict.fromkeys(
+        ("services.needs.optional", "services.needs.required"),
+        "write optional groups under wants, beside needs",
+    ),
+    **dict.fromkeys((".backup", ".backups", "vms.backup"), f"backups are not modelled; {_COPIED}"),
+    "clients.retries": "leave it out; a client repeats no request, but sends the next one",
+    "vms.reservation": "write memory_reservation: 8GiB, or for CPU cpu: {reservation: 2GHz}",
+    "vms.type": "leave it out; containers are not modelled, so write each as a VM",
     "clusters.drs.enabled": "leave it out; drs: false switches DRS off",
     "clients.service": 'clients ask VMs; name all those of the service, such as vms: "web-*"',
 }
@@ -197,17 +222,30 @@ def hint(path: Path, possible: Collection[str], top: type[Entry] | None) -> str:
         return _MIRRORED
     if places and not meant:
         meant = get_close_matches(written, possible, n=1, cutoff=0.85)
+    elif not meant and (close := closest(written, possible)) and is_misspelt(written, close):
+        meant = [close]
     if not meant and places and not _is_on_the_way(places[0], here):
         return (
             f"possible here: {', '.join(possible)}; a key of this name, perhaps with another "
             f"meaning, is in {_either(places)}"
         )
     if not meant:
-        return f"it belongs in {_either(places)}" if places else ""
+        if not places:
+            return ""
+        there = (entry for place, entry in entries_of(top) if place == places[0][:-1])
+        return f"it belongs in {_either(places)}{_meaning(written, there)}"
     inside = [each for each in places if _shared(each, [*here, meant[0]]) > len(here)]
     where = f" {written} belongs in {_either(inside)}" if inside else ""
     unit = " Write the unit in the value" if bare != plain else ""
-    return f"did you mean {meant[0]}?{where or unit}"
+    ours = (entry for _, entry in entries_of(top) if [*entry.key_names()] == [*possible])
+    return f"did you mean {meant[0]}?{where or unit or _meaning(meant[0], ours)}"
+
+
+def _meaning(key: str, entries: Iterable[type[Entry]]) -> str:
+    """Return the first sentence on ``key``, since other programs use its word for other things."""
+    texts = (descriptions_of(entry).get(key) for entry in entries)
+    sentence = re.split(r"\.(?: |$)", next(filter(None, texts), ""))[0].replace("`", "")
+    return sentence and f" ({sentence})"
 
 
 @lru_cache(maxsize=100)  # a long file can have the same mistake in every entry

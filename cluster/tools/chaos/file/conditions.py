@@ -57,11 +57,12 @@ _EXPLAINED = "'fusion docs experiment-file#figures' explains all figures"
 _TOPICS = {
     "vms_down": _ALWAYS("vms_running_share >= 100%") + ", or when: end to check only the end",
     "restart": "did you mean failovers for their number, or rto_s for their time?",
-    "(error|success).?(rate|ratio)": "expect service_availability >= 99% for services, or "
-    "availability >= 99% for the requests to single VMs",
+    "(error|success).?(rate|ratio)": "expect availability >= 99% for the requests to VMs, or "
+    "service_availability >= 99% for the time in which a service answers",
     "p50|p9[09]|p95.latency|^latency(_m?s)?$|response": "only p95 exists; "
     + _ALWAYS("latency_p95_s <= 1s"),
     "data.*los[st]|los[est].*data": "expect lost_durable_entries == 0",
+    "quor": "a quorum has no figure; count its hosts, and " + _ALWAYS("hosts_normal >= 2"),
     "split.?brain": "violations == 0 says that no VM runs twice",
     "ceph|osd|vsan|pool": "pools have no figure; their effect shows in longest_gap_s of VMs",
 }
@@ -95,6 +96,8 @@ def parse_condition(value: object) -> Condition:
         if meant == "longest_gap_s":
             hint += ", whose limit must exceed the time between two requests"
         hint = hint or did_you_mean(parts["figure"], list(FIGURES), "there are")
+        if hint.startswith("there are"):
+            hint += f"; {_EXPLAINED}"
         raise InvalidInput(f"{parts['figure']} is not a known figure; {hint}")
     comparison = _COMPARISONS[parts["comparison"]]
     return Condition(

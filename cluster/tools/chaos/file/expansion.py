@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from cluster.files.datacenter.expansion.plan import Mistakes
-from cluster.files.datacenter.schema.mistakes import did_you_mean, shown
+from cluster.files.datacenter.schema.mistakes import did_you_mean, meant_or_possible, shown
 from cluster.tools.chaos.file.schema import ExperimentFile, FaultEntry, OrderEntry, SelectorEntry
 from fusion.chaos.experiment.figures import EXIT_CODE
 from fusion.chaos.experiment.formatting import format_condition
@@ -274,7 +274,14 @@ def _meant_key(key: str, possible: Sequence[str], kind: FaultKind) -> str:
         return "write its length in place of its end, such as lasts: 30s"
     if key in ("between", "groups", "sides") and kind.spec.of_links:
         return "write targets for one side, and peers for the other"
-    return did_you_mean(_USUAL_KEYS.get(key, key), possible, f"possible for {kind}")
+    if key in ("datastore", "array", "storage") and kind.spec.of_links:
+        return "write the array or pool as the other end, such as peers: san-1"
+    if key in ("mode", "value", "percent", "percentage", "fraction"):
+        return (
+            f"{kind} takes {', '.join(possible)}; to strike some of the targets, write targets: "
+            '{names: "web-*", share: 50%}, or count: 1'
+        )
+    return meant_or_possible(_USUAL_KEYS.get(key, key), possible, f"possible for {kind}")
 
 
 def _direction(written: object) -> Direction:

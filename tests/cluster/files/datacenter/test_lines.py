@@ -126,13 +126,22 @@ def test_a_replaced_value_has_no_line() -> None:
 @pytest.mark.parametrize(
     ("more", "hint"),
     [
-        ("datastores: []", "unknown key; it belongs in storage.arrays[].datastores"),
-        ("port_groups: []", "unknown key; it belongs in networks.port_groups"),
-        ("drs: true", "unknown key; it belongs in clusters[].drs"),
+        (
+            "datastores: []",
+            "unknown key; it belongs in storage.arrays[].datastores (Datastores of the array)",
+        ),
+        ("port_groups: []", "in networks.port_groups (Settings that the ports of VMs share)"),
+        (
+            "drs: true",
+            "in clusters[].drs (Load balancing by live migration (DRS): true, or its settings)",
+        ),
         ("clusters: [{name: c, drs: fully-automated}]", "true, false or {automation: automatic}"),
-        ("vms: [{name: v, shares: 5}]", "it belongs in vms[].cpu.shares"),
+        (
+            "vms: [{name: v, shares: 5}]",
+            "in vms[].cpu.shares (Weight of the whole VM when VMs compete for processors)",
+        ),
         ("vms: [{name: v, datastore: d}]", "datastore belongs in vms[].volumes[].datastore"),
-        ("vms: [{name: v, cores: 2}]", "did you mean vcpus?"),
+        ("vms: [{name: v, cores: 2}]", "did you mean vcpus? (Number of virtual CPUs)"),
         ("vms: [{name: v, vmid: 100}]", "IDs are assigned at the launch, so leave it out"),
         ("clients: [{vms: all, rps: 5}]", "every: 200ms for 5 a second"),
         ("vms: [{name: v, seed: 1}]", "with another meaning, is in the top level of the file"),
@@ -140,9 +149,15 @@ def test_a_replaced_value_has_no_line() -> None:
         ("racks: [r1]", "such as rack: r1"),
         ("ha_groups: []", 'kind: vms-to-hosts, vms: "web-*", hosts: "pve-*"}'),
         ("site_groups: [{name: g}]", 'vms: "db-*"'),
-        ("vms: [{name: v, spread: rack}]", "across: racks for separate racks"),
+        (
+            "vms: [{name: v, spread: rack}]",
+            "should to spread more VMs than there are hosts or racks",
+        ),
         ("vms: [{name: v, disk: 32G}]", "volumes: [{size: 32GiB}]"),
-        ("clients: [{vms: all, timeout: 1s}]", "did you mean time_limit?"),
+        (
+            "clients: [{vms: all, timeout: 1s}]",
+            "did you mean time_limit? (Time limit for an answer)",
+        ),
         ("vms: [{name: 'web[01-04]'}]", 'write name: "web{:02d}", count: 4'),
         ("vms: [{name: 'web{5..7}'}]", 'write name: "web{}", count: 3, first: 5'),
         ("vms: [{name: v, nics: [{kind: vmxnet3}]}]", "did you mean virtio?"),

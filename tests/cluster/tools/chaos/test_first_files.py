@@ -63,6 +63,10 @@ def fault(**keys):
         (fault(kind="site_failover"), "orders: [{fail_over: GROUP}]"),
         (fault(until="9s"), "such as lasts: 30s"),
         ({"services": [{"name": "a", "needs": [{"standby": "db-2"}]}]}, 'primary: "db-*"'),
+        (fault(targets="esx-*", mode="fixed-percent"), "share: 50%"),
+        (fault(kind="partition", targets="esx-1", datastore="gold"), "peers: san-1"),
+        (fault(targets="esx-1", grace_period=0), "if none fits, leave it out"),
+        ({"expectations": ["quorum == true"]}, "hosts_normal >= 2"),
         (fault(kind="drain"), "enter_maintenance"),
         (fault(kind="host_failure"), "did you mean host_crash?"),
         (fault(kind="network_partition"), "did you mean partition?"),
@@ -117,6 +121,10 @@ def test_availability_does_not_depend_on_how_fast_requests_fail(kind, tmp_path):
     assert code == 0, output
 
 
+def with_vms(**keys):
+    return {"vms": [DATACENTER["vms"][0] | keys]}
+
+
 def needs(**group):
     return {"services": [{"name": "records", "needs": [group]}]}
 
@@ -145,6 +153,17 @@ def needs(**group):
         ({"clusters": [{"name": "c", "drs": {"across": "racks"}}]}, "perhaps with another meaning"),
         ({"vms": [{"name": "v", "disk": "ceph:32"}]}, "written as volumes: [{size: 32GiB, "),
         (needs(any="db-*", at_least=2), "{at_least: 2, of:"),
+        (needs(any="db-*", optional=True), "under wants"),
+        (with_vms(reservation="8GB"), "memory_reservation: 8GiB"),
+        (
+            with_vms(autoscale=2),
+            "auto_scale? (Range in which the number of vCPUs follows the load, ",
+        ),
+        (with_vms(auto_scale={"min": 2}), "the number of VMs does not follow the load"),
+        (with_vms(shares=2), "it belongs in vms[].cpu.shares ("),
+        (with_vms(topology_spread="zone"), "strength: should"),
+        (with_vms(owner="me"), "if none fits, leave it out"),
+        ({"faults": [{"kind": "host_crash"}]}, "belongs in an experiment"),
         (needs(any="db-*", port=80), "possible here: any, all"),
         ({"clients": [{"vms": "all", "rate": 5}]}, "every: 200ms for 5 a second"),
         ({"vms": [DATACENTER["vms"][0] | {"antiAffinity": True}]}, "keep-apart"),
@@ -231,9 +250,23 @@ def test_the_summary_names_the_vms_that_stay_off(ha, tmp_path):
     assert ("not restarted by HA: db-1 (HA is off" in fusion("chaos", "run", file)[1]) == (not ha)
 
 
-def test_a_question_with_a_colon_needs_quotes(tmp_path):
-    (tmp_path / "x.yaml").write_text("question: Pull the cable: is it back?")
-    with pytest.raises(InvalidInput, match="put a text with a colon in quotes"):
+@pytest.mark.parametrize("takeover", [{}, {"takeover": "1s"}])
+def test_the_summary_names_a_takeover_that_takes_no_time(takeover, tmp_path):
+    changes = fault(at="2s", targets={"host_of": "db-1"}) | {"duration": "10s", "settle": "2s"}
+    output = fusion("chaos", "run", written(tmp_path, needs(any="db-*", **takeover), **changes))[1]
+    assert ("give any db-* a takeover" in output) == (not takeover)
+
+
+@pytest.mark.parametrize(
+    ("text", "fix"),
+    [
+        ("question: Pull the cable: is it back?", "put a text with a colon in quotes"),
+        ("faults:\n  - kind: reboot\n     targets: {host_of: db}", "check its indentation"),
+    ],
+)
+def test_a_colon_needs_quotes_or_another_indentation(text, fix, tmp_path):
+    (tmp_path / "x.yaml").write_text(text)
+    with pytest.raises(InvalidInput, match=fix):
         load(str(tmp_path / "x.yaml"))
 
 

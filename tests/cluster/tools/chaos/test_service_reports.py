@@ -40,6 +40,6 @@ def test_a_page_shows_services_and_names_stay_text() -> None:
 
 def test_a_terminal_shows_those_that_were_down_or_are_unknown() -> None:
     words = " ".join(" ".join(lines_of(with_services())).split())
-    assert f"shop: down for 15.8s (0.61 % of its 30-day error budget), {WHEN}" in words
+    assert f"shop: down for 15.8s (0.61 % of its 30-day error budget at 99.9 %), {WHEN}" in words
     assert "search: for a time, probe sent no requests" in words
     assert "login" not in words
