@@ -22,11 +22,12 @@ from cluster.tools.chaos.report.service_lanes import periods
 from cluster.tools.chaos.runner import ExperimentProgress
 from fusion.base.names import format_names
 from fusion.chaos.experiment.evidence import (
+    UNDER_WAY,
     Evidence,
     Finding,
     Judgement,
-    ObservedFailover,
     ObservedFault,
+    Run,
     ServiceResult,
     Verdict,
 )
@@ -80,7 +81,7 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
         if groups := ", ".join(service.instant_takeovers):
             assumed = f"users are assumed to leave a failed VM at once; give {groups} a takeover"
             yield from paragraph(f"{service.name}: {assumed}", "  ", indent=4)
-    yield from _not_restarted(evidence.run.recoveries)
+    yield from _not_restarted(evidence.run)
     with_peers = {each.name for each in evidence.experiment.faults if each.peers is not None}
     for fault in evidence.run.faults:
         yield from paragraph(_fault(fault, has_own_peers=fault.name in with_peers), "  ", indent=4)
@@ -100,11 +101,18 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
     yield f"repeat: {evidence.command}"
 
 
-def _not_restarted(failovers: Sequence[ObservedFailover]) -> Iterator[str]:
-    """Yield the VMs that HA has left off, which no figure of failovers includes."""
+def _not_restarted(run: Run) -> Iterator[str]:
+    """Yield the VMs that HA has left off, or that still wait for a host. A pass can hide them."""
+    waits = {
+        event.message.split()[1]: (event.at_s, event.message.partition(": ")[2])
+        for event in run.events
+        if event.kind == "vm.failover.waits"  # "VM NAME waits for a host: REASON"
+    }
     by_reason: dict[str, list[str]] = {}
-    for each in {it.vm: it for it in failovers}.values():
-        if reason := each.outcome.partition("gave up: ")[2]:
+    for each in {it.vm: it for it in run.recoveries}.values():
+        at_s, why_waiting = waits.get(each.vm, (0.0, ""))
+        is_waiting = each.outcome == UNDER_WAY and not each.to_host and at_s >= each.began_s
+        if reason := why_waiting if is_waiting else each.outcome.partition("gave up: ")[2]:
             by_reason.setdefault(reason, []).append(each.vm)
     for reason, vms in by_reason.items():
         yield from paragraph(f"not restarted by HA: {names(vms)} ({reason})", "  ", indent=4)

@@ -153,13 +153,7 @@ def candidates(
     if selector.names:
         for pattern in selector.names:
             if not any(fnmatchcase(name, pattern) for name in found):
-                there = _existing(found) if found else _none(wanted)
-                if PartyRole.HOST in wanted and pattern in parties.rack_of.values():
-                    there = f"for that rack, write {{rack: {pattern}}} in a file, or --rack"
-                elif PartyRole.HOST in wanted and (vm := _first_vm(pattern, parties)):
-                    there += f"; a file selects the host of a VM by {{host_of: {vm}}}"
-                elif pattern.lower() in ("random", "any", "one"):
-                    there += "; a file selects one at random by {count: 1}"
+                there = _instead_of(pattern, wanted, parties)
                 raise NotFound(f"{pattern!r} is not the name of any {_either(wanted)}; {there}")
         found = tuple(n for n in found if any(fnmatchcase(n, p) for p in selector.names))
     if selector.rack:
@@ -267,6 +261,23 @@ def _hosting(
     if host_of[vm] not in parties.names[PartyRole.HOST]:
         raise NotFound(f"{vm} runs on {host_of[vm]}, which is no host of this site")
     return tuple(name for name in found if parties.host_of.get(name, name) == host_of[vm])
+
+
+def _instead_of(pattern: str, wanted: Sequence[PartyRole], parties: Parties) -> str:
+    """Return the end of a sentence on what to write for a ``pattern`` without a match."""
+    found = parties.all_of(wanted)
+    there = _existing(found) if found else _none(wanted)
+    if PartyRole.HOST in wanted and pattern in parties.rack_of.values():
+        return f"for that rack, write {{rack: {pattern}}} in a file, or --rack"
+    if PartyRole.HOST in wanted and (vm := _first_vm(pattern, parties)):
+        return f"{there}; a file selects the host of a VM by {{host_of: {vm}}}"
+    for role in (PartyRole.ARRAY, PartyRole.DATASTORE, PartyRole.HOST, PartyRole.VM):
+        if role not in wanted and pattern in parties.names.get(role, ()):
+            kinds = ", ".join(kind for kind in FaultKind if kind.spec.targets[0] is role)
+            return f"{there}; the {_either([role])} {pattern} can be the target of {kinds}"
+    if pattern.lower() in ("random", "any", "one"):
+        return f"{there}; a file selects one at random by {{count: 1}}"
+    return there
 
 
 def _first_vm(pattern: str, parties: Parties) -> str:

@@ -266,7 +266,8 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
             INCONCLUSIVE, "Could not be measured at the end, because the run was aborted."
         )
     if found.failed is None:
-        return finding(INCONCLUSIVE, f"Could not be measured{_at_what(hypothesis, found)}.")
+        why = ": a latency needs answers" if condition.figure in OF_LATENCY else ""
+        return finding(INCONCLUSIVE, f"Could not be measured{_at_what(hypothesis, found)}{why}.")
     if not found.failed:
         at_end = hypothesis.when in AT_END
         missing = missing_requests(condition, run) or unanswered(condition, run, at_end=at_end)
@@ -397,7 +398,8 @@ def _unread_ledgers(condition: Condition, run: Run) -> str:
     vms = [client.vm for client in ours if client.lost is None]
     if not vms:
         return ""
-    return f"at the end no client could read the ledger of {format_names(sorted({*vms}), NAMED)}"
+    names = format_names(sorted({*vms}), NAMED)
+    return f"at the end no client could read back what it had written to {names}"
 
 
 def _problem_of_check(condition: Condition, run: Run) -> str:

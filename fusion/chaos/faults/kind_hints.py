@@ -25,6 +25,7 @@ _SUBJECTS = (
     ("switch", ("switch",)),
     ("uplink nic cable", ("uplink", "slow_uplink")),
     ("network net link", ("partition", "slow_link", "lossy_link", "bandwidth", "flapping")),
+    ("nas nfs filer", ("array_crash", "array_hang")),
     ("storage array san datastore disk", ("array_crash", "array_hang", "full_", "disk_loss")),
     ("vrm vcenter manager", ("vrm_crash", "vrm_hang")),
     ("site datacenter", ("site",)),

@@ -227,7 +227,7 @@ def test_what_is_lost_is_told_of_those_whose_ledgers_can_be_read() -> None:
     assert lost == {"web-01": None, "web-02": 0, "web-03": 0}  # stays down; back; never began
     all_of_them, one = evidence.verdict.findings[-2:]
     assert all_of_them.judgement is Judgement.INCONCLUSIVE
-    assert all_of_them.sentence.endswith("no client could read the ledger of web-01.")
+    assert all_of_them.sentence.endswith("no client could read back what it had written to web-01.")
     assert one.judgement is Judgement.PASS
 
 

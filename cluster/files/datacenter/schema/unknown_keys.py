@@ -11,6 +11,7 @@ from typing import Any, cast, get_args, get_origin
 
 from cluster.files.datacenter.schema.descriptions import descriptions_of
 from cluster.files.datacenter.schema.entry import Entry
+from cluster.files.datacenter.schema.examples import EXAMPLES
 from cluster.files.datacenter.schema.readers import Path
 from fusion.base.names import closest, is_misspelt
 
@@ -83,6 +84,8 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
     "admission_control": ("admission",),
     "dpm": ("power_management",),
     "vmotion": ("migration", "migration_network"),
+    **dict.fromkeys(("priority", "ha_priority"), ("restart_priority",)),
+    **dict.fromkeys(("nas", "san"), ("storage",)),
     "template": ("flavour",),
     "balloon": ("memory_reservation",),
 }
@@ -245,6 +248,8 @@ def _meaning(key: str, entries: Iterable[type[Entry]]) -> str:
     """Return the first sentence on ``key``, since other programs use its word for other things."""
     texts = (descriptions_of(entry).get(key) for entry in entries)
     sentence = re.split(r"\.(?: |$)", next(filter(None, texts), ""))[0].replace("`", "")
+    if "such as" not in sentence and (example := EXAMPLES.get(key, "")).startswith("[{"):
+        sentence += f", such as {example}"
     return sentence and f" ({sentence})"
 
 

@@ -128,9 +128,14 @@ def test_a_replaced_value_has_no_line() -> None:
     [
         (
             "datastores: []",
-            "unknown key; it belongs in storage.arrays[].datastores (Datastores of the array)",
+            "it belongs in storage.arrays[].datastores (Datastores of the array, such as "
+            "[{name: ds-1, capacity: 10TiB}])",
         ),
-        ("port_groups: []", "in networks.port_groups (Settings that the ports of VMs share)"),
+        (
+            "port_groups: []",
+            "in networks.port_groups (Settings that the ports of VMs share, such as "
+            "[{name: web, vlan: 10}])",
+        ),
         (
             "drs: true",
             "in clusters[].drs (Load balancing by live migration (DRS): true, or its settings)",

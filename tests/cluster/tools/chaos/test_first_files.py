@@ -67,6 +67,10 @@ def fault(**keys):
         (fault(kind="partition", targets="esx-1", datastore="gold"), "peers: san-1"),
         (fault(targets="esx-1", grace_period=0), "if none fits, leave it out"),
         ({"expectations": ["quorum == true"]}, "hosts_normal >= 2"),
+        (fault(kind="nas_reboot"), "did you mean array_crash or array_hang?"),
+        (fault(kind="reboot", targets="san-1"), "array san-1 can be the target of array_crash, "),
+        (fault(kind="guest_crash", targets="esx-1"), "esx-1 can be the target of host_crash, "),
+        ({"expectations": ["service_lost_s of my records <= 9s"]}, "spaces; write my-records"),
         (fault(kind="drain"), "enter_maintenance"),
         (fault(kind="host_failure"), "did you mean host_crash?"),
         (fault(kind="network_partition"), "did you mean partition?"),
@@ -164,6 +168,8 @@ def needs(**group):
         (with_vms(topology_spread="zone"), "strength: should"),
         (with_vms(owner="me"), "if none fits, leave it out"),
         ({"faults": [{"kind": "host_crash"}]}, "belongs in an experiment"),
+        (with_vms(priority="high"), "did you mean restart_priority?"),
+        (with_vms(storage="nas"), "such as [{size: 40GiB, datastore: ds-1}])"),
         (needs(any="db-*", port=80), "possible here: any, all"),
         ({"clients": [{"vms": "all", "rate": 5}]}, "every: 200ms for 5 a second"),
         ({"vms": [DATACENTER["vms"][0] | {"antiAffinity": True}]}, "keep-apart"),
@@ -248,6 +254,16 @@ def test_the_summary_names_the_vms_that_stay_off(ha, tmp_path):
     vms = [DATACENTER["vms"][0] | {"ha": ha}]
     file = written(tmp_path, {"vms": vms}, **fault(at="5s", targets={"host_of": "db-1"}))
     assert ("not restarted by HA: db-1 (HA is off" in fusion("chaos", "run", file)[1]) == (not ha)
+
+
+@pytest.mark.parametrize("strength", ["must", "should"])
+def test_the_summary_names_the_vms_that_wait_for_a_host(strength, tmp_path):
+    rule = {"name": "apart", "kind": "keep-apart", "vms": "db-*", "strength": strength}
+    hosts = [DATACENTER["hosts"][0] | {"count": 2}]
+    more = {"hosts": hosts, "clusters": [{"name": "c", "rules": [rule]}]}
+    changes = fault(at="2s", targets={"host_of": "db-1"}) | {"duration": "20s", "settle": "2s"}
+    output = fusion("chaos", "run", written(tmp_path, more, **changes))[1]
+    assert bool(re.search("not restarted by HA: db-1 .*rule apart", output)) == (strength == "must")
 
 
 @pytest.mark.parametrize("takeover", [{}, {"takeover": "1s"}])
