@@ -21,8 +21,8 @@ from cluster.tools.chaos.report.relevant_findings import condition_of, relevant_
 from cluster.tools.chaos.report.service_lanes import periods
 from cluster.tools.chaos.runner import ExperimentProgress
 from fusion.base.names import format_names
+from fusion.base.shared_reasons import grouped
 from fusion.chaos.experiment.evidence import (
-    UNDER_WAY,
     Evidence,
     Finding,
     Judgement,
@@ -39,6 +39,7 @@ from fusion.chaos.experiment.formatting import (
     format_period,
     format_seconds,
 )
+from fusion.chaos.experiment.not_restarted import why_not_restarted
 from fusion.chaos.experiment.program_evidence import ProgramEvidence
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.service_figures import budget_use
@@ -79,7 +80,10 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
         if when := periods(service):
             yield from paragraph(f"{service.name}: {_downtime(service)}{when}", "  ", indent=4)
         if groups := ", ".join(service.instant_takeovers):
-            assumed = f"users are assumed to leave a failed VM at once; give {groups} a takeover"
+            assumed = (
+                "users are assumed to leave a failed VM at once; add for example 'takeover: 5s' "
+                f"to its needs ({groups})"
+            )
             yield from paragraph(f"{service.name}: {assumed}", "  ", indent=4)
     yield from _not_restarted(evidence.run)
     with_peers = {each.name for each in evidence.experiment.faults if each.peers is not None}
@@ -102,20 +106,10 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
 
 
 def _not_restarted(run: Run) -> Iterator[str]:
-    """Yield the VMs that HA has left off, or that still wait for a host. A pass can hide them."""
-    waits = {
-        event.message.split()[1]: (event.at_s, event.message.partition(": ")[2])
-        for event in run.events
-        if event.kind == "vm.failover.waits"  # "VM NAME waits for a host: REASON"
-    }
-    by_reason: dict[str, list[str]] = {}
-    for each in {it.vm: it for it in run.recoveries}.values():
-        at_s, why_waiting = waits.get(each.vm, (0.0, ""))
-        is_waiting = each.outcome == UNDER_WAY and not each.to_host and at_s >= each.began_s
-        if reason := why_waiting if is_waiting else each.outcome.partition("gave up: ")[2]:
-            by_reason.setdefault(reason, []).append(each.vm)
-    for reason, vms in by_reason.items():
-        yield from paragraph(f"not restarted by HA: {names(vms)} ({reason})", "  ", indent=4)
+    """Yield the VMs that do not run at the end, with the reason. A pass can hide them."""
+    for each in grouped(why_not_restarted(run)):
+        text = f"not restarted by HA: {names(each.vms)} ({each.why})"
+        yield from paragraph(text, "  ", indent=4)
 
 
 def _spares_arrays(faults: Sequence[PlannedFault]) -> bool:

@@ -41,7 +41,8 @@ def why_exposed(datacenter: Datacenter, launch: Launch) -> str:
     listed = f"{', '.join(parts[:-1])}, and {parts[-1]}" if others else parts[0]
     return (
         f"{listed}; to survive the loss of a rack, add a rule with 'kind: keep-apart' and "
-        "'across: racks'; 'strength: should' lets them restart in a rack that remains"
+        "'across: racks' to clusters[].rules; 'strength: should' lets them restart in a rack "
+        "that remains"
     )
 
 

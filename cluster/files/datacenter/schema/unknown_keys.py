@@ -179,6 +179,7 @@ _ADVICE = {
         "write optional groups under wants, beside needs",
     ),
     **dict.fromkeys((".backup", ".backups", "vms.backup"), f"backups are not modelled; {_COPIED}"),
+    "clients.count": "one client asks each VM; for more users, write a shorter time in every",
     "clients.retries": "leave it out; a client repeats no request, but sends the next one",
     "vms.reservation": "write memory_reservation: 8GiB, or for CPU cpu: {reservation: 2GHz}",
     "vms.type": "leave it out; containers are not modelled, so write each as a VM",
@@ -229,8 +230,8 @@ def hint(path: Path, possible: Collection[str], top: type[Entry] | None) -> str:
         meant = [close]
     if not meant and places and not _is_on_the_way(places[0], here):
         return (
-            f"possible here: {', '.join(possible)}; a key of this name, perhaps with another "
-            f"meaning, is in {_either(places)}"
+            f"possible here: {', '.join(possible)}; if none fits, leave it out; a key of this "
+            f"name, perhaps with another meaning, is in {_either(places)}"
         )
     if not meant:
         if not places:

@@ -266,11 +266,24 @@ def test_the_summary_names_the_vms_that_wait_for_a_host(strength, tmp_path):
     assert bool(re.search("not restarted by HA: db-1 .*rule apart", output)) == (strength == "must")
 
 
+@pytest.mark.parametrize(
+    ("kind", "targets", "why"),
+    [
+        ("host_crash", {"host_of": "db-1"}, "lengthen the duration"),
+        ("guest_crash", "db-1", "write on_guest_fault: restart"),
+    ],
+)
+def test_the_summary_says_why_a_platform_has_not_restarted_a_vm(kind, targets, why, tmp_path):
+    changes = fault(kind=kind, at="2s", targets=targets) | {"duration": "20s", "settle": "2s"}
+    output = fusion("chaos", "run", written(tmp_path, {"platform": "proxmox"}, **changes))[1]
+    assert re.search(f"not restarted by HA: db-1 .*{why}", output), output
+
+
 @pytest.mark.parametrize("takeover", [{}, {"takeover": "1s"}])
 def test_the_summary_names_a_takeover_that_takes_no_time(takeover, tmp_path):
     changes = fault(at="2s", targets={"host_of": "db-1"}) | {"duration": "10s", "settle": "2s"}
     output = fusion("chaos", "run", written(tmp_path, needs(any="db-*", **takeover), **changes))[1]
-    assert ("give any db-* a takeover" in output) == (not takeover)
+    assert ("'takeover: 5s' to its needs (any db-*)" in output) == (not takeover)
 
 
 @pytest.mark.parametrize(
