@@ -81,8 +81,8 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
             yield from paragraph(f"{service.name}: {_downtime(service)}{when}", "  ", indent=4)
         if groups := ", ".join(service.instant_takeovers):
             assumed = (
-                "users are assumed to leave a failed VM at once; add for example 'takeover: 5s' "
-                f"to its needs ({groups})"
+                "requests are assumed to move to another VM at once; add for example "
+                f"'takeover: 5s' to its needs ({groups})"
             )
             yield from paragraph(f"{service.name}: {assumed}", "  ", indent=4)
     yield from _not_restarted(evidence.run)

@@ -108,7 +108,7 @@ class FaultService:
         listed = (each for each in self._world.under_way() if each.name == name)
         health = self._with_spared(name, fault, health)
         if split:
-            health = _missing(health, split, why_unmeasured(split))
+            health = _with_missed(health, split, why_unmeasured(split))
         started = replace(next(listed, StartedFault(name, fault)), health=health)
         if not fault.kind.spec.has_duration:
             await self.end(name)
@@ -163,7 +163,9 @@ class FaultService:
     def _with_spared(self, name: str, fault: Fault, health: Health) -> Health:
         if not (spared := self._spared.get(name)):
             return health
-        return _missing(health, spared, f"{why_spared(fault.kind)} ({format_names(spared, NAMED)})")
+        return _with_missed(
+            health, spared, f"{why_spared(fault.kind)} ({format_names(spared, NAMED)})"
+        )
 
     async def _heal(self, name: str) -> str:
         """Return the reason of a failure, or nothing."""
@@ -206,5 +208,5 @@ class FaultService:
         return task
 
 
-def _missing(health: Health, names: Sequence[str], why: str) -> Health:
+def _with_missed(health: Health, names: Sequence[str], why: str) -> Health:
     return Health(health.acting, f"{health.detail}, but {why}", (*health.missed, *names))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import count
+from itertools import count, permutations
 
 import numpy as np
 
@@ -32,7 +32,7 @@ Elapsed = Callable[[], float]
 _BUSY = "another fault there excluded it"
 _ADDED = "it was added after the fault had begun"
 
-_OF_STORAGE = (FaultKind.ARRAY_CRASH, FaultKind.ARRAY_HANG)
+_OF_ARRAYS = (FaultKind.ARRAY_CRASH, FaultKind.ARRAY_HANG)
 
 #: Time for reading the results. A live fault expires by itself, in case its experiment is killed.
 _READING_S = 600.0
@@ -90,17 +90,32 @@ def _planned(fault: Fault, name: str) -> PlannedFault:
     )
 
 
-def _shows_after_s(fault: PlannedFault, datacenter: Datacenter) -> float:
-    """Return the time after which the VRM has noticed the VMs that ``fault`` stops or freezes.
+def _shows_after_s(episode: _Episode, datacenter: Datacenter) -> float:
+    """Return the time by which the VRM has noticed the VMs that a fault stops or freezes.
 
-    A cut that is healed before may have no such effect, and that is a result.
+    Cuts count only if they last to the end: one that is healed in time may rightly freeze no VM.
     """
-    kind = fault.kind
-    cut = fault.parameters
-    planes = cut.planes if isinstance(cut, LinkCut) and fault.to_the_end else ()
-    if (kind in _OF_STORAGE and fault.to_the_end) or "storage" in planes:
-        return datacenter.lease_s + unnoticed_s(kind, datacenter)  # VMs freeze at the lease's end
-    return unnoticed_s(kind, datacenter) if kind.spec.stops_vms or planes else 0.0
+    kind, links = episode.planned.kind, episode.planned.parameters
+    reported_s = unnoticed_s(kind, datacenter)
+    if episode.planned.to_the_end:
+        if kind in _OF_ARRAYS or _cuts_storage(episode, datacenter):
+            return datacenter.lease_s + reported_s  # VMs freeze when their lease ends
+        if isinstance(links, LinkCut):
+            return reported_s
+    return reported_s if kind.spec.stops_vms else 0.0
+
+
+def _cuts_storage(episode: _Episode, datacenter: Datacenter) -> bool:
+    """Return whether a fault cuts a host off from an array, or from the disks of another host."""
+    links, sides = episode.planned.parameters, (episode.targets, episode.peers)
+    hosts = {host.name for host in datacenter.hosts}
+    arrays = (array.name for array in datacenter.arrays)
+    storage = {*arrays, *datacenter.array_nodes, *datacenter.hosts_with_disks}
+    return (
+        isinstance(links, LinkCut)
+        and "storage" in links.planes
+        and any(hosts & {*one} and storage & {*other} for one, other in permutations(sides))
+    )
 
 
 @dataclass(slots=True)
@@ -245,6 +260,7 @@ class RunFaults:
     def struck(self, end_s: float) -> tuple[ObservedFault, ...]:
         """Return the faults of a run that ended at ``end_s``, in the order of their beginning."""
         datacenter = self._present()
+        shows_s = {name: _shows_after_s(each, datacenter) for name, each in self._episodes.items()}
         return tuple(
             ObservedFault(
                 name=name,
@@ -259,7 +275,8 @@ class RunFaults:
                 unseen=each.unseen or next(iter(each.spared.values()), ""),
                 missed=(*each.missed, *each.spared),
                 to_the_end=each.planned.to_the_end,
-                is_late=end_s - each.began_s < _shows_after_s(each.planned, datacenter),
+                is_late=end_s - each.began_s < shows_s[name],
+                shows_after_s=shows_s[name],
             )
             for name, each in self._episodes.items()
         )

@@ -12,7 +12,7 @@ from cluster.rpc.v1.agent_pb2_grpc import AgentStub
 from cluster.rpc.v1.guest_clusters_pb2 import ListGuestClustersRequest
 from cluster.rpc.v1.guest_clusters_pb2_grpc import GuestClustersStub
 from cluster.runtime.network import Network
-from cluster.runtime.parties import VRM
+from cluster.runtime.parties import GATEWAY, VRM, VRM_NODES
 from fusion.availability.guest_clusters.roles import Role
 from fusion.chaos.experiment.evidence import ObservedFault
 from fusion.chaos.experiment.spec import Experiment, Selector
@@ -21,6 +21,9 @@ from fusion.spec import Datacenter
 
 #: Time for which a fault waits for a host that does not answer.
 _ANSWER_S = 0.25
+
+#: Parties whose loss causes no takeover.
+_NOT_NEEDED = frozenset({VRM, *VRM_NODES, GATEWAY})
 
 
 async def find_current_host(
@@ -37,8 +40,11 @@ async def find_current_host(
 
 
 def _is_struck(vm: str, host: str, faults: Iterable[ObservedFault]) -> bool:
-    """Return whether one of ``faults`` has hit ``vm``, its ``host``, or a link of that host."""
-    return any(vm in it.vms or vm in it.targets or host in it.peers for it in faults)
+    """Return whether one of ``faults`` has hit ``vm``, its ``host``, or a link that it needs."""
+    return any(
+        vm in it.vms or vm in it.targets or (host in it.peers and {*it.targets} - _NOT_NEEDED)
+        for it in faults
+    )
 
 
 async def _epoch(network: Network, host: str, vm: str) -> int:

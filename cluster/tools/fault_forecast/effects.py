@@ -13,6 +13,7 @@ from cluster.tools.fault_forecast.present import SILENT
 from fusion.availability.services.outages import Outage
 from fusion.availability.services.spec import vms_of, with_needed
 from fusion.chaos.experiment.evidence import HEALTHY_STATES, ObservedFailover, Run
+from fusion.chaos.experiment.not_restarted import stated_reasons
 from fusion.chaos.experiment.quorum_losses import QuorumLosses
 from fusion.chaos.faults.reach import reach
 from fusion.chaos.faults.schedule import Fault
@@ -61,9 +62,6 @@ class ServiceEffect:
 
 _HALTED = re.compile(r"VM (?P<vm>.+?) \(i-\d+\) is no longer on ")
 _OF_POOLS = re.compile(r"datastore \S+ (is stalled|is blocked|has lost) ")
-_NOT_RESTARTED = re.compile(
-    r"VM (?P<vm>.+?) \(i-\d+\).* (?:waits for (?:a host|storage)|is not restarted): (?P<why>.+)"
-)
 
 #: Time before a fault from which on a silence is not its effect: requests may be under way.
 NOTICED_S = 1.0
@@ -83,7 +81,7 @@ def vm_effects(run: Run, datacenter: Datacenter, course: FaultInstants) -> Itera
     """Yield the effect on each VM that stops, is restarted, or gives no answers."""
     restarts = {each.vm: each for each in run.recoveries if _ended_s(each) > course.began_s}
     silent_s, before = _silences(run, datacenter, course)
-    reasons = _reasons(run)
+    reasons = stated_reasons(run)
     down = {
         vm: state
         for vm, state in _down_at(run, course.healed_s).items()
@@ -281,16 +279,6 @@ def _down_at(run: Run, at_s: float) -> dict[str, str]:
         for span in run.states
         if span.state not in HEALTHY_STATES and span.from_s < at_s <= span.to_s
     }
-
-
-def _reasons(run: Run) -> dict[str, str]:
-    """Return the last reason for which each VM was not restarted."""
-    matches = (
-        _NOT_RESTARTED.match(event.message)
-        for event in run.events
-        if event.kind in ("vm.failover.waits", "vm.failover.gave-up")
-    )
-    return {match["vm"]: match["why"] for match in matches if match}
 
 
 def _ended_s(restart: ObservedFailover) -> float:

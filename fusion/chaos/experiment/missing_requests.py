@@ -126,18 +126,9 @@ def unanswered(condition: Condition, run: Run, *, at_end: bool) -> str:
     return f"at the end, {format_names(away, NAMED)} still had no answer" if away else ""
 
 
-def is_of_requests(condition: Condition) -> bool:
-    """Return whether requests measure the figure of ``condition``, so that it needs no VRM."""
-    return _is_of_parties(condition) or FIGURES[condition.figure].by is FigureScope.SERVICE
-
-
-def _is_of_parties(condition: Condition) -> bool:
-    return FIGURES[condition.figure].by is FigureScope.VM and condition.figure not in _OF_STATES
-
-
 def parties_of(condition: Condition, run: Run) -> Sequence[ClientResult | TrafficResult]:
     """Return the clients, or the VMs that send to others, behind the figure of ``condition``."""
-    if not _is_of_parties(condition):
+    if FIGURES[condition.figure].by is not FigureScope.VM or condition.figure in _OF_STATES:
         return ()
     pattern = condition.pattern or "*"
     if condition.figure.startswith("traffic_"):

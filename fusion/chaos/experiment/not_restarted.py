@@ -1,42 +1,39 @@
-"""VMs that a failure has stopped, and that nothing has restarted by the end of a run."""
+"""VMs that a failure has stopped, and that HA has not restarted by the end of a run."""
 
 from __future__ import annotations
 
 import re
 
-from fusion.chaos.experiment.evidence import UNDER_WAY, ObservedEvent, Run
+from fusion.chaos.experiment.evidence import UNDER_WAY, Run
+from fusion.vms.guest_faults.faults import STAYS_DOWN
 
-#: End of the event of a guest with ``on_guest_fault: leave``.
-_LEFT = "until an operator reboots or stops the VM"
+_NOT_RESTARTED = re.compile(
+    r"VM (?P<vm>.+?) \(i-\d+\).* (?:waits for (?:a host|storage)|is not restarted): (?P<why>.+)"
+)
+_LEFT_DOWN = re.compile(rf"VM i-\d+ \((?P<vm>.+?)\) .*{STAYS_DOWN}")
 
-#: Beginning of an event about a VM. Agents name its ID first, and the VRM its name.
-_VM = re.compile(r"VM (?:i-\w+ \((?!i-\w+\)))?([^\s)]+)")
+
+def stated_reasons(run: Run) -> dict[str, str]:
+    """Return the last reason that an event gives for each VM that waits, or is not restarted."""
+    events = (it for it in run.events if it.kind in ("vm.failover.waits", "vm.failover.gave-up"))
+    found = (_NOT_RESTARTED.match(event.message) for event in events)
+    return {each["vm"]: each["why"] for each in found if each}
 
 
 def why_not_restarted(run: Run) -> dict[str, str]:
     """Return these VMs, each with the reason."""
-    found = {
-        each.vm: "its failover waits for a lease or a delay; lengthen the duration"
-        for each in run.lost_vms
-        if each.down_s is not None
-    }
+    healing = ", or set 'lasts' on the faults" if any(it.to_the_end for it in run.faults) else ""
+    too_early = f"its failover has not ended; lengthen the duration{healing}"
+    found = {each.vm: too_early for each in run.lost_vms if each.down_s is not None}
     end_s = run.looks[-1].at_s if run.looks else 0.0
     silent = {each.vm for each in run.clients if each.gaps and each.gaps[-1][1] >= end_s}
-    for vm, event in _last_events(run, "vm.guest-fault").items():
-        if vm in silent and event.message.endswith(_LEFT):
-            found[vm] = "its guest has failed, and is left so; write on_guest_fault: restart"
-    waits = _last_events(run, "vm.failover.waits")
+    for left in (_LEFT_DOWN.match(event.message) for event in run.events):
+        if left and left["vm"] in silent:
+            found[left["vm"]] = "its failed guest stays down; write on_guest_fault: restart"
+    stated = stated_reasons(run)
     for vm, failover in {each.vm: each for each in run.recoveries}.items():
         if reason := failover.outcome.partition("gave up: ")[2]:
             found[vm] = reason
         elif failover.outcome == UNDER_WAY and not failover.to_host:
-            has_waited = vm in waits and waits[vm].at_s >= failover.began_s
-            reason = waits[vm].message.partition(": ")[2] if has_waited else ""
-            found[vm] = reason or "its failover has not ended; lengthen the duration"
+            found[vm] = stated.get(vm, too_early)
     return found
-
-
-def _last_events(run: Run, kind: str) -> dict[str, ObservedEvent]:
-    """Return the last event of ``kind`` of each VM."""
-    events = (each for each in run.events if each.kind == kind)
-    return {named[1]: each for each in events if (named := _VM.match(each.message))}

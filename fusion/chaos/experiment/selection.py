@@ -153,7 +153,7 @@ def candidates(
     if selector.names:
         for pattern in selector.names:
             if not any(fnmatchcase(name, pattern) for name in found):
-                there = _instead_of(pattern, wanted, parties)
+                there = _suggest_target(pattern, wanted, parties)
                 raise NotFound(f"{pattern!r} is not the name of any {_either(wanted)}; {there}")
         found = tuple(n for n in found if any(fnmatchcase(n, p) for p in selector.names))
     if selector.rack:
@@ -263,7 +263,7 @@ def _hosting(
     return tuple(name for name in found if parties.host_of.get(name, name) == host_of[vm])
 
 
-def _instead_of(pattern: str, wanted: Sequence[PartyRole], parties: Parties) -> str:
+def _suggest_target(pattern: str, wanted: Sequence[PartyRole], parties: Parties) -> str:
     """Return the end of a sentence on what to write for a ``pattern`` without a match."""
     found = parties.all_of(wanted)
     there = _existing(found) if found else _none(wanted)
@@ -273,7 +273,7 @@ def _instead_of(pattern: str, wanted: Sequence[PartyRole], parties: Parties) -> 
         return f"{there}; a file selects the host of a VM by {{host_of: {vm}}}"
     for role in (PartyRole.ARRAY, PartyRole.DATASTORE, PartyRole.HOST, PartyRole.VM):
         if role not in wanted and pattern in parties.names.get(role, ()):
-            kinds = ", ".join(kind for kind in FaultKind if kind.spec.targets[0] is role)
+            kinds = ", ".join(kind for kind in FaultKind if role in kind.spec.targets)
             return f"{there}; the {_either([role])} {pattern} can be the target of {kinds}"
     if pattern.lower() in ("random", "any", "one"):
         return f"{there}; a file selects one at random by {{count: 1}}"

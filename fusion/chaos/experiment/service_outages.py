@@ -11,7 +11,7 @@ from fusion.availability.services.clients import frequent
 from fusion.availability.services.error_budget import error_budget
 from fusion.availability.services.outages import Outage, Step
 from fusion.availability.services.silences import LONGEST_WAIT_S, Asked
-from fusion.availability.services.spec import ServiceSpec, in_order
+from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec, in_order
 from fusion.availability.services.states import ServiceState, State
 from fusion.availability.services.tracker import Changes
 from fusion.chaos.experiment.evidence import Measurement, Run, ServiceLeader, ServiceResult
@@ -105,13 +105,8 @@ def with_doubts(
         others = (key for group in service.groups for key in asked.get(group.service, ()))
         asked[service.name] = tuple(dict.fromkeys((*service.asked, *others)))
 
-    silent = {each.vm for each in run.clients if each.gaps}
     instant = {
-        service.name: tuple(
-            str(group)
-            for group in service.needs
-            if not group.takeover_s and len(group.vms) > group.least and silent & {*group.vms}
-        )
+        service.name: tuple(str(it) for it in service.needs if _is_replaced_at_once(it, run))
         for service in datacenter.services
     }
 
@@ -129,6 +124,21 @@ def with_doubts(
         )
 
     return tuple(map(doubted, results))
+
+
+def _is_replaced_at_once(group: ServiceGroup, run: Run) -> bool:
+    """Return whether a VM of a group without ``takeover`` was silent while enough others answered.
+
+    A majority is left out, since a takeover would also give it a leader.
+    """
+    if group.takeover_s or group.kind is GroupKind.MAJORITY:
+        return False
+    gaps = [(each.vm, *gap) for each in run.clients if each.vm in group.vms for gap in each.gaps]
+    silent = (
+        {vm for vm, from_s, to_s in gaps if from_s <= (began_s + ended_s) / 2 <= to_s}
+        for _, began_s, ended_s in gaps
+    )
+    return any(len(group.vms) - len(vms) >= group.least for vms in silent)
 
 
 def missable_s(condition: Condition, run: Run) -> float:

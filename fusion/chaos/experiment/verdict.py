@@ -32,10 +32,10 @@ from fusion.chaos.experiment.lasting_outages import (
     lasting_outage,
     why_incomplete,
 )
+from fusion.chaos.experiment.late_faults import explain_late_fault
 from fusion.chaos.experiment.missing_requests import (
     OF_LATENCY,
     OF_LEDGERS,
-    is_of_requests,
     missing_requests,
     open_requests,
     unanswered,
@@ -60,9 +60,6 @@ NAMED = 5
 
 #: Number of consecutive measurements of which at least one must have a value.
 RECENT = 3
-
-#: Time after which a request that a fault has stopped has failed, or counts as overdue.
-CLIENTS_NOTICE_S = 4.0
 
 PASS, FAIL, INCONCLUSIVE = Judgement.PASS, Judgement.FAIL, Judgement.INCONCLUSIVE
 
@@ -433,26 +430,11 @@ def _overall(
         if decided:
             more = f" ({len(decided) - 1} more did not hold.)" if len(decided) > 1 else ""
             return judgement, explain_finding(decided[0]) + (more if judgement is FAIL else "")
-    if late := _late_faults(experiment, run):
-        why = f"The fault {late[0]} began too late for its effect to show; lengthen the duration."
+    if why := explain_late_fault(experiment, run):
         return INCONCLUSIVE, why
     if len(findings) == 1:
         return PASS, explain_finding(findings[0])
     return PASS, f"All {len(findings)} hypotheses and expectations held."
-
-
-def _late_faults(experiment: Experiment, run: Run) -> list[str]:
-    """Return the planned faults whose effects the conditions could not have seen before the end."""
-    planned = {fault.name for fault in experiment.faults}
-    conditions = (*(each.condition for each in experiment.hypotheses), *experiment.expectations)
-    # Requests between VMs are reported by heartbeats.
-    needs_vrm = any(not is_of_requests(it) or it.figure.startswith("traffic_") for it in conditions)
-    seen_s = run.looks[-1].at_s - CLIENTS_NOTICE_S if run.looks else 0.0
-    return [
-        fault.name
-        for fault in run.faults
-        if fault.is_late and fault.name in planned and (needs_vrm or fault.began_s > seen_s)
-    ]
 
 
 def _reason_for_doubt(experiment: Experiment, run: Run) -> str:

@@ -14,6 +14,8 @@ from fusion.chaos.faults.kinds import FaultKind
 _PLACES = {"rack", "room", "zone"}
 _PLANNED = {"drain", "maintenance", "evacuate", "migrate", "migration", "vmotion", "patch"}
 _DISKS = {"osd", "ssd", "drive"}
+_SLOW = {"slow", "latency", "delay", "degraded"}
+_STORAGE = {"storage", "array", "san", "nas", "datastore", "disk", "io"}
 _STORAGE_PATH = re.compile(r"\b(apd|pdl|hba|(storage|san|fc|iscsi) (link|path|network))")
 _GUESTS = {"vm", "pod", "container", "instance", "process", "service", "app", "db", "database"}
 
@@ -50,6 +52,8 @@ def kind_hint(written: str, of_rack: str) -> str:
         return "that is an order for one of the site_groups, such as orders: [{fail_over: GROUP}]"
     if _DISKS.intersection(words):
         return "single disks are not modelled; disk_loss destroys all disks of a host"
+    if _SLOW.intersection(words) and _STORAGE.intersection(words):
+        return "for slow storage, write slow_link with its array as the target, and latency: 200ms"
     if _STORAGE_PATH.search(" ".join(words)):
         return "for paths to storage, write slow_link, lossy_link or partition with planes: storage"
     if not {"host", "node"}.intersection(words):

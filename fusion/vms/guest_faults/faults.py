@@ -21,6 +21,10 @@ class GuestFault(IntEnum):
         return "hangs" if self is GuestFault.HANG else "has crashed"
 
 
+#: End of the event about a guest that nothing restarts.
+STAYS_DOWN = "it stays as it is until an operator reboots or stops the VM"
+
+
 class GuestFaultResponse(StrEnum):
     """Response to a detected fault of a guest."""
 

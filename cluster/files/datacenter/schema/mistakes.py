@@ -64,6 +64,8 @@ def place_of(path: Path) -> str:
 
 def did_you_mean(written: str, possible: Collection[str], label: str = "possible") -> str:
     """Return the end of a sentence with the name that is misspelt, or with all ``possible``."""
+    if "," in written and {each.strip() for each in written.split(",")} <= {*possible}:
+        return f"write several as a list: [{written}]"
     close = closest(written, possible)
     if close and (is_misspelt(written, close) or len(possible) > MOST_NAMES):
         return f"did you mean {close}?"
@@ -158,10 +160,10 @@ def _meant_key(path: Path, keys: Collection[str], top: type[Entry] | None) -> st
     """Return the end of a sentence with the key or the place that was meant, or with all keys."""
     from cluster.files.datacenter.schema.unknown_keys import hint  # only mistakes need it
 
-    return hint(path, keys, top) or meant_or_possible(str(path[-1]), keys, "possible here")
+    return hint(path, keys, top) or suggest_key(str(path[-1]), keys, "possible here")
 
 
-def meant_or_possible(key: str, keys: Collection[str], label: str) -> str:
+def suggest_key(key: str, keys: Collection[str], label: str) -> str:
     """Return ``did_you_mean`` for a key, and what to do if none of the ``keys`` is meant."""
     found = did_you_mean(key, keys, label)
     return f"{found}; if none fits, leave it out" if found.startswith(label) else found

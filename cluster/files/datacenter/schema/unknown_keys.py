@@ -104,7 +104,7 @@ _MIRRORED = (
 )
 
 #: Advice on keys of other programs that no single key replaces. A place, or the section of the
-#: file, may precede the dot.
+#: file, may precede the dot; with ``[]``, the advice is not for the entries inside of it.
 _ADVICE = {
     **dict.fromkeys(("id", "vmid", "uuid"), "IDs are assigned at the launch, so leave it out"),
     **dict.fromkeys(("vms.spread", "vms.topology_spread"), _APART),
@@ -167,7 +167,7 @@ _ADVICE = {
         "leave it out; only DRS moves VMs back, to the hosts that a rule prefers",
     ),
     **dict.fromkeys(
-        ("labels", "tags", "annotations"),
+        ("labels", "annotations", "vms[].tags", "hosts[].tags"),
         'leave it out; VMs and hosts are selected by names, "db-*"',
     ),
     **dict.fromkeys(
@@ -179,10 +179,18 @@ _ADVICE = {
         "write optional groups under wants, beside needs",
     ),
     **dict.fromkeys((".backup", ".backups", "vms.backup"), f"backups are not modelled; {_COPIED}"),
+    **dict.fromkeys(
+        ("hosts[].cpu", "hosts[].cpus"),
+        "write sockets for the number of processors, and cores for the cores of each",
+    ),
+    **dict.fromkeys(
+        ("services[].rto", "services[].rpo", "services[].max_downtime"),
+        "limits belong in an experiment, such as expectations: [service_lost_s <= 5m, rpo_s <= 0s]",
+    ),
     "clients.count": "one client asks each VM; for more users, write a shorter time in every",
     "clients.retries": "leave it out; a client repeats no request, but sends the next one",
-    "vms.reservation": "write memory_reservation: 8GiB, or for CPU cpu: {reservation: 2GHz}",
-    "vms.type": "leave it out; containers are not modelled, so write each as a VM",
+    "vms[].reservation": "write memory_reservation: 8GiB, or for CPU cpu: {reservation: 2GHz}",
+    "vms[].type": "for a size, write flavour; containers are not modelled, so write each as a VM",
     "clusters.drs.enabled": "leave it out; drs: false switches DRS off",
     "clients.service": 'clients ask VMs; name all those of the service, such as vms: "web-*"',
 }
@@ -205,7 +213,8 @@ def hint(path: Path, possible: Collection[str], top: type[Entry] | None) -> str:
     written = str(path[-1])
     plain = re.sub(r"(?<=[a-z])(?=[A-Z][a-z])|-", "_", written).lower()
     here = [step for step in path[:-1] if isinstance(step, str)]
-    for wanted in (f"{'.'.join(here)}.{plain}", f"{''.join(here[:1])}.{plain}", plain):
+    place, section = ".".join(here), "".join(here[:1])
+    for wanted in (f"{place}[].{plain}", f"{place}.{plain}", f"{section}.{plain}", plain):
         if wanted in _ADVICE:
             return _ADVICE[wanted]
     places = _nearest(places_of(written, cast(type, top)), here) if top is not None else []
@@ -236,7 +245,7 @@ def hint(path: Path, possible: Collection[str], top: type[Entry] | None) -> str:
     if not meant:
         if not places:
             return ""
-        there = (entry for place, entry in entries_of(top) if place == places[0][:-1])
+        there = (entry for at, entry in entries_of(top) if at == places[0][:-1])
         return f"it belongs in {_either(places)}{_meaning(written, there)}"
     inside = [each for each in places if _shared(each, [*here, meant[0]]) > len(here)]
     where = f" {written} belongs in {_either(inside)}" if inside else ""

@@ -6,7 +6,7 @@ from cluster.roles.agent.host.host_group import HostGroup
 from cluster.roles.agent.host.notices import DatedNotices
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from fusion.fleet.view import FleetView
-from fusion.vms.guest_faults.faults import GuestFaultResponse
+from fusion.vms.guest_faults.faults import STAYS_DOWN, GuestFaultResponse
 
 #: Kind of the events.
 KIND = "vm.guest-fault"
@@ -14,7 +14,7 @@ KIND = "vm.guest-fault"
 _RESPONSES = {
     GuestFaultResponse.RESTART: "its host boots it again",
     GuestFaultResponse.STOP: "the VM is to be stopped",
-    GuestFaultResponse.LEAVE: "it stays as it is until an operator reboots or stops the VM",
+    GuestFaultResponse.LEAVE: STAYS_DOWN,
     GuestFaultResponse.FAILOVER: "the VRM is to restart it",
 }
 

@@ -10,7 +10,7 @@ from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from cluster.tools.chaos.file.conditions import FOR_SERVICES
 from cluster.tools.chaos.file.contradictions import check_contradictions
-from cluster.tools.chaos.file.mistakes import TO_THE_END
+from cluster.tools.chaos.file.mistakes import TO_THE_END, without_duration
 from fusion.availability.alarms import ALARMS
 from fusion.base.names import some_of, suggestion
 from fusion.chaos.experiment.figures import (
@@ -199,7 +199,7 @@ def _check_time(fault: PlannedFault, place: str, duration_s: float, mistakes: Mi
         return
     if not fault.kind.spec.has_duration:
         if fault.lasts_s:
-            mistakes.add(f"{place}.lasts", f"{fault.kind} has no duration; leave the key out")
+            mistakes.add(f"{place}.lasts", without_duration(fault.kind))
     elif not fault.lasts_s:
         mistakes.add(f"{place}.lasts", f"must be above 0; write for example 30s, or {TO_THE_END}")
     elif fault.at_s + fault.lasts_s >= duration_s and not fault.to_the_end:

@@ -7,7 +7,6 @@ from typing import Annotated
 
 from cluster.files.datacenter.schema.mistakes import did_you_mean, shown
 from cluster.files.datacenter.schema.readers import Matching
-from fusion.base.valid_names import similar_name
 from fusion.chaos.experiment.figures import ERROR_BUDGET_USED, FIGURES, Figure
 from fusion.chaos.experiment.spec import Comparison, Condition
 from fusion.errors import InvalidInput
@@ -25,7 +24,6 @@ _CONDITION = re.compile(
     r"\s*(?P<figure>\w+)(?:\s+of\s+(?P<pattern>[^\s<>=≤≥]+))?"
     r"\s*(?P<comparison>[<>=≤≥]{1,2})\s*(?P<bound>[^\s<>=≤≥].*?)\s*"
 )
-_SPACED_NAME = re.compile(r"^\s*\w+ of ([^\s<>=≤≥]+(?: [^\s<>=≤≥]+)+) ?[<>=≤≥]")
 _COUNT = re.compile(r"([0-9]{1,15}(?:\.[0-9]{0,15})?)\s*([A-Za-z]*)")
 
 WrittenCondition = Annotated[
@@ -66,6 +64,7 @@ _TOPICS = {
     "data.*los[st]|los[est].*data": "expect lost_durable_entries == 0",
     "quor": "a quorum has no figure; count its hosts, and " + _ALWAYS("hosts_normal >= 2"),
     "split.?brain": "violations == 0 says that no VM runs twice",
+    r"^\w+ of \S+ +[^\s<>=≤≥]": "after 'of' comes one name or pattern without spaces, such as db-*",
     "ceph|osd|vsan|pool": "pools have no figure; their effect shows in longest_gap_s of VMs",
 }
 
@@ -88,9 +87,6 @@ def parse_condition(value: object) -> Condition:
             "in hypotheses, or rto_s <= 30s in expectations"
         )
         advice = _advice(value) if isinstance(value, str) else ""
-        if isinstance(value, str) and (spaced := _SPACED_NAME.search(value[:200])):
-            valid = similar_name(spaced[1])
-            raise InvalidInput(f"{spaced[1]!r} is not a name, since it has spaces; write {valid}")
         raise InvalidInput(f"{shown(value)} is not a condition; {form}; {advice or _EXPLAINED}")
     figure = FIGURES.get(parts["figure"])
     if figure is None:

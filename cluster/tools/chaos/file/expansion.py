@@ -6,7 +6,8 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from cluster.files.datacenter.expansion.plan import Mistakes
-from cluster.files.datacenter.schema.mistakes import did_you_mean, meant_or_possible, shown
+from cluster.files.datacenter.schema.mistakes import did_you_mean, shown, suggest_key
+from cluster.tools.chaos.file.mistakes import without_duration
 from cluster.tools.chaos.file.schema import ExperimentFile, FaultEntry, OrderEntry, SelectorEntry
 from fusion.chaos.experiment.figures import EXIT_CODE
 from fusion.chaos.experiment.formatting import format_condition
@@ -41,7 +42,7 @@ _ROLES = {
 
 #: Keys that other programs have for those of a fault.
 _USUAL_KEYS = {
-    **dict.fromkeys(("for", "duration", "length", "heal_after"), "lasts"),
+    **dict.fromkeys(("for", "duration", "length", "heal_after", "downtime"), "lasts"),
     **dict.fromkeys(("target", "host", "hosts", "vm", "vms", "node", "selector"), "targets"),
     **dict.fromkeys(("after", "start", "time", "when"), "at"),
     **dict.fromkeys(("type", "fault", "action"), "kind"),
@@ -250,7 +251,7 @@ def _parameters(kind: FaultKind, entry: FaultEntry, place: str, mistakes: Mistak
     given: dict[str, Any] = {}
     for key, value in written.items():
         if key not in readers:
-            hint = _meant_key(key, [*FaultEntry.key_names(), *readers], kind)
+            hint = _meant_key(key, [*_common_keys(kind), *readers], kind)
             mistakes.add(f"{place}.{key}", f"unknown key; {hint}")
             continue
         field, parse = readers[key]
@@ -266,8 +267,16 @@ def _parameters(kind: FaultKind, entry: FaultEntry, place: str, mistakes: Mistak
     return None if missing or spec.parameters is None else spec.parameters(**given)
 
 
+def _common_keys(kind: FaultKind) -> list[str]:
+    """Return those keys of all faults that ``kind`` accepts."""
+    accepts = {"lasts": kind.spec.has_duration, "peers": kind.spec.of_links}
+    return [key for key in FaultEntry.key_names() if accepts.get(key, True)]
+
+
 def _meant_key(key: str, possible: Sequence[str], kind: FaultKind) -> str:
     """Return the end of a sentence about an unknown key of a fault."""
+    if _USUAL_KEYS.get(key) == "lasts" and not kind.spec.has_duration:
+        return without_duration(kind)
     if key in SelectorEntry.key_names():
         return f"it belongs in faults[].targets.{key}"
     if key in ("until", "end", "heal_at") and kind.spec.has_duration:
@@ -276,12 +285,12 @@ def _meant_key(key: str, possible: Sequence[str], kind: FaultKind) -> str:
         return "write targets for one side, and peers for the other"
     if key in ("datastore", "array", "storage") and kind.spec.of_links:
         return "write the array or pool as the other end, such as peers: san-1"
-    if key in ("mode", "value", "percent", "percentage", "fraction"):
+    if key in ("mode", "value", "percent", "percentage", "fraction") and not kind.spec.keys:
         return (
             f"{kind} takes {', '.join(possible)}; to strike some of the targets, write targets: "
             '{names: "web-*", share: 50%}, or count: 1'
         )
-    return meant_or_possible(_USUAL_KEYS.get(key, key), possible, f"possible for {kind}")
+    return suggest_key(_USUAL_KEYS.get(key, key), possible, f"possible for {kind}")
 
 
 def _direction(written: object) -> Direction:

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 
 from cluster.files.datacenter.schema.examples import EXAMPLES as OF_DATACENTERS
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
+from fusion.chaos.faults.kinds import FaultKind
 
 #: Examples of values by key, where experiments have others than datacenter files.
 EXAMPLES: Mapping[str, str] = {
@@ -25,3 +26,12 @@ TO_THE_END = "leave lasts out for a fault that lasts to the end"
 
 class ExperimentFileError(DatacenterFileError):
     """An invalid experiment file; ``str`` gives one mistake per line."""
+
+
+def without_duration(kind: FaultKind) -> str:
+    """Return the sentence that refuses a duration of ``kind``, with what decides its end."""
+    ends = {
+        FaultKind.REBOOT: ". It takes the boot of its host; for another time, write host_crash",
+        FaultKind.GUEST_CRASH: ". The VM's on_guest_fault decides whether it restarts",
+    }
+    return f"{kind} has no duration; leave the key out{ends.get(kind, '')}"

@@ -67,10 +67,20 @@ def fault(**keys):
         (fault(kind="partition", targets="esx-1", datastore="gold"), "peers: san-1"),
         (fault(targets="esx-1", grace_period=0), "if none fits, leave it out"),
         ({"expectations": ["quorum == true"]}, "hosts_normal >= 2"),
+        (fault(kind="lossy_link", targets="esx-1", percent=5), "possible for lossy_link: "),
+        (fault(kind="slow_storage"), "write slow_link with its array as the target"),
+        (
+            fault(kind="reboot", targets="esx-1", downtime="9s"),
+            "another time, write host_crash",
+        ),
+        (fault(kind="reboot", targets="esx-1", why="x"), "for reboot: name, kind, at, targets;"),
         (fault(kind="nas_reboot"), "did you mean array_crash or array_hang?"),
-        (fault(kind="reboot", targets="san-1"), "array san-1 can be the target of array_crash, "),
+        (fault(kind="reboot", targets="san-1"), "the array san-1 can be the target of array_crash"),
         (fault(kind="guest_crash", targets="esx-1"), "esx-1 can be the target of host_crash, "),
-        ({"expectations": ["service_lost_s of my records <= 9s"]}, "spaces; write my-records"),
+        (
+            {"expectations": ["service_lost_s of my records <= 9s"]},
+            "one name or pattern without spaces",
+        ),
         (fault(kind="drain"), "enter_maintenance"),
         (fault(kind="host_failure"), "did you mean host_crash?"),
         (fault(kind="network_partition"), "did you mean partition?"),
@@ -168,6 +178,10 @@ def needs(**group):
         (with_vms(topology_spread="zone"), "strength: should"),
         (with_vms(owner="me"), "if none fits, leave it out"),
         ({"faults": [{"kind": "host_crash"}]}, "belongs in an experiment"),
+        (with_vms(type="lxc"), "containers are not modelled"),
+        (with_vms(nics=[{"type": "virtio"}]), "did you mean kind?"),
+        ({"clients": [{"vms": "db-1, db-2"}]}, "as a list: [db-1, db-2]"),
+        ({"hosts": [DATACENTER["hosts"][0] | {"cpus": 2}]}, "write sockets for the number of"),
         (with_vms(priority="high"), "did you mean restart_priority?"),
         (with_vms(storage="nas"), "such as [{size: 40GiB, datastore: ds-1}])"),
         (needs(any="db-*", port=80), "possible here: any, all"),
@@ -279,11 +293,18 @@ def test_the_summary_says_why_a_platform_has_not_restarted_a_vm(kind, targets, w
     assert re.search(f"not restarted by HA: db-1 .*{why}", output), output
 
 
-@pytest.mark.parametrize("takeover", [{}, {"takeover": "1s"}])
-def test_the_summary_names_a_takeover_that_takes_no_time(takeover, tmp_path):
-    changes = fault(at="2s", targets={"host_of": "db-1"}) | {"duration": "10s", "settle": "2s"}
+@pytest.mark.parametrize(
+    ("takeover", "targets", "is_named"),
+    [
+        ({}, {"host_of": "db-1"}, True),
+        ({"takeover": "1s"}, {"host_of": "db-1"}, False),
+        ({}, "*", False),
+    ],
+)
+def test_the_summary_names_a_takeover_that_takes_no_time(takeover, targets, is_named, tmp_path):
+    changes = fault(at="2s", targets=targets) | {"duration": "10s", "settle": "2s"}
     output = fusion("chaos", "run", written(tmp_path, needs(any="db-*", **takeover), **changes))[1]
-    assert ("'takeover: 5s' to its needs (any db-*)" in output) == (not takeover)
+    assert ("'takeover: 5s' to its needs (any db-*)" in output) == is_named
 
 
 @pytest.mark.parametrize(

@@ -51,11 +51,12 @@ def test_a_fault_follows_a_protected_vm_to_its_standby(earlier, host, tmp_path):
         ([NO_VRM, CRASH], (3, [])),
         ([NO_VRM, CUT | {"peers": "h1"}], (3, [])),
         ([NO_VRM, CUT | {"peers": "h2"}], (0, ["h1"])),
+        ([NO_VRM, CUT | {"targets": "gateway"}], (0, ["h1"])),
     ],
 )
 def test_a_fault_does_not_strike_a_former_active_member(earlier, expected, tmp_path):
-    clusters = [{"name": "orders", "vms": "db-*"}]
-    assert run(tmp_path, [*earlier, crash_host_of("orders")], guest_clusters=clusters) == expected
+    more = {"guest_clusters": [{"name": "orders", "vms": "db-*"}], "clients": [{"vms": "db-2"}]}
+    assert run(tmp_path, [*earlier, crash_host_of("orders")], **more) == expected
 
 
 @pytest.mark.parametrize(("at", "code"), [("25.5s", 0), ("26.5s", 3)])
@@ -70,6 +71,7 @@ def test_a_crash_just_before_the_end_proves_nothing(at, code, tmp_path):
         ({"kind": "array_crash", "targets": "san-1"}, 13),
         ({"kind": "partition", "targets": "h1"}, 13),
         ({"kind": "partition", "targets": "h1", "planes": "management"}, 4),
+        ({"kind": "partition", "targets": "h1", "peers": "h2"}, 4),
     ],
 )
 @pytest.mark.parametrize(("more_s", "code"), [(0.5, 0), (-0.5, 3)])
@@ -81,14 +83,22 @@ def test_a_lasting_fault_needs_the_time_until_the_vrm_notices(
 
 
 @pytest.mark.parametrize(
-    ("hypothesis", "at", "code"),
+    ("hypothesis", "client", "at", "code"),
     [
-        ("answered_share >= 99%", "25.5s", 0),
-        ("answered_share >= 99%", "26.5s", 3),
-        ("vrm_up = 1", "25.5s", 3),
+        ("answered_share >= 99%", {"every": "1s"}, "25.5s", 0),
+        ("answered_share >= 99%", {"every": "1s"}, "26.5s", 3),
+        ("answered_share >= 99%", {"every": "2s"}, "25.5s", 3),
+        ("vrm_up = 1", {"every": "1s"}, "25.5s", 3),
     ],
 )
-def test_clients_notice_a_crash_without_heartbeats(hypothesis, at, code, tmp_path):
+def test_clients_notice_a_crash_without_heartbeats(hypothesis, client, at, code, tmp_path):
     crash = {"kind": "host_crash", "at": at, "targets": "h1"}
-    slow = {"heartbeat": {"interval": "3s"}, "clients": [{"vms": "db-2"}]}
+    slow = {"heartbeat": {"interval": "3s"}, "clients": [{"vms": "db-2", **client}]}
     assert run(tmp_path, [crash], hypothesis, **slow)[0] == code
+
+
+@pytest.mark.parametrize(("durability", "code"), [("disk", 0), ("ram", 3)])
+def test_only_clients_that_write_to_disk_notice_lost_storage_at_once(durability, code, tmp_path):
+    cut = {"kind": "partition", "at": "24s", "targets": "h1", "planes": "storage"}
+    clients = [{"vms": "db-2", "durability": durability}]
+    assert run(tmp_path, [cut], "answered_share >= 99%", clients=clients)[0] == code
