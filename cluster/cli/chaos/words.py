@@ -55,6 +55,11 @@ COLOURS = {
     Judgement.ABORTED: "1;33",
 }
 
+_ARRAYS_SPARED = (
+    "Arrays are in no rack: they fail only by faults of their own, such as array_crash. Without "
+    "'storage' in the datacenter file, all disks are on one shared array."
+)
+
 #: Lists of targets name up to this number.
 MOST_NAMES = 8
 
@@ -90,7 +95,7 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
     for fault in evidence.run.faults:
         yield from paragraph(_fault(fault, has_own_peers=fault.name in with_peers), "  ", indent=4)
     if _spares_arrays(evidence.experiment.faults):
-        yield from paragraph("Arrays are in no rack: they fail only by faults of their own.", "  ")
+        yield from paragraph(_ARRAYS_SPARED, "  ")
     for order in evidence.run.orders:
         if order.remarks:
             what = f"{order} at {format_seconds(order.at_s)}"

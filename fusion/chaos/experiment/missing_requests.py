@@ -97,7 +97,7 @@ def without_pauses(condition: Condition, run: Run) -> str:
 def without_errors(condition: Condition, run: Run) -> str:
     """Return a clause on the requests that a latency leaves out, if any."""
     ours = parties_of(condition, run) if condition.figure in OF_LATENCY else ()
-    errors = sum(each.requests - each.answered for each in ours)
+    errors = sum(each.due - each.answered for each in ours)
     return f" for answered requests (unanswered in the run: {errors:,})" if errors else ""
 
 

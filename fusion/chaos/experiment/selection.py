@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 from fusion.availability.services.spec import ServiceGroup, ServiceSpec
 from fusion.availability.sites import sites_of
 from fusion.base.names import format_names
+from fusion.base.valid_names import similar_name
 from fusion.chaos.experiment.spec import Selector
 from fusion.chaos.faults.kinds import FaultKind, FaultSort, PartyRole
 from fusion.chaos.faults.uplinks import physical_switches_of, uplinks_of
@@ -267,8 +268,9 @@ def _suggest_target(pattern: str, wanted: Sequence[PartyRole], parties: Parties)
     """Return the end of a sentence on what to write for a ``pattern`` without a match."""
     found = parties.all_of(wanted)
     there = _existing(found) if found else _none(wanted)
-    if PartyRole.HOST in wanted and pattern in parties.rack_of.values():
-        return f"for that rack, write {{rack: {pattern}}} in a file, or --rack"
+    rack = pattern if pattern in parties.rack_of.values() else similar_name(pattern)
+    if PartyRole.HOST in wanted and rack in parties.rack_of.values():
+        return f"for that rack, write {{rack: {rack}}} in a file, or --rack"
     if PartyRole.HOST in wanted and (vm := _first_vm(pattern, parties)):
         return f"{there}; a file selects the host of a VM by {{host_of: {vm}}}"
     for role in (PartyRole.ARRAY, PartyRole.DATASTORE, PartyRole.HOST, PartyRole.VM):

@@ -61,7 +61,8 @@ _TOPICS = {
     "service_availability >= 99% for the time in which a service answers",
     "p50|p9[09]|p95.latency|^latency(_m?s)?$|response": "only p95 exists; "
     + _ALWAYS("latency_p95_s <= 1s"),
-    "data.*los[st]|los[est].*data": "expect lost_durable_entries == 0",
+    "data.*los[st]|los[est].*data": "expect lost_durable_entries == 0; it covers the disks of "
+    "each VM, since replication between VMs is not modelled",
     "quor": "a quorum has no figure; count its hosts, and " + _ALWAYS("hosts_normal >= 2"),
     "split.?brain": "violations == 0 says that no VM runs twice",
     r"^\w+ of \S+ +[^\s<>=≤≥]": "after 'of' comes one name or pattern without spaces, such as db-*",

@@ -87,6 +87,8 @@ def fault(**keys):
         (fault(target="esx-1"), "target: unknown key; did you mean targets?"),
         (fault(duration="9s"), "duration: unknown key; did you mean lasts?"),
         (fault(targets="random"), "{count: 1}"),
+        (fault(targets="room a"), "{rack: room-a}"),
+        (fault(kind="guest_hang", targets="db-1", lasts="9s"), "until its host responds"),
         (fault(targets="room-a"), "{rack: room-a}"),
         (fault(targets="db-1"), "{host_of: db-1}"),
         *((fault(targets="esx-1", lasts=it), "leave lasts out") for it in ("forever", "0s", "1h")),
