@@ -107,6 +107,8 @@ def _has_cause(alarm: Row, dc: Datacenter, truth: Truth, plan: Plan) -> bool:
         return lacks_vms or not ServiceBounds(truth, alarm["object"]).has_all_it_needs()
     if name.startswith("guest-cluster."):
         return any(not truth.now.working.issuperset(it.members) for it in datacenter.clients)
+    if name == "vrm.management-down":  # as after the loss of the volumes of all its VMs
+        return truth.now.working.isdisjoint(datacenter.manager.vms) and bool(datacenter.manager.vms)
     if name == "datastore.lost":
         return any(step.fault == "disk_loss" for step in plan.script)
     if name == "datastore.degraded":
@@ -116,7 +118,17 @@ def _has_cause(alarm: Row, dc: Datacenter, truth: Truth, plan: Plan) -> bool:
         hosts = {it["name"]: it["host"] for it in dc.vms.to_dicts()}
         return hosts.get("web-1") is None or hosts.get("web-1") != hosts.get("db-1")
     if name == "vm.unprotected":
-        return alarm["vm"] not in truth.now.working
+        return alarm["vm"] not in truth.now.working or _has_no_rack_left(alarm, dc)
     if name == "site.overtaken":
         return any(it.order.startswith("site fail-over") for it in plan.script)
     return name.endswith(_OF_CAPACITY)
+
+
+def _has_no_rack_left(alarm: Row, dc: Datacenter) -> bool:
+    """Return whether the rule across racks leaves no host for a standby, as after a removal."""
+    rack_of = {it["name"]: it["rack"] for it in dc.hosts.to_dicts()}
+    host_of = {it["name"]: it["host"] for it in dc.vms.to_dicts() if it["name"].startswith("web-")}
+    own = host_of.pop(alarm["vm"], None)
+    taken = {rack_of.get(host) for host in host_of.values()}
+    is_full = all(rack in taken for host, rack in rack_of.items() if host != own)
+    return "web-* must be in different racks" in alarm["message"] and is_full
