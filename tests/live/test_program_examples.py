@@ -92,7 +92,7 @@ def test_the_check_counts_the_writes_that_redis_has_lost() -> None:
 
 @pytest.mark.timeout(300)
 def test_patroni_keeps_its_primary_through_a_short_hang() -> None:
-    evidence = run_once(shortened("a-short-hang-under-patroni", fault_s=2.0, lasts_s=8.0))
+    evidence = run_once(shortened("a-short-hang-under-patroni", fault_s=2.0, lasts_s=10.0))
     assert_held(evidence)
     assert {line.vm for line in evidence.run.programs.lines} >= {"db-1", "db-2"}
 
