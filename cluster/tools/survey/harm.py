@@ -10,7 +10,7 @@ from enum import IntEnum
 
 from cluster.tools.survey.failures import Failure
 from fusion.availability.services.outages import Outage, Step
-from fusion.chaos.experiment.evidence import ObservedFailover, Run
+from fusion.chaos.experiment.evidence import UNDER_WAY, ObservedFailover, Run
 from fusion.chaos.experiment.quorum_losses import QuorumLosses
 from fusion.chaos.experiment.spec import PlannedFault
 from fusion.chaos.experiment.verdict import explain_unapplied
@@ -176,13 +176,13 @@ class Result:
         """Return what ``run`` shows. If ``outages_last``, those at its end go on."""
         lasting = [fault for fault in run.faults if FaultKind(fault.kind).spec.has_duration]
         repaired_s = max((fault.ended_s for fault in lasting), default=0.0)
-        if case.last_s < repaired_s < min(case.repair_s, run.looks[-1].at_s):
+        if case.last_s < repaired_s < min(case.repair_s, run.lasted_s):
             case = replace(case, lasted_s=repaired_s - case.last_s)
         # A part that is off or down already is harmless, but a refused fault is no evidence.
         refused = [it for it in lasting[:1] if not it.observed and it.ended_s == it.began_s]
         found = {each.name: each.at_worst for each in run.services}
         if outages_last and run.looks:
-            found = {it: _continued(found[it], run.looks[-1].at_s, case.end_s) for it in found}
+            found = {it: _continued(found[it], run.lasted_s, case.end_s) for it in found}
         quorum = QuorumLosses.of(run.events, case.repair_s)
         return Result(
             case,
@@ -190,7 +190,7 @@ class Result:
                 name: Harm.of(outage, case, resets=bool(quorum.reset))
                 for name, outage in found.items()
             },
-            run.recoveries,
+            tuple(_as_at_end(each, run.lasted_s) for each in run.recoveries),
             _silent(run, case.repair_s - 1.5),
             dict(_waits(run)),
             run.outcomes.get("lost_durable_entries", 0.0),
@@ -204,6 +204,20 @@ class Result:
                 it["host"] for each in run.events if (it := _WOKEN.match(each.message))
             ),
         )
+
+
+def _as_at_end(failover: ObservedFailover, end_s: float) -> ObservedFailover:
+    """Return ``failover`` without a host that had not taken its VM by ``end_s``.
+
+    A trial that ends early is repaired before it is read, and the VMs that wait may find room then.
+    """
+    phases = dict(failover.phases)
+    started_s = failover.began_s + sum(phases.values()) - phases.get("boot", 0.0)
+    is_later = started_s > end_s if "place" in phases else failover.outcome == UNDER_WAY
+    if not is_later:
+        return failover
+    waited = tuple(each for each in failover.phases if each[0] not in ("place", "boot"))
+    return replace(failover, to_host="", phases=waited, outcome=UNDER_WAY)
 
 
 def _continued(outage: Outage, from_s: float, to_s: float) -> Outage:

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
 from itertools import chain
 
 from fusion.availability.services.clients import own_clients
-from fusion.chaos.experiment.evidence import UNDER_WAY, Run
+from fusion.chaos.experiment.evidence import UNDER_WAY, ClientResult, Run, TrafficResult
 from fusion.chaos.experiment.order_times import least_duration_s
 from fusion.chaos.experiment.service_figures import OF_OUTAGES, matching
 from fusion.chaos.experiment.spec import Condition
@@ -26,8 +26,7 @@ class LastingOutage:
 
 def lasting_outage(condition: Condition, run: Run) -> LastingOutage | None:
     """Return the longest outage behind the figure of ``condition`` that had not ended."""
-    lasts_s = run.looks[-1].at_s if run.looks else 0.0
-    pattern = condition.pattern or "*"
+    lasts_s, pattern = run.lasted_s, condition.pattern or "*"
     found: Iterator[LastingOutage]
     match condition.figure:
         case "rto_s":
@@ -36,16 +35,9 @@ def lasting_outage(condition: Condition, run: Run) -> LastingOutage | None:
             found = _before_failovers(run, lasts_s)
         case "longest_gap_s":
             ours = own_clients([each for each in run.clients if fnmatchcase(each.vm, pattern)])
-            found = _gaps(((each.name, each.gaps) for each in ours), lasts_s)
+            found = _gaps(run, ours)
         case "traffic_longest_gap_s":
-            found = _gaps(
-                (
-                    (each.name, each.gaps)
-                    for each in run.traffic
-                    if fnmatchcase(each.sender, pattern)
-                ),
-                lasts_s,
-            )
+            found = _gaps(run, [each for each in run.traffic if fnmatchcase(each.sender, pattern)])
         case "orders_s":
             found = _orders(run, lasts_s)
         case figure if figure in OF_OUTAGES:
@@ -95,8 +87,7 @@ def why_incomplete(condition: Condition, run: Run) -> str:
     last = [look.values for look in run.looks[-2:]]
     if last and all(each.get("vrm_up") == 0 and "hosts_normal" not in each for each in last):
         reasons.append("the VRM did not answer at the end")
-    healing = ", or set 'lasts' on the faults" if any(it.to_the_end for it in run.faults) else ""
-    return f"{reasons[0]}; lengthen the duration{healing}" if reasons else ""
+    return f"{reasons[0]}; {run.advice_on_time}" if reasons else ""
 
 
 def _services(run: Run, figure: str, pattern: str, lasts_s: float) -> Iterator[LastingOutage]:
@@ -109,9 +100,7 @@ def _services(run: Run, figure: str, pattern: str, lasts_s: float) -> Iterator[L
             yield LastingOutage(value_s, f"{each.name} was still {state}")
 
 
-def _gaps(
-    parties: Iterator[tuple[str, tuple[tuple[float, float], ...]]], lasts_s: float
-) -> Iterator[LastingOutage]:
-    for name, gaps in parties:
-        if gaps and gaps[-1][1] >= lasts_s:
-            yield LastingOutage(gaps[-1][1] - gaps[-1][0], f"{name} still had no answer")
+def _gaps(run: Run, parties: Iterable[ClientResult | TrafficResult]) -> Iterator[LastingOutage]:
+    for each in filter(run.ends_in_gap, parties):
+        from_s, to_s = each.gaps[-1]
+        yield LastingOutage(to_s - from_s, f"{each.name} still had no answer")

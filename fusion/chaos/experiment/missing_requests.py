@@ -121,8 +121,7 @@ def unanswered(condition: Condition, run: Run, *, at_end: bool) -> str:
     silent = [each.name for each in ours if not each.answered]
     if silent:
         return f"no request of {format_names(silent, NAMED)} was answered"
-    lasts_s = run.looks[-1].at_s if run.looks else 0.0
-    away = [each.name for each in ours if at_end and each.gaps and each.gaps[-1][1] >= lasts_s]
+    away = [each.name for each in ours if at_end and run.ends_in_gap(each)]
     return f"at the end, {format_names(away, NAMED)} still had no answer" if away else ""
 
 

@@ -22,11 +22,9 @@ def stated_reasons(run: Run) -> dict[str, str]:
 
 def why_not_restarted(run: Run) -> dict[str, str]:
     """Return these VMs, each with the reason."""
-    healing = ", or set 'lasts' on the faults" if any(it.to_the_end for it in run.faults) else ""
-    too_early = f"its failover has not ended; lengthen the duration{healing}"
+    too_early = f"its failover has not ended; {run.advice_on_time}"
     found = {each.vm: too_early for each in run.lost_vms if each.down_s is not None}
-    end_s = run.looks[-1].at_s if run.looks else 0.0
-    silent = {each.vm for each in run.clients if each.gaps and each.gaps[-1][1] >= end_s}
+    silent = {each.vm for each in run.clients if run.ends_in_gap(each)}
     for left in (_LEFT_DOWN.match(event.message) for event in run.events):
         if left and left["vm"] in silent:
             found[left["vm"]] = "its failed guest stays down; write on_guest_fault: restart"

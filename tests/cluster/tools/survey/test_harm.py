@@ -1,0 +1,32 @@
+"""Results of trials, from the evidence of their runs."""
+
+import pytest
+
+from cluster.tools.survey.failures import Failure, Part
+from cluster.tools.survey.harm import Case, Result
+from fusion.chaos.experiment.evidence import UNDER_WAY, Measurement, ObservedFailover, Run
+from fusion.chaos.experiment.spec import Selector
+from fusion.chaos.faults.kinds import FaultKind
+
+WAITED = (("detect", 5.0), ("fence", 2.0), ("queue", 1.0))
+WAITING = ("", WAITED, UNDER_WAY)
+
+
+@pytest.mark.parametrize(
+    ("read", "is_kept"),
+    [
+        (("h2", (*WAITED, ("place", 20.0), ("boot", 9.0)), "running"), True),
+        (("h2", (*WAITED, ("place", 20.0)), UNDER_WAY), True),
+        (("", WAITED, "gave up: no attempt is left"), True),
+        (("h2", (*WAITED, ("place", 20.1), ("boot", 0.0)), "running"), False),
+        (("h2", (*WAITED, ("place", 20.1)), UNDER_WAY), False),
+        (("h2", WAITED, UNDER_WAY), False),
+    ],
+)
+def test_a_host_that_takes_a_vm_after_the_end_does_not_count(read, is_kept):
+    host, phases, outcome = read
+    failover = ObservedFailover("web", "h1", host, "host", 2.0, phases, outcome)
+    run = Run((Measurement(30.0, {}),), {}, recoveries=(failover,))
+    case = Case.of(Failure(Part("host", "h1"), "dies", FaultKind.HOST_CRASH, Selector()), 60.0)
+    [found] = Result.of(case, run).recoveries
+    assert (found.to_host, found.phases, found.outcome) == (read if is_kept else WAITING)
