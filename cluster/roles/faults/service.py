@@ -72,7 +72,8 @@ class FaultService:
         self._inventory = Inventory(network, world.delays_syncs)
         self._durations: dict[str, asyncio.Task[None]] = {}
         self._healing: dict[str, asyncio.Task[str]] = {}
-        self._spared: dict[str, tuple[str, ...]] = {}  # VMs with programs, by fault
+        #: For each fault, the VMs or services that do not get all its effects, with the reason.
+        self._spared: dict[str, dict[str, Sequence[str]]] = {}
         self._tasks: set[asyncio.Task[Any]] = set()  # the loop keeps no strong references
 
     async def offer(self) -> Offer:
@@ -103,12 +104,13 @@ class FaultService:
         if not health.acting and fault.kind.spec.sort is FaultSort.GUEST:
             await self.end(name)
             raise FusionError(f"{health.detail}; 'fusion status' shows what runs")
+        reasons = self._spared[name] = {}
         if spared:
-            self._spared[name] = spared
-        listed = (each for each in self._world.under_way() if each.name == name)
-        health = self._with_spared(name, fault, health)
+            reasons[f"{why_spared(fault.kind)} ({format_names(spared, NAMED)})"] = spared
         if split:
-            health = _with_missed(health, split, why_unmeasured(split))
+            reasons[why_unmeasured(split)] = split
+        listed = (each for each in self._world.under_way() if each.name == name)
+        health = self._with_spared(name, health)
         started = replace(next(listed, StartedFault(name, fault)), health=health)
         if not fault.kind.spec.has_duration:
             await self.end(name)
@@ -160,12 +162,11 @@ class FaultService:
             )
         return spared
 
-    def _with_spared(self, name: str, fault: Fault, health: Health) -> Health:
-        if not (spared := self._spared.get(name)):
-            return health
-        return _with_missed(
-            health, spared, f"{why_spared(fault.kind)} ({format_names(spared, NAMED)})"
-        )
+    def _with_spared(self, name: str, health: Health) -> Health:
+        for why, names in self._spared.get(name, {}).items():
+            missed = (*health.missed, *names)
+            health = replace(health, detail=f"{health.detail}, but {why}", missed=missed)
+        return health
 
     async def _heal(self, name: str) -> str:
         """Return the reason of a failure, or nothing."""
@@ -197,7 +198,7 @@ class FaultService:
     async def _examined(self, started: StartedFault) -> StartedFault:
         try:
             health = await self._world.health(started.name)
-            return replace(started, health=self._with_spared(started.name, started.fault, health))
+            return replace(started, health=self._with_spared(started.name, health))
         except FusionError as failure:
             return replace(started, health=Health(False, str(failure)))
 
@@ -206,7 +207,3 @@ class FaultService:
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
         return task
-
-
-def _with_missed(health: Health, names: Sequence[str], why: str) -> Health:
-    return Health(health.acting, f"{health.detail}, but {why}", (*health.missed, *names))

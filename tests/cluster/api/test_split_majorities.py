@@ -72,3 +72,11 @@ def test_a_forecast_names_the_quorum_that_it_cannot_judge(peer, is_noted):
     with simulate(takeover="2s") as dc:
         notes = dc.forecast("partition", "h1", peers=peer, duration="5s").notes
     assert any(UNMEASURED in each for each in notes) == is_noted
+
+
+def test_the_list_of_faults_keeps_the_warning():
+    with simulate() as dc:
+        dc.fault("partition", "h1", peers=["h2", "h3"])
+        with pytest.warns(RuntimeWarning, match=UNMEASURED):
+            dc.fault("partition", "h2", peers="h3")
+        assert [UNMEASURED in each.detail for each in dc.faults] == [False, True]
