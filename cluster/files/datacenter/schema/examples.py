@@ -59,6 +59,7 @@ EXAMPLES: Mapping[str, str] = {
     "vms.flavours": "[small, large]",
     "shares": "2000",
     "kind": "constant",
+    "clusters.rules": '[{name: spread, kind: keep-apart, vms: "db-*"}]',
     "rules.kind": "keep-apart",
     "rules.name": "spread",
     **dict.fromkeys(("rules.vms", "site_groups.vms", "exceptions.vms", "tiers.vms"), '"db-*"'),

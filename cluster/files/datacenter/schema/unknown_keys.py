@@ -246,19 +246,24 @@ def hint(path: Path, possible: Collection[str], top: type[Entry] | None) -> str:
         if not places:
             return ""
         there = (entry for at, entry in entries_of(top) if at == places[0][:-1])
-        return f"it belongs in {_either(places)}{_meaning(written, there)}"
+        return f"it belongs in {_either(places)}{_meaning(written, there, places[0][:-1])}"
     inside = [each for each in places if _shared(each, [*here, meant[0]]) > len(here)]
-    where = f" {written} belongs in {_either(inside)}" if inside else ""
+    if inside:
+        example = EXAMPLES.get(meant[0], "")
+        shown = f", such as {meant[0]}: {example}" if f" {written}: " in example else ""
+        return f"it belongs in {_either(inside)}{shown}"
     unit = " Write the unit in the value" if bare != plain else ""
     ours = (entry for _, entry in entries_of(top) if [*entry.key_names()] == [*possible])
-    return f"did you mean {meant[0]}?{where or unit or _meaning(meant[0], ours)}"
+    return f"did you mean {meant[0]}?{unit or _meaning(meant[0], ours)}"
 
 
-def _meaning(key: str, entries: Iterable[type[Entry]]) -> str:
+def _meaning(key: str, entries: Iterable[type[Entry]], place: Place = ()) -> str:
     """Return the first sentence on ``key``, since other programs use its word for other things."""
     texts = (descriptions_of(entry).get(key) for entry in entries)
-    sentence = re.split(r"\.(?: |$)", next(filter(None, texts), ""))[0].replace("`", "")
-    if "such as" not in sentence and (example := EXAMPLES.get(key, "")).startswith("[{"):
+    sentence = re.split(r"\.(?: |$)", next(filter(None, texts), ""))[0]
+    sentence = sentence.replace("`of`", "'of'").replace("`", "")  # that key reads as a plain word
+    example = EXAMPLES.get(f"{''.join(place[-1:]).removesuffix('[]')}.{key}", EXAMPLES.get(key, ""))
+    if "such as" not in sentence and example.startswith("[{"):
         sentence += f", such as {example}"
     return sentence and f" ({sentence})"
 

@@ -145,7 +145,7 @@ def test_a_replaced_value_has_no_line() -> None:
             "vms: [{name: v, shares: 5}]",
             "in vms[].cpu.shares (Weight of the whole VM when VMs compete for processors)",
         ),
-        ("vms: [{name: v, datastore: d}]", "datastore belongs in vms[].volumes[].datastore"),
+        ("vms: [{name: v, datastore: d}]", "such as volumes: [{size: 40GiB, datastore: ds-1}]"),
         ("vms: [{name: v, cores: 2}]", "did you mean vcpus? (Number of virtual CPUs)"),
         ("vms: [{name: v, vmid: 100}]", "IDs are assigned at the launch, so leave it out"),
         ("clients: [{vms: all, rps: 5}]", "every: 200ms for 5 a second"),
