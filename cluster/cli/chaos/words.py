@@ -20,6 +20,7 @@ from cluster.tools.chaos.report.programs import printable
 from cluster.tools.chaos.report.relevant_findings import condition_of, relevant_findings
 from cluster.tools.chaos.report.service_lanes import periods
 from cluster.tools.chaos.runner import ExperimentProgress
+from fusion.availability.services.clients import own_clients
 from fusion.base.names import format_names
 from fusion.base.shared_reasons import grouped
 from fusion.chaos.experiment.evidence import (
@@ -46,6 +47,7 @@ from fusion.chaos.experiment.service_figures import budget_use
 from fusion.chaos.experiment.spec import Hypothesis, PlannedFault, Selector
 from fusion.chaos.experiment.verdict import explain_waits
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
+from fusion.chaos.faults.parameters import PLANES, LinkFault
 from fusion.units import format_duration
 
 COLOURS = {
@@ -56,12 +58,15 @@ COLOURS = {
 }
 
 _ARRAYS_SPARED = (
-    "Arrays are in no rack: they fail only by faults of their own, such as array_crash. Without "
-    "'storage' in the datacenter file, all disks are on one shared array."
+    "Storage arrays are in no rack: they fail only by faults of their own, such as array_crash. "
+    "Without 'storage' in the datacenter file, all disks are on one shared array."
 )
 
 #: Lists of targets name up to this number.
 MOST_NAMES = 8
+
+#: VMs whose longest gaps are shown; the report has all.
+MOST_GAPS = 4
 
 #: Last lines of the output of a check that are shown; the report has more.
 MOST_CHECK_LINES = 3
@@ -90,10 +95,11 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
                 f"'takeover: 5s' to its needs ({groups})"
             )
             yield from paragraph(f"{service.name}: {assumed}", "  ", indent=4)
+    yield from _longest_gaps(evidence.run)
     yield from _not_restarted(evidence.run)
-    with_peers = {each.name for each in evidence.experiment.faults if each.peers is not None}
+    planned = {each.name: each for each in evidence.experiment.faults}
     for fault in evidence.run.faults:
-        yield from paragraph(_fault(fault, has_own_peers=fault.name in with_peers), "  ", indent=4)
+        yield from paragraph(_fault(fault, planned.get(fault.name)), "  ", indent=4)
     if _spares_arrays(evidence.experiment.faults):
         yield from paragraph(_ARRAYS_SPARED, "  ")
     for order in evidence.run.orders:
@@ -108,6 +114,23 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
     if evidence.timers:
         yield from paragraph(evidence.timers, indent=2)
     yield f"repeat: {evidence.command}"
+
+
+def _longest_gaps(run: Run) -> Iterator[str]:
+    """Yield the VMs whose clients had no answers. A service that stayed up hides them."""
+    own = own_clients(run.clients)
+    with_own = {each.vm for each in own}
+    gaps = [
+        (to_s - from_s, each.vm, to_s >= run.lasted_s)
+        for each in (*own, *(it for it in run.clients if it.vm not in with_own))
+        for from_s, to_s in each.gaps
+    ]
+    longest: dict[str, str] = {}
+    for gap_s, vm, is_open in sorted(gaps, key=lambda gap: -gap[0]):
+        longest.setdefault(vm, f"{vm} {'at least ' * is_open}{format_seconds(gap_s)}")
+    if longest:
+        text = f"longest time without answers: {format_names([*longest.values()], MOST_GAPS)}"
+        yield from paragraph(text, "  ", indent=4)
 
 
 def _not_restarted(run: Run) -> Iterator[str]:
@@ -168,7 +191,8 @@ def _downtime(service: ServiceResult) -> str:
     return f"down for {lost}, " if service.outages else ""
 
 
-def _fault(fault: ObservedFault, *, has_own_peers: bool) -> str:
+def _fault(fault: ObservedFault, planned: PlannedFault | None) -> str:
+    """Return the line of ``fault``; a random one is not ``planned``."""
     why = f" ({fault.unseen})" if fault.unseen else ""
     at = f" at {names(fault.missed)}" if fault.observed else ""
     unseen = fault.missed or not fault.observed
@@ -177,8 +201,18 @@ def _fault(fault: ObservedFault, *, has_own_peers: bool) -> str:
     period = format_period(fault.began_s, fault.ended_s)
     if fault.to_the_end:
         period = f"from {format_seconds(fault.began_s)} to the end"
-    peers = f" (peers {names(fault.peers)})" if has_own_peers and fault.peers else ""
-    return f"{fault.name}: {fault.kind} of {names(fault.targets)}{peers} {period}{seen}{unhealed}"
+    has_own_peers = planned is not None and planned.peers is not None and fault.peers
+    peers = f" (peers {names(fault.peers)})" if has_own_peers else ""
+    what = f"{fault.kind} of {names(fault.targets)}{peers}{_planes(planned) if planned else ''}"
+    empty = f"; {fault.why_empty}" if fault.why_empty else ""
+    return f"{fault.name}: {what} {period}{seen}{empty}{unhealed}"
+
+
+def _planes(fault: PlannedFault) -> str:
+    links = fault.parameters
+    if not isinstance(links, LinkFault) or {*links.planes} >= {*PLANES}:
+        return ""
+    return f" (planes {', '.join(links.planes)})"
 
 
 def plan_lines(loaded: Loaded) -> Iterator[str]:
@@ -237,7 +271,8 @@ def _aim_line(aim: ExpectedTargets) -> str:
         some_of = f"{aim.count} of " if aim.count < len(aim.candidates) else ""
         targets = f"{some_of}{names(aim.candidates)}, chosen by their state at that time"
     peers = f" (peers {_criteria(fault.peers)})" if fault.peers else ""
-    return f"at {format_duration(fault.at_s)}{lasting}: {fault.kind} of {targets}{peers}"
+    what = f"{fault.kind} of {targets}{peers}{_planes(fault)}"
+    return f"at {format_duration(fault.at_s)}{lasting}: {what}"
 
 
 def _criteria(selector: Selector) -> str:

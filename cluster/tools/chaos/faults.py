@@ -21,6 +21,7 @@ from fusion.chaos.faults.drawing import draw
 from fusion.chaos.faults.kinds import ENDS, FaultKind, FaultSort
 from fusion.chaos.faults.parameters import LinkCut, LinkFault
 from fusion.chaos.faults.plan import random_plan
+from fusion.chaos.faults.reach import why_empty
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
 from fusion.programs.not_applied import why_spared
@@ -133,6 +134,7 @@ class _Episode:
     struck: set[str] = field(default_factory=set)
     unhealed: str = ""
     vms: tuple[str, ...] = ()
+    why_empty: str = ""
     fault: Fault | None = None
     #: Parties besides ``targets`` that it should have reached, with the reason why it did not.
     spared: dict[str, str] = field(default_factory=dict)
@@ -196,6 +198,7 @@ class RunFaults:
             hosts = {parties.host_of.get(target, target) for target in fault.targets}
             there = (vm for vm, host in host_of.items() if host in hosts)
             episode.vms = tuple(vm for vm in there if vm not in parties.guest_clusters)
+            episode.why_empty = why_empty(fault, self._present(), set(host_of.values()))
             if isinstance(fault.parameters, LinkFault):
                 episode.peers = fault.parameters.peers
             episode.handle = await self._injector.inject(fault)
@@ -277,6 +280,7 @@ class RunFaults:
                 to_the_end=each.planned.to_the_end,
                 is_late=end_s - each.began_s < shows_s[name],
                 shows_after_s=shows_s[name],
+                why_empty=each.why_empty,
             )
             for name, each in self._episodes.items()
         )

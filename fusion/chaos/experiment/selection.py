@@ -13,6 +13,7 @@ from fusion.availability.sites import sites_of
 from fusion.base.names import format_names
 from fusion.base.valid_names import similar_name
 from fusion.chaos.experiment.spec import Selector
+from fusion.chaos.faults.kind_hints import CUT_FROM_STORAGE
 from fusion.chaos.faults.kinds import FaultKind, FaultSort, PartyRole
 from fusion.chaos.faults.uplinks import physical_switches_of, uplinks_of
 from fusion.chaos.faults.vrm_links import VRM_NODES
@@ -123,7 +124,10 @@ class Parties:
                 "programs, use a partition of the gateway"
             )
         if kind is FaultKind.DISK_LOSS and not self.with_disks:
-            return f"{kind} needs disks on hosts; write storage.pools or storage.local"
+            return (
+                f"{kind} destroys the disks inside hosts, which only storage.pools and "
+                f"storage.local give them; {CUT_FROM_STORAGE}"
+            )
         return NO_SWITCH.format(kind=kind) if kind.spec.of_network and not self.switched else ""
 
     def with_named(self, role: PartyRole, selector: Selector) -> Parties:

@@ -11,11 +11,14 @@ from difflib import get_close_matches
 
 from fusion.chaos.faults.kinds import FaultKind
 
+CUT_FROM_STORAGE = "to cut a host off from its storage, write partition with planes: storage"
+
 _PLACES = {"rack", "room", "zone"}
 _PLANNED = {"drain", "maintenance", "evacuate", "migrate", "migration", "vmotion", "patch"}
 _DISKS = {"osd", "ssd", "drive"}
 _SLOW = {"slow", "latency", "delay", "degraded"}
 _STORAGE = {"storage", "array", "san", "nas", "datastore", "disk", "io"}
+_CUT = re.compile(r"\b(cut|disconn|detach|unplug|isolat|partition|unreach|access|connect)")
 _STORAGE_PATH = re.compile(r"\b(apd|pdl|hba|(storage|san|fc|iscsi) (link|path|network))")
 _GUESTS = {"vm", "pod", "container", "instance", "process", "service", "app", "db", "database"}
 
@@ -54,6 +57,8 @@ def kind_hint(written: str, of_rack: str) -> str:
         return "single disks are not modelled; disk_loss destroys all disks of a host"
     if _SLOW.intersection(words) and _STORAGE.intersection(words):
         return "for slow storage, write slow_link with its array as the target, and latency: 200ms"
+    if _STORAGE.intersection(words) and _CUT.search(" ".join(words)):
+        return CUT_FROM_STORAGE
     if _STORAGE_PATH.search(" ".join(words)):
         return "for paths to storage, write slow_link, lossy_link or partition with planes: storage"
     if not {"host", "node"}.intersection(words):
@@ -63,6 +68,14 @@ def kind_hint(written: str, of_rack: str) -> str:
     for subjects, beginnings in _SUBJECTS:
         if not meant and set(words).intersection(subjects.split()):
             meant = [kind for kind in kinds if kind.startswith(beginnings)]
-    if meant:
-        return f"did you mean {' or '.join(meant)}?"
-    return f"write one of {', '.join(kinds)}"
+    if len(meant) == 1:
+        return f"did you mean {meant[0]}?"
+    if not meant:
+        return f"write one of {', '.join(kinds)}; 'fusion docs faults' explains them"
+    cut = f" Or, {CUT_FROM_STORAGE}" if FaultKind.ARRAY_CRASH in meant else ""
+    return f"did you mean {' or '.join(_with_effect(FaultKind(each)) for each in meant)}?{cut}"
+
+
+def _with_effect(kind: FaultKind) -> str:
+    """Return ``kind`` with the beginning of its effect, since a name is too little to choose by."""
+    return f"{kind} ({kind.spec.effect.split(',')[0].replace('`', '')})"

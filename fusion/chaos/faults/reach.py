@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass, field
 
-from fusion.chaos.faults.kinds import FaultKind, FaultSort
+from fusion.chaos.faults.kinds import FaultKind, FaultSort, PartyRole
 from fusion.chaos.faults.parameters import LinkCut, LinkFlapping
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.uplinks import struck_hosts, uplinks_of
@@ -37,6 +37,12 @@ class Reach:
 #: Kinds that strike all hosts of a process.
 _SHARED = (FaultKind.HOST_HANG, FaultKind.NODE_LOSS)
 
+#: Kinds that strike the place of volumes.
+_OF_VOLUMES = (
+    *(FaultKind.ARRAY_CRASH, FaultKind.ARRAY_HANG),
+    *(FaultKind.FULL_DATASTORE, FaultKind.DISK_LOSS),
+)
+
 
 def reach(fault: Fault, datacenter: Datacenter, vms: Iterable[RunningVm]) -> Reach:
     """Return what ``fault`` hits among ``vms``, which run.
@@ -61,6 +67,25 @@ def reach(fault: Fault, datacenter: Datacenter, vms: Iterable[RunningVm]) -> Rea
         or (blind and vm.name in clients)
     ]
     return Reach(hosts, tuple(hit), tuple(name for name in hit if name in clients))
+
+
+def why_empty(fault: Fault, datacenter: Datacenter, used_hosts: Collection[str]) -> str:
+    """Return a clause if ``fault`` strikes storage without volumes, or stops hosts without VMs.
+
+    An experiment then passes easily, and its author may have meant other targets.
+    """
+    specs = [planned.spec for planned in datacenter.vms]
+    if fault.kind in _OF_VOLUMES:
+        struck = {*fault.targets, *taken_from_pools(fault, datacenter)}
+        volumes = (volume for spec in specs for volume in datacenter.volumes_of(spec))
+        is_used = any(each.datastore in struck or each.array in struck for each in volumes)
+        return "" if is_used else "the datacenter file puts no volume there"
+    stops_hosts = fault.kind.spec.stops_vms and PartyRole.HOST in fault.kind.spec.targets
+    # Standbys of fault tolerance are not among the VMs of a host.
+    if not stops_hosts or not used_hosts or any(spec.fault_tolerance for spec in specs):
+        return ""
+    is_used = any(host in used_hosts for host in (*fault.targets, *_hosts(fault, datacenter)))
+    return "" if is_used or taken_from_pools(fault, datacenter) else "no VM was seen there"
 
 
 def taken_from_pools(fault: Fault, datacenter: Datacenter) -> dict[str, list[str]]:

@@ -96,6 +96,11 @@ def warnings(evidence: Evidence) -> Markup | None:
     ]
     texts += [_unseen(fault) for fault in run.faults if fault.missed or not fault.observed]
     texts += [
+        f"Empty target: {fault.name} ({format_names(fault.targets, _MOST_NAMED)}): {why}"
+        for fault in run.faults
+        if (why := fault.why_empty)
+    ]
+    texts += [
         f"Not carried out: {order} at {format_seconds(order.at_s)} {order.problem}"
         for order in run.orders
         if order.problem and not order.may_fail

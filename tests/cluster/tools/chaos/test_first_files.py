@@ -74,7 +74,12 @@ def fault(**keys):
             "another time, write host_crash",
         ),
         (fault(kind="reboot", targets="esx-1", why="x"), "for reboot: name, kind, at, targets;"),
-        (fault(kind="nas_reboot"), "did you mean array_crash or array_hang?"),
+        (fault(kind="nas_reboot"), "array_crash (a storage array crashes) or array_hang (a "),
+        *(
+            (fault(kind=kind, targets="esx-1"), "write partition with planes: storage")
+            for kind in ("storage_disconnect", "storage_cut", "san_outage", "disk_loss")
+        ),
+        (fault(kind="meteor"), "'fusion docs faults' explains them"),
         (fault(kind="reboot", targets="san-1"), "the array san-1 can be the target of array_crash"),
         (fault(kind="guest_crash", targets="esx-1"), "esx-1 can be the target of host_crash, "),
         (
@@ -177,6 +182,8 @@ def needs(**group):
         ),
         (with_vms(auto_scale={"min": 2}), "the number of VMs does not follow the load"),
         (with_vms(shares=2), "it belongs in vms[].cpu.shares ("),
+        (needs(any="db-*", min=1), "at_least? (Number of the VMs in 'of' that must answer)"),
+        ({"rules": []}, "such as [{name: spread, kind: keep-apart, vms: "),
         (with_vms(topology_spread="zone"), "strength: should"),
         (with_vms(owner="me"), "if none fits, leave it out"),
         ({"faults": [{"kind": "host_crash"}]}, "belongs in an experiment"),
@@ -242,7 +249,7 @@ def test_the_loss_of_a_rack_says_that_arrays_were_spared(more, tmp_path):
     faults = [{"kind": "host_crash", "targets": {"rack": "room-a"}}, *more]
     _, output = fusion("chaos", "run", written(tmp_path, faults=faults, duration="20s"))
     assert "host_crash of esx-1" in output
-    assert ("Arrays are in no rack" in output) == (not more)
+    assert ("Storage arrays are in no rack" in output) == (not more)
 
 
 def test_hosts_with_the_same_name_cause_no_mistake_about_their_racks(tmp_path):
@@ -329,3 +336,21 @@ def test_validating_an_experiment_names_vms_that_do_not_fit(count, warns, tmp_pa
     file, report = written(tmp_path, {"vms": vms, "clusters": clusters}), tmp_path / "junit.xml"
     assert fusion("validate", file, "--junit", str(report))[0] == 0
     assert ("db-4 will not start" in report.read_text()) == warns
+
+
+def test_the_line_of_a_fault_names_its_planes(tmp_path):
+    cuts = [{"kind": "partition", "targets": "esx-1", "planes": "storage", "lasts": "1s"}]
+    cuts.append({"kind": "partition", "targets": "esx-2", "at": "5s", "lasts": "1s"})
+    file = written(tmp_path, faults=cuts, duration="20s")
+    for options in ([], ["--dry-run"]):
+        _, output = fusion("chaos", "run", file, *options)
+        assert re.findall(r"partition of (\S+) \(planes (.*?)\)", output) == [("esx-1", "storage")]
+
+
+@pytest.mark.parametrize("clients", [[{"vms": "all"}], [{"vms": "db-2"}]])
+@pytest.mark.parametrize(("duration", "least"), [("20s", "at least "), ("3m", "")])
+def test_the_summary_names_the_vms_without_answers(clients, duration, least, tmp_path):
+    faults = [{"kind": "host_crash", "targets": {"host_of": "db-1"}, "at": "5s"}]
+    file = written(tmp_path, {"clients": clients}, faults=faults, duration=duration)
+    _, output = fusion("chaos", "run", file)
+    assert re.search(rf"longest time without answers: db-1 {least}[\d.]+s\n", output), output
