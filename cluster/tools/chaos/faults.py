@@ -107,15 +107,18 @@ def _shows_after_s(episode: _Episode, datacenter: Datacenter) -> float:
 
 
 def _cuts_storage(episode: _Episode, datacenter: Datacenter) -> bool:
-    """Return whether a fault cuts a host off from an array, or from the disks of another host."""
+    """Return whether a fault cuts a host off from an array or from the disks of another host, or
+    strikes a node of an array, which then may have to stop.
+    """
     links, sides = episode.planned.parameters, (episode.targets, episode.peers)
     hosts = {host.name for host in datacenter.hosts}
     arrays = (array.name for array in datacenter.arrays)
     storage = {*arrays, *datacenter.array_nodes, *datacenter.hosts_with_disks}
-    return (
-        isinstance(links, LinkCut)
-        and "storage" in links.planes
-        and any(hosts & {*one} and storage & {*other} for one, other in permutations(sides))
+    if not isinstance(links, LinkCut) or "storage" not in links.planes:
+        return False
+    return any(
+        (hosts & {*one} and storage & {*other}) or {*one} & {*datacenter.array_nodes}
+        for one, other in permutations(sides)
     )
 
 
@@ -174,6 +177,7 @@ class RunFaults:
         """``inventory`` is given where real programs run."""
         self._inventory = inventory
         self._seed = experiment.seed
+        self._has_orders = bool(experiment.orders)
         self._present = present
         self._injector = injector
         self._episodes: dict[str, _Episode] = {}
@@ -198,7 +202,8 @@ class RunFaults:
             hosts = {parties.host_of.get(target, target) for target in fault.targets}
             there = (vm for vm, host in host_of.items() if host in hosts)
             episode.vms = tuple(vm for vm in there if vm not in parties.guest_clusters)
-            episode.why_empty = why_empty(fault, self._present(), set(host_of.values()))
+            if not self._has_orders:  # they move volumes, and empty hosts on purpose
+                episode.why_empty = why_empty(fault, self._present(), set(host_of.values()))
             if isinstance(fault.parameters, LinkFault):
                 episode.peers = fault.parameters.peers
             episode.handle = await self._injector.inject(fault)

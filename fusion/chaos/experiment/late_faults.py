@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from fusion.chaos.experiment.evidence import ClientResult, ObservedFault, Run
+from fusion.availability.services.clients import OFTEN_S
+from fusion.chaos.experiment.evidence import ClientResult, ObservedFault, Run, TrafficResult
 from fusion.chaos.experiment.figures import FIGURES, FigureScope
 from fusion.chaos.experiment.formatting import format_seconds
 from fusion.chaos.experiment.missing_requests import parties_of
@@ -18,9 +19,9 @@ def explain_late_fault(experiment: Experiment, run: Run) -> str:
     planned = {fault.name for fault in experiment.faults}
     conditions = (*(each.condition for each in experiment.hypotheses), *experiment.expectations)
     for fault in run.faults:
-        if fault.is_late and fault.name in planned:
+        if fault.shows_after_s and fault.name in planned:
             needs_s = max((_needs_s(each, fault, run) for each in conditions), default=0.0)
-            if not run.looks or fault.began_s + needs_s > run.looks[-1].at_s:
+            if not run.looks or fault.began_s + needs_s > run.lasted_s:
                 return (
                     f"The fault {fault.name} began too late: its effect can take "
                     f"{format_seconds(needs_s)} to show; lengthen the duration."
@@ -31,16 +32,26 @@ def explain_late_fault(experiment: Experiment, run: Run) -> str:
 def _needs_s(condition: Condition, fault: ObservedFault, run: Run) -> float:
     """Return the time after which the figure of ``condition`` shows ``fault``.
 
-    Clients need no heartbeats for that. But one that does not write to disk is answered without
-    storage, until the lease ends.
+    Clients need no heartbeats to notice a stopped VM. Without storage, they may be answered until
+    the lease ends: a guest may write to another volume, or to none.
     """
-    is_of_services = FIGURES[condition.figure].by is FigureScope.SERVICE
-    parties = run.clients if is_of_services else parties_of(condition, run)
-    stops_vms = FaultKind(fault.kind).spec.stops_vms
-    own_s = (
-        each.fails_after_s + _OVERDUE_S
-        if isinstance(each, ClientResult) and (each.durable or stops_vms)
-        else fault.shows_after_s
-        for each in parties
-    )
-    return min(max(own_s, default=fault.shows_after_s), fault.shows_after_s)
+    for_clients_s = fault.shows_after_s
+    if FaultKind(fault.kind).spec.stops_vms:
+        for_clients_s = min(for_clients_s, OFTEN_S + _OVERDUE_S)
+    if FIGURES[condition.figure].by is FigureScope.SERVICE:
+        return for_clients_s  # each VM of a service has a client that asks often
+
+    def needed_by(party: ClientResult | TrafficResult) -> float:
+        if isinstance(party, TrafficResult):  # hosts report it with their heartbeats
+            return max(fault.shows_after_s, party.fails_after_s)
+        if _is_known_after(party, fault.began_s + for_clients_s):
+            return for_clients_s
+        return for_clients_s + max(party.fails_after_s - OFTEN_S, 0.0)
+
+    return max(map(needed_by, parties_of(condition, run)), default=fault.shows_after_s)
+
+
+def _is_known_after(client: ClientResult, at_s: float) -> bool:
+    """Return whether ``client`` had an answer or a gap after ``at_s``."""
+    instants_s = (*(each for each, _ in client.latencies), *(to_s for _, to_s in client.gaps))
+    return max(instants_s, default=0.0) >= at_s

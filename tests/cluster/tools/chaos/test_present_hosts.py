@@ -97,8 +97,26 @@ def test_clients_notice_a_crash_without_heartbeats(hypothesis, client, at, code,
     assert run(tmp_path, [crash], hypothesis, **slow)[0] == code
 
 
-@pytest.mark.parametrize(("durability", "code"), [("disk", 0), ("ram", 3)])
-def test_only_clients_that_write_to_disk_notice_lost_storage_at_once(durability, code, tmp_path):
-    cut = {"kind": "partition", "at": "24s", "targets": "h1", "planes": "storage"}
-    clients = [{"vms": "db-2", "durability": durability}]
-    assert run(tmp_path, [cut], "answered_share >= 99%", clients=clients)[0] == code
+@pytest.mark.parametrize(("at", "code"), [("15s", 0), ("23s", 3)])
+def test_a_rare_client_needs_a_request_after_the_fault(at, code, tmp_path):
+    crash = {"kind": "host_crash", "at": at, "targets": "h1"}
+    rare = [{"vms": "db-2", "every": "10s"}]
+    assert run(tmp_path, [crash], "answered_share >= 99%", clients=rare)[0] == code
+
+
+@pytest.mark.parametrize(("at", "code"), [("16.5s", 0), ("17.5s", 3)])
+def test_a_cut_between_the_nodes_of_an_array_needs_a_lease(at, code, tmp_path):
+    cut = {"kind": "partition", "at": at, "targets": "san-1-a", "peers": "san-1-b"}
+    assert run(tmp_path, [cut], "vms_running_share >= 100%", storage={"standby": True})[0] == code
+
+
+@pytest.mark.parametrize(("at", "code"), [("16.5s", 0), ("17.5s", 3)])
+@pytest.mark.parametrize("durability", ["disk", "ram"])
+def test_clients_need_a_lease_to_notice_lost_storage(durability, at, code, tmp_path):
+    arrays = [
+        {"name": f"san-{it}", "datastores": [{"name": f"ds-{it}", "capacity": "1TiB"}]}
+        for it in (1, 2)
+    ]
+    crash = {"kind": "array_crash", "at": at, "targets": "san-2"}
+    more = {"storage": {"arrays": arrays}, "clients": [{"vms": "db-2", "durability": durability}]}
+    assert run(tmp_path, [crash], "answered_share >= 99%", **more)[0] == code
