@@ -7,6 +7,9 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 
+#: Share of the time in which a service has to answer, unless its file says otherwise.
+USUAL_OBJECTIVE = 0.9995
+
 
 class GroupKind(StrEnum):
     """Number of VMs of a group that have to answer."""
@@ -56,7 +59,7 @@ class ServiceSpec:
     name: str
     needs: tuple[ServiceGroup, ...]
     wants: tuple[ServiceGroup, ...] = ()
-    objective: float = 0.9995
+    objective: float = USUAL_OBJECTIVE
 
     @property
     def groups(self) -> tuple[ServiceGroup, ...]:

@@ -271,7 +271,8 @@ def _judge_slots(
         why = (
             f"has {_counted(int(left[wanted]), 'slot')} of {size}{without}, and "
             f"{slots.used} are needed; add hosts, lower the largest CPU reservation or memory "
-            "among the VMs, or tolerate fewer failures"
+            "among the VMs, or tolerate fewer failures; for VMs of mixed sizes, the policy "
+            "percentage keeps less free"
         )
     return AdmissionVerdict(False, why, max(tolerated, 0), slots)
 

@@ -32,7 +32,12 @@ _USUAL_WORDS = {
     **dict.fromkeys(("e1000", "e1000e", "rtl8139"), "emulated"),
     **dict.fromkeys(("deny", "drop", "reject"), "refuse"),
     "accept": "allow",
+    "highest": "high",
+    "lowest": "low",
 }
+
+#: Priorities by which other platforms switch the restart of a VM off.
+_NEVER = ("disabled", "none", "never", "off", "no", "false", "ignored")
 
 
 class DatacenterFileError(InvalidInput):
@@ -65,7 +70,9 @@ def place_of(path: Path) -> str:
 def did_you_mean(written: str, possible: Collection[str], label: str = "possible") -> str:
     """Return the end of a sentence with the name that is misspelt, or with all ``possible``."""
     if "," in written and {each.strip() for each in written.split(",")} <= {*possible}:
-        return f"write several as a list: [{written}]"
+        return (
+            f"write one of them, or where several are possible, write them as a list: [{written}]"
+        )
     close = closest(written, possible)
     if close and (is_misspelt(written, close) or len(possible) > MOST_NAMES):
         return f"did you mean {close}?"
@@ -193,12 +200,7 @@ def _wrong(flaw: Flaw, example: str) -> str:
             )
             return f"is not a mapping{example or pairs}{others}"
         case "choice":
-            *first, last = flaw.details["possible"]
-            either = f"{', '.join(first)} or " if first else ""
-            meant = _USUAL_WORDS.get(str(flaw.value)[:60].lower().replace("_", "-"))
-            if meant in flaw.details["possible"]:
-                return f"is not possible; did you mean {meant}?"
-            return f"is not possible; write {either}{last}"
+            return f"is not possible; {_meant_choice(flaw)}"
         case "above":
             return f"is too small; it must be above {flaw.details['limit']:g}"
         case "least":
@@ -208,6 +210,17 @@ def _wrong(flaw: Flaw, example: str) -> str:
         case "empty":
             return f"is empty{example}"
     return f"is too long; at most {flaw.details['limit']:g} are possible"
+
+
+def _meant_choice(flaw: Flaw) -> str:
+    """Return the end of a sentence on a value that is not among those of its key."""
+    written, possible = str(flaw.value)[:60].lower().replace("_", "-"), flaw.details["possible"]
+    if (meant := _USUAL_WORDS.get(written)) in possible:
+        return f"did you mean {meant}?"
+    if flaw.path[-1] == "restart_priority" and written in _NEVER:
+        return "for no restart, write ha: false in place of this key"
+    *first, last = possible
+    return f"write {', '.join(first)} or {last}" if first else f"write {last}"
 
 
 def _not_text(value: object, example: str) -> str:

@@ -7,6 +7,7 @@ from typing import Annotated
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.readers import Before, Limits
 from cluster.files.datacenter.schema.values import Duration, Name, Proportion, Whole, listed
+from fusion.availability.services.spec import USUAL_OBJECTIVE
 
 #: Keys that say how many VMs have to answer, each with the VMs.
 KINDS = ("any", "all", "majority", "primary", "service")
@@ -60,5 +61,5 @@ class Service(Entry):
     """Groups of VMs without which the service is down."""
     wants: Annotated[list[Group], Before(listed)] = []
     """Groups of VMs without which the service is only degraded."""
-    objective: Proportion = 0.9995
+    objective: Proportion = USUAL_OBJECTIVE
     """Availability objective (SLO): the share of the time for which the service should be up."""

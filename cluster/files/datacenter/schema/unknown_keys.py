@@ -195,6 +195,12 @@ _ADVICE = {
     "clients.service": 'clients ask VMs; name all those of the service, such as vms: "web-*"',
 }
 
+_OF_ADMISSION = re.compile("failures|tolera|failover_(cap|lev|host)|spare|reserve|n_?(plus|\\+)")
+_ADMISSION = (
+    "capacity for the VMs of dead hosts is clusters[].admission, such as {policy: slots, "
+    "tolerated_hosts: 1} or {policy: percentage, cpu: 25%, memory: 25%}"
+)
+
 #: A unit at the end of a key, as in ``memory_gb``. Ours are in the values.
 _UNIT = re.compile(r"_?[mgt]i?b$|^ghz$|_(m?s|secs?|seconds|minutes|hours)$")
 
@@ -227,6 +233,8 @@ def hint(path: Path, possible: Collection[str], top: type[Entry] | None) -> str:
     ]
     if plain.endswith("affinity") and not meant:
         return _APART if "anti" in plain else _RULE("keep-together", "")
+    if place in ("", "clusters") and _OF_ADMISSION.search(plain) and not (meant or places):
+        return _ADMISSION
     if (
         here[:1] == ["storage"]
         and re.search("mirror|replica|stretch|metro", plain)

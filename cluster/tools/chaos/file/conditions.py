@@ -60,12 +60,14 @@ _TOPICS = {
     "(error|success).?(rate|ratio)": "expect availability >= 99% for the requests to VMs, or "
     "service_availability >= 99% for the time in which a service answers",
     "p50|p9[09]|p95.latency|^latency(_m?s)?$|response": "only p95 exists; "
-    + _ALWAYS("latency_p95_s <= 1s"),
+    + _ALWAYS("latency_p95_s of VMS <= LIMIT")
+    + ", with a name or pattern of VMs; without 'of', it covers the clients of all",
     "data.*los[st]|los[est].*data": "expect lost_durable_entries == 0; it covers the disks of "
     "each VM, since replication between VMs is not modelled",
     "quor": "a quorum has no figure; count its hosts, and " + _ALWAYS("hosts_normal >= 2"),
     "split.?brain": "violations == 0 says that no VM runs twice",
-    r"^\w+ of \S+ +[^\s<>=≤≥]": "after 'of' comes one name or pattern without spaces, such as db-*",
+    r"^\w+ of \S+ +[^\s<>=≤≥!][^!]*[<>=≤≥]": "after 'of' comes one name or pattern without "
+    "spaces, such as db-*",
     "ceph|osd|vsan|pool": "pools have no figure; their effect shows in longest_gap_s of VMs",
 }
 

@@ -281,6 +281,8 @@ def _meant_key(key: str, possible: Sequence[str], kind: FaultKind) -> str:
         return f"it belongs in faults[].targets.{key}"
     if key in ("until", "end", "heal_at") and kind.spec.has_duration:
         return "write its length in place of its end, such as lasts: 30s"
+    if key == "delay" and "latency" in possible:
+        return "did you mean latency?"
     if key in ("between", "groups", "sides") and kind.spec.of_links:
         return "write targets for one side, and peers for the other"
     if key in ("datastore", "array", "storage") and kind.spec.of_links:

@@ -627,7 +627,7 @@ def test_invalid_values_of_hosts(write: Write, host: str, mistake: str) -> None:
             "disk: 20GB",
             "disk: '20GB' is not a disk load; the sizes of disks are written as volumes",
         ),
-        ("datastore: ds-1", "datastore: unknown key; did you mean volumes?"),
+        ("datastore: ds-1", "datastore: unknown key; it belongs in vms[].volumes[].datastore"),
         ("nics: [{ip: 10.0.0.1}]", "nics[0].ip: unknown key; did you mean address?"),
         ("auto_scale: yes", "auto_scale: 'true' is not a valid range; write for example 2..8"),
         ("boot: soon", "boot: 'soon' is not a duration; write for example 300s or 5m"),

@@ -105,7 +105,8 @@ class TestSlots:
         assert verdict.tolerated_hosts == 0
         assert verdict.why == (
             "has 6 slots of 2 GHz and 2 GiB without cna-01, and 7 are needed; add hosts, lower the "
-            "largest CPU reservation or memory among the VMs, or tolerate fewer failures"
+            "largest CPU reservation or memory among the VMs, or tolerate fewer failures; for VMs "
+            "of mixed sizes, the policy percentage keeps less free"
         )
 
     def test_one_large_vm_makes_all_slots_large(self) -> None:
