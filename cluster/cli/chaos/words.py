@@ -21,6 +21,7 @@ from cluster.tools.chaos.report.relevant_findings import condition_of, relevant_
 from cluster.tools.chaos.report.service_lanes import periods
 from cluster.tools.chaos.runner import ExperimentProgress
 from fusion.availability.services.clients import own_clients
+from fusion.availability.services.spec import USUAL_OBJECTIVE
 from fusion.base.names import format_names
 from fusion.base.shared_reasons import grouped
 from fusion.chaos.experiment.evidence import (
@@ -112,17 +113,17 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
     if waits := explain_waits(evidence.run):
         yield from paragraph(waits, "  ")
     if evidence.timers:
-        yield from paragraph(evidence.timers, indent=2)
+        yield from paragraph(f"{evidence.timers}; see 'fusion docs platforms'", indent=2)
     yield f"repeat: {evidence.command}"
 
 
 def _longest_gaps(run: Run) -> Iterator[str]:
     """Yield the VMs whose clients had no answers. A service that stayed up hides them."""
     own = own_clients(run.clients)
-    with_own = {each.vm for each in own}
+    noticed = {each.vm for each in own if each.gaps}
     gaps = [
         (to_s - from_s, each.vm, to_s >= run.lasted_s)
-        for each in (*own, *(it for it in run.clients if it.vm not in with_own))
+        for each in (*own, *(it for it in run.clients if it.vm not in noticed))
         for from_s, to_s in each.gaps
     ]
     longest: dict[str, str] = {}
@@ -187,6 +188,7 @@ def _finding(finding: Finding, widest: int) -> Iterator[str]:
 def _downtime(service: ServiceResult) -> str:
     least = "at least " if service.unknown else ""
     objective = f"{100 * service.objective:.10g} %"
+    objective += ", the default objective" * (service.objective == USUAL_OBJECTIVE)
     lost = f"{least}{format_seconds(service.lost_s)} ({budget_use(service)} at {objective})"
     return f"down for {lost}, " if service.outages else ""
 

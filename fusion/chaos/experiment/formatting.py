@@ -107,7 +107,10 @@ class FigureKey:
         if figure is None:
             return ""
         alarm = ALARMS.get(self.pattern) if figure.by is FigureScope.ALARM else None
-        return alarm.meaning if alarm is not None else figure.meaning
+        if alarm is not None:
+            return alarm.meaning
+        names_one = self.pattern and not set(self.pattern) & set("*?[")
+        return figure.meaning.removesuffix(", for the worst service" if names_one else "")
 
     @property
     def unit(self) -> str:

@@ -14,10 +14,17 @@ _LEFT_DOWN = re.compile(rf"VM i-\d+ \((?P<vm>.+?)\) .*{STAYS_DOWN}")
 
 
 def stated_reasons(run: Run) -> dict[str, str]:
-    """Return the last reason that an event gives for each VM that waits, or is not restarted."""
+    """Return the last reason that an event gives for each VM that waits, or is not restarted, in
+    its last failover.
+    """
+    began_s = {each.vm: each.began_s for each in run.recoveries}
     events = (it for it in run.events if it.kind in ("vm.failover.waits", "vm.failover.gave-up"))
-    found = (_NOT_RESTARTED.match(event.message) for event in events)
-    return {each["vm"]: each["why"] for each in found if each}
+    return {
+        found["vm"]: found["why"]
+        for event in events
+        if (found := _NOT_RESTARTED.match(event.message))
+        and event.at_s >= began_s.get(found["vm"], event.at_s)
+    }
 
 
 def why_not_restarted(run: Run) -> dict[str, str]:

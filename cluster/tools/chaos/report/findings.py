@@ -7,7 +7,7 @@ from fnmatch import fnmatchcase
 from cluster.files.reports.charts.elements import Markup, element
 from cluster.tools.chaos.report.relevant_findings import condition_of, relevant_findings
 from fusion.base.names import format_names
-from fusion.chaos.experiment.evidence import Evidence, Finding, Judgement, ObservedFault
+from fusion.chaos.experiment.evidence import Evidence, Finding, Judgement, ObservedFault, Run
 from fusion.chaos.experiment.formatting import (
     JUDGEMENTS,
     NOTHING,
@@ -25,7 +25,7 @@ from fusion.chaos.experiment.reaction_times import (
     first_alert,
     recovered_after_s,
 )
-from fusion.chaos.experiment.service_figures import period_of
+from fusion.chaos.experiment.service_figures import OF_OUTAGES, period_of
 from fusion.chaos.experiment.spec import Hypothesis
 from fusion.chaos.experiment.verdict import explain_waits
 
@@ -148,7 +148,7 @@ def measures(evidence: Evidence) -> list[Markup]:
     ]
     asked = [
         (
-            name,
+            name + _of_worst(figure, run),
             FigureKey(figure).shown(run.outcomes[figure]),
             note or period_of(figure, run) or _without_faults(evidence, figure),
         )
@@ -179,6 +179,13 @@ def measures(evidence: Evidence) -> list[Markup]:
         element("dl", drawn, class_="measures", style=f"--in-a-row: {in_a_row}"),
         *([element("p", " ".join(notes), class_="note explained")] if notes else []),
     ]
+
+
+def _of_worst(figure: str, run: Run) -> str:
+    """Return the end of a title that names the service behind ``figure``, if there are several."""
+    if figure not in OF_OUTAGES or len(run.services) < 2:
+        return ""
+    return f" ({max(run.services, key=lambda each: OF_OUTAGES[figure](each, 0.0)).name})"
 
 
 def _without_faults(evidence: Evidence, figure: str) -> str:

@@ -41,7 +41,7 @@ def fault(**keys):
         ({"expectations": ["availability of records >= 9%"]}, "service_availability of records"),
         ({"expectations": ["service_lost_s of db-1 <= 9s"]}, "write longest_gap_s of db-1"),
         ({"expectations": ["longest_gap_s of db <= 9s"]}, "did you mean db*?"),
-        ({"expectations": ["p99 < 1s"]}, "{that: latency_p95_s <= 1s, when: continuous}"),
+        ({"expectations": ["p99 < 1s"]}, "{that: latency_p95_s of VMS <= LIMIT, when: continuous}"),
         (fault(kind="rack_failure"), "host_crash with targets: {rack: NAME}"),
         (fault(kind="vm_crash"), "did you mean guest_crash"),
         (fault(kind="pod_kill", targets={"label": "db"}), "did you mean guest_crash"),
@@ -79,6 +79,9 @@ def fault(**keys):
             (fault(kind=kind, targets="esx-1"), "write partition with planes: storage")
             for kind in ("storage_disconnect", "storage_cut", "san_outage", "disk_loss")
         ),
+        (fault(kind="site_trouble"), "site_loss (a whole site loses power) or "),
+        (fault(kind="slow_link", targets="esx-1", delay="1s"), "did you mean latency?"),
+        ({"expectations": ["errors of db-1 != 0"]}, "explains all figures"),
         (fault(kind="meteor"), "'fusion docs faults' explains them"),
         (fault(kind="reboot", targets="san-1"), "the array san-1 can be the target of array_crash"),
         (fault(kind="guest_crash", targets="esx-1"), "esx-1 can be the target of host_crash, "),
@@ -93,7 +96,7 @@ def fault(**keys):
         (fault(duration="9s"), "duration: unknown key; did you mean lasts?"),
         (fault(targets="random"), "{count: 1}"),
         (fault(targets="room a"), "{rack: room-a}"),
-        (fault(kind="guest_hang", targets="db-1", lasts="9s"), "until its host responds"),
+        (fault(kind="guest_hang", targets="db-1", lasts="9s"), "detects it after 30 s"),
         (fault(targets="room-a"), "{rack: room-a}"),
         (fault(targets="db-1"), "{host_of: db-1}"),
         *((fault(targets="esx-1", lasts=it), "leave lasts out") for it in ("forever", "0s", "1h")),
@@ -184,6 +187,9 @@ def needs(**group):
         (with_vms(shares=2), "it belongs in vms[].cpu.shares ("),
         (needs(any="db-*", min=1), "at_least? (Number of the VMs in 'of' that must answer)"),
         ({"rules": []}, "such as [{name: spread, kind: keep-apart, vms: "),
+        (with_vms(restart_priority="disabled"), "write ha: false in place of this key"),
+        (with_vms(restart_priority="urgent"), "write high, medium or low"),
+        ({"clusters": [{"name": "c", "host_failures": 1}]}, "{policy: slots, tolerated_hosts: 1}"),
         (with_vms(topology_spread="zone"), "strength: should"),
         (with_vms(owner="me"), "if none fits, leave it out"),
         ({"faults": [{"kind": "host_crash"}]}, "belongs in an experiment"),
@@ -354,3 +360,32 @@ def test_the_summary_names_the_vms_without_answers(clients, duration, least, tmp
     file = written(tmp_path, {"clients": clients}, faults=faults, duration=duration)
     _, output = fusion("chaos", "run", file)
     assert re.search(rf"longest time without answers: db-1 {least}[\d.]+s\n", output), output
+
+
+def test_a_takeover_is_named_although_the_other_member_fails_later(tmp_path):
+    crashes = [{"kind": "guest_crash", "targets": f"db-{it}", "at": f"{4 * it}s"} for it in (1, 2)]
+    file = written(tmp_path, needs(any="db-*"), faults=crashes, duration="25s", settle="2s")
+    assert "'takeover: 5s' to its needs (any db-*)" in fusion("chaos", "run", file)[1]
+
+
+def test_a_failover_does_not_get_the_reason_of_an_earlier_one(tmp_path):
+    crashes = [
+        {"kind": "host_crash", "at": "2s", "targets": "*", "lasts": "30s"},
+        {"kind": "host_crash", "at": "91s", "targets": {"host_of": "db-1"}},
+    ]
+    output = fusion("chaos", "run", written(tmp_path, faults=crashes, duration="97s"))[1]
+    assert "db-1, db-2 (its failover has not ended; lengthen the duration" in output
+
+
+def test_the_report_says_which_service_is_behind_a_key_figure(tmp_path):
+    services = [
+        {"name": "records", "needs": [{"all": "db-*"}], "objective": "90%"},
+        {"name": "strict", "needs": [{"primary": "db-*", "takeover": "2s"}]},
+    ]
+    changes = fault(at="2s", targets={"host_of": "db-1"}) | {"duration": "20s"}
+    file = written(tmp_path, {"services": services}, **changes)
+    output = fusion("chaos", "run", file, "--report", str(tmp_path))[1]
+    assert re.findall(r"at ([\d.]+) %, the default objective", output) == ["99.95"]
+    page = (tmp_path / "report.html").read_text(encoding="utf-8")
+    assert "Service downtime (records)" in page
+    assert "Error budget used (strict)" in page
