@@ -141,7 +141,7 @@ def shortfall(started: StartedFault) -> str:
     down = fault.targets if fault.kind.spec.stops_target and fault.kind not in DISK_LOSSES else ()
     if all(name in down for name in health.missed):
         return ""
-    return f"{started.name} ({fault.kind}) is not fully applied: {health.detail}"
+    return f"{started.name} ({fault.kind}) lacks a part of its effect: {health.detail}"
 
 
 def fault_row(started: StartedFault) -> Row:

@@ -93,11 +93,18 @@ class Inventory:
         self, fault: Fault, datacenter: PresentDatacenter, others: Sequence[Fault]
     ) -> list[str]:
         """Return the services whose majority ``fault`` splits, alone or with the ``others``."""
-        services, host_of = datacenter.services, None
-        if not split_services([fault, *others], services, host_of):
+        if not split_services([fault, *others], datacenter.services, None):
             return []  # wherever the members are
         with suppress(FusionError):
-            host_of = {vm.name: vm.host for vm in await self.running_vms()}
+            await self.running_vms()
+        return self.last_split_services(fault, datacenter, others)
+
+    def last_split_services(
+        self, fault: Fault, datacenter: PresentDatacenter, others: Sequence[Fault]
+    ) -> list[str]:
+        """Return the same by the last answer of the VRM, since a reader may not change a run."""
+        services, running = datacenter.services, self._running
+        host_of = None if running is None else {vm.name: vm.host for vm in running}
         before = split_services(others, services, host_of)
         return [
             it for it in split_services([fault, *others], services, host_of) if it not in before

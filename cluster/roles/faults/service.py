@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Coroutine, Sequence
 from contextlib import AbstractContextManager, suppress
 from dataclasses import replace
+from itertools import takewhile
 from typing import Any, Protocol
 
 from cluster.roles.faults.inventory import Inventory
@@ -72,8 +73,7 @@ class FaultService:
         self._inventory = Inventory(network, world.delays_syncs)
         self._durations: dict[str, asyncio.Task[None]] = {}
         self._healing: dict[str, asyncio.Task[str]] = {}
-        #: For each fault, the VMs or services that do not get all its effects, with the reason.
-        self._spared: dict[str, dict[str, Sequence[str]]] = {}
+        self._spared: dict[str, tuple[str, ...]] = {}  # VMs with programs, by fault
         self._tasks: set[asyncio.Task[Any]] = set()  # the loop keeps no strong references
 
     async def offer(self) -> Offer:
@@ -104,13 +104,10 @@ class FaultService:
         if not health.acting and fault.kind.spec.sort is FaultSort.GUEST:
             await self.end(name)
             raise FusionError(f"{health.detail}; 'fusion status' shows what runs")
-        reasons = self._spared[name] = {}
         if spared:
-            reasons[f"{why_spared(fault.kind)} ({format_names(spared, NAMED)})"] = spared
-        if split:
-            reasons[why_unmeasured(split)] = split
+            self._spared[name] = spared
         listed = (each for each in self._world.under_way() if each.name == name)
-        health = self._with_spared(name, health)
+        health = self._with_missed(name, fault, health, split)
         started = replace(next(listed, StartedFault(name, fault)), health=health)
         if not fault.kind.spec.has_duration:
             await self.end(name)
@@ -162,11 +159,15 @@ class FaultService:
             )
         return spared
 
-    def _with_spared(self, name: str, health: Health) -> Health:
-        for why, names in self._spared.get(name, {}).items():
-            missed = (*health.missed, *names)
-            health = replace(health, detail=f"{health.detail}, but {why}", missed=missed)
-        return health
+    def _with_missed(self, name: str, fault: Fault, health: Health, split: Sequence[str]) -> Health:
+        """Return ``health`` with the programs and the ``split`` services that lack an effect."""
+        spared, reasons = self._spared.get(name, ()), [health.detail]
+        if spared:
+            reasons.append(f"{why_spared(fault.kind)} ({format_names(spared, NAMED)})")
+        if split:
+            reasons.append(why_unmeasured(split))
+        missed = (*health.missed, *spared, *split)
+        return replace(health, detail=", but ".join(reasons), missed=missed)
 
     async def _heal(self, name: str) -> str:
         """Return the reason of a failure, or nothing."""
@@ -196,9 +197,14 @@ class FaultService:
                 return
 
     async def _examined(self, started: StartedFault) -> StartedFault:
+        name, fault, datacenter = started.name, started.fault, self._world.datacenter()
+        earlier = [
+            it.fault for it in takewhile(lambda it: it.name != name, self._world.under_way())
+        ]
         try:
-            health = await self._world.health(started.name)
-            return replace(started, health=self._with_spared(started.name, health))
+            health = await self._world.health(name)
+            split = self._inventory.last_split_services(fault, datacenter, earlier)
+            return replace(started, health=self._with_missed(name, fault, health, split))
         except FusionError as failure:
             return replace(started, health=Health(False, str(failure)))
 

@@ -74,9 +74,11 @@ def test_a_forecast_names_the_quorum_that_it_cannot_judge(peer, is_noted):
     assert any(UNMEASURED in each for each in notes) == is_noted
 
 
-def test_the_list_of_faults_keeps_the_warning():
+def test_the_list_of_faults_warns_until_the_other_cut_is_healed():
     with simulate() as dc:
-        dc.fault("partition", "h1", peers=["h2", "h3"])
+        first = dc.fault("partition", "h1", peers=["h2", "h3"])
         with pytest.warns(RuntimeWarning, match=UNMEASURED):
             dc.fault("partition", "h2", peers="h3")
         assert [UNMEASURED in each.detail for each in dc.faults] == [False, True]
+        first.heal()
+        assert [UNMEASURED in each.detail for each in dc.faults] == [False]
