@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import count, permutations
+from itertools import count
 
 import numpy as np
 
@@ -19,7 +19,8 @@ from fusion.chaos.experiment.selection import Parties, candidates, select, size_
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.drawing import draw
 from fusion.chaos.faults.kinds import ENDS, FaultKind, FaultSort
-from fusion.chaos.faults.parameters import LinkCut, LinkFault
+from fusion.chaos.faults.late_effects import acts_after_s
+from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.plan import random_plan
 from fusion.chaos.faults.reach import why_empty
 from fusion.chaos.faults.schedule import Fault
@@ -32,8 +33,6 @@ Elapsed = Callable[[], float]
 
 _BUSY = "another fault there excluded it"
 _ADDED = "it was added after the fault had begun"
-
-_OF_ARRAYS = (FaultKind.ARRAY_CRASH, FaultKind.ARRAY_HANG)
 
 #: Time for reading the results. A live fault expires by itself, in case its experiment is killed.
 _READING_S = 600.0
@@ -92,34 +91,10 @@ def _planned(fault: Fault, name: str) -> PlannedFault:
 
 
 def _shows_after_s(episode: _Episode, datacenter: Datacenter) -> float:
-    """Return the time by which the VRM has noticed the VMs that a fault stops or freezes.
-
-    Cuts count only if they last to the end: one that is healed in time may rightly freeze no VM.
-    """
-    kind, links = episode.planned.kind, episode.planned.parameters
-    reported_s = unnoticed_s(kind, datacenter)
-    if episode.planned.to_the_end:
-        if kind in _OF_ARRAYS or _cuts_storage(episode, datacenter):
-            return datacenter.lease_s + reported_s  # VMs freeze when their lease ends
-        if isinstance(links, LinkCut):
-            return reported_s
-    return reported_s if kind.spec.stops_vms else 0.0
-
-
-def _cuts_storage(episode: _Episode, datacenter: Datacenter) -> bool:
-    """Return whether a fault cuts a host off from an array or from the disks of another host, or
-    strikes a node of an array, which then may have to stop.
-    """
-    links, sides = episode.planned.parameters, (episode.targets, episode.peers)
-    hosts = {host.name for host in datacenter.hosts}
-    arrays = (array.name for array in datacenter.arrays)
-    storage = {*arrays, *datacenter.array_nodes, *datacenter.hosts_with_disks}
-    if not isinstance(links, LinkCut) or "storage" not in links.planes:
-        return False
-    return any(
-        (hosts & {*one} and storage & {*other}) or {*one} & {*datacenter.array_nodes}
-        for one, other in permutations(sides)
-    )
+    """Return the time by which the VRM has noticed a fault that stops VMs or is never healed."""
+    planned = episode.planned
+    matters = planned.to_the_end or planned.kind.spec.stops_vms
+    return episode.acts_after_s + unnoticed_s(planned.kind, datacenter) if matters else 0.0
 
 
 @dataclass(slots=True)
@@ -138,6 +113,7 @@ class _Episode:
     unhealed: str = ""
     vms: tuple[str, ...] = ()
     why_empty: str = ""
+    acts_after_s: float = 0.0
     fault: Fault | None = None
     #: Parties besides ``targets`` that it should have reached, with the reason why it did not.
     spared: dict[str, str] = field(default_factory=dict)
@@ -195,15 +171,17 @@ class RunFaults:
         episode = _Episode(planned, (), (), now_s(), asyncio.Event())
         self._episodes[planned.name] = episode
         try:
-            parties = Parties.of(self._present())
+            datacenter = self._present()
+            parties = Parties.of(datacenter)
             fault = self._with_targets(planned, parties, host_of)
             episode.fault, episode.targets = fault, fault.targets
             episode.spared = dict.fromkeys(self._left_out(episode, parties, host_of), _BUSY)
             hosts = {parties.host_of.get(target, target) for target in fault.targets}
             there = (vm for vm, host in host_of.items() if host in hosts)
             episode.vms = tuple(vm for vm in there if vm not in parties.guest_clusters)
-            if not self._has_orders:  # they move volumes, and empty hosts on purpose
-                episode.why_empty = why_empty(fault, self._present(), set(host_of.values()))
+            episode.acts_after_s = acts_after_s(fault, datacenter, is_lasting=planned.to_the_end)
+            if fault.kind.spec.stops_vms or not self._has_orders:  # orders can move volumes
+                episode.why_empty = why_empty(fault, datacenter, set(host_of.values()))
             if isinstance(fault.parameters, LinkFault):
                 episode.peers = fault.parameters.peers
             episode.handle = await self._injector.inject(fault)
@@ -285,6 +263,7 @@ class RunFaults:
                 to_the_end=each.planned.to_the_end,
                 is_late=end_s - each.began_s < shows_s[name],
                 shows_after_s=shows_s[name],
+                acts_after_s=each.acts_after_s,
                 why_empty=each.why_empty,
             )
             for name, each in self._episodes.items()

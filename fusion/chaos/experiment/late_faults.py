@@ -8,7 +8,6 @@ from fusion.chaos.experiment.figures import FIGURES, FigureScope
 from fusion.chaos.experiment.formatting import format_seconds
 from fusion.chaos.experiment.missing_requests import parties_of
 from fusion.chaos.experiment.spec import Condition, Experiment
-from fusion.chaos.faults.kinds import FaultKind
 
 #: Time after a request was due by which it has failed, or counts as overdue.
 _OVERDUE_S = 3.0
@@ -32,12 +31,10 @@ def explain_late_fault(experiment: Experiment, run: Run) -> str:
 def _needs_s(condition: Condition, fault: ObservedFault, run: Run) -> float:
     """Return the time after which the figure of ``condition`` shows ``fault``.
 
-    Clients need no heartbeats to notice a stopped VM. Without storage, they may be answered until
-    the lease ends: a guest may write to another volume, or to none.
+    Clients need no heartbeats for that. But without storage, they may be answered until the lease
+    ends: a guest may write to another volume, or to none.
     """
-    for_clients_s = fault.shows_after_s
-    if FaultKind(fault.kind).spec.stops_vms:
-        for_clients_s = min(for_clients_s, OFTEN_S + _OVERDUE_S)
+    for_clients_s = min(fault.shows_after_s, fault.acts_after_s + OFTEN_S + _OVERDUE_S)
     if FIGURES[condition.figure].by is FigureScope.SERVICE:
         return for_clients_s  # each VM of a service has a client that asks often
 

@@ -53,16 +53,33 @@ def isolation_delay_s(datacenter: Datacenter) -> float:
     return max(delay_s, _counting_s(datacenter))
 
 
+def self_fencing_s(datacenter: Datacenter) -> float:
+    """Return the time within which a host that is cut off from the others has stopped its VMs, by
+    its watchdog or its isolation response; 0 if none does.
+    """
+    watchdogs_s = (it.quorum.watchdog_s for it in datacenter.clusters if it.quorum)
+    stops = any(it.isolation_response is IsolationResponse.STOP for it in datacenter.clusters)
+    return max(
+        max(watchdogs_s, default=0.0) + _counting_s(datacenter),
+        datacenter.lease_s + isolation_delay_s(datacenter) if stops else 0.0,
+    )
+
+
 def storage_delay_s(datacenter: Datacenter) -> float:
     """Return the longest delay before the failover of a host that has lost its storage."""
     restarting = (it for it in datacenter.clusters if it.storage_fault is StorageFault.RESTART)
     return max((each.storage_fault_delay_s for each in restarting), default=0.0)
 
 
+def stall_begins_s(datacenter: Datacenter) -> float:
+    """Return the longest time from the death of a host until a pool stalls."""
+    return silent_after_s(datacenter.renewal_s)
+
+
 def stall_s(datacenter: Datacenter) -> float:
     """Return the longest time from the death of a host to the end of the stall of a pool."""
     longest_s = max((pool.stall_s for pool in datacenter.pools.values()), default=0.0)
-    return longest_s and silent_after_s(datacenter.renewal_s) + longest_s
+    return longest_s and stall_begins_s(datacenter) + longest_s
 
 
 def management_delay_s(datacenter: Datacenter) -> float:

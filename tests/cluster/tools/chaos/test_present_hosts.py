@@ -120,3 +120,26 @@ def test_clients_need_a_lease_to_notice_lost_storage(durability, at, code, tmp_p
     crash = {"kind": "array_crash", "at": at, "targets": "san-2"}
     more = {"storage": {"arrays": arrays}, "clients": [{"vms": "db-2", "durability": durability}]}
     assert run(tmp_path, [crash], "answered_share >= 99%", **more)[0] == code
+
+
+POOL = {"pools": [{"name": "tank", "like": "ceph", "hosts": "h*", "disks": "1TiB"}]}
+OF_MANAGEMENT = {"kind": "partition", "targets": "h3", "planes": "management"}
+
+
+@pytest.mark.parametrize(
+    ("fault", "more", "needs_s"),
+    [
+        ({"kind": "slow_host", "targets": "h3", "percent": 9}, {}, 4),
+        ({"kind": "host_crash", "targets": "h3"}, {"storage": POOL}, 8),
+        ({"kind": "disk_loss", "targets": "h3"}, {"storage": POOL}, 8),
+        (OF_MANAGEMENT, {"platform": "proxmox"}, 74),
+        (OF_MANAGEMENT | {"peers": "vrm"}, {"platform": "proxmox"}, 4),
+        (OF_MANAGEMENT, {"clusters": [{"name": "c", "isolation_response": "stop"}]}, 13),
+    ],
+)
+def test_a_fault_needs_the_time_of_the_timers_that_it_starts(fault, more, needs_s, tmp_path):
+    faults, hosts = [fault | {"at": "2s"}], [HOSTS[0] | {"count": 3}]
+    for more_s, code in ((3, 0), (1, 3)):
+        assert (
+            run(tmp_path, faults, duration=f"{needs_s + more_s}s", hosts=hosts, **more)[0] == code
+        )
