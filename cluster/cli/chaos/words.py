@@ -41,14 +41,14 @@ from fusion.chaos.experiment.formatting import (
     format_period,
     format_seconds,
 )
-from fusion.chaos.experiment.not_restarted import why_not_restarted
+from fusion.chaos.experiment.not_restarted import stated_reasons, why_not_restarted
 from fusion.chaos.experiment.program_evidence import ProgramEvidence
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.service_figures import budget_use
 from fusion.chaos.experiment.spec import Hypothesis, PlannedFault, Selector
 from fusion.chaos.experiment.verdict import explain_waits
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
-from fusion.chaos.faults.parameters import PLANES, LinkFault
+from fusion.chaos.faults.parameters import PLANES, Direction, LinkFault
 from fusion.units import format_duration
 
 COLOURS = {
@@ -103,11 +103,7 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
         yield from paragraph(_fault(fault, planned.get(fault.name)), "  ", indent=4)
     if _spares_arrays(evidence.experiment.faults):
         yield from paragraph(_ARRAYS_SPARED, "  ")
-    for order in evidence.run.orders:
-        if order.remarks:
-            what = f"{order} at {format_seconds(order.at_s)}"
-            what += "" if order.problem else " was done;"
-            yield from paragraph(f"{what} {order.remarks}", "  ", indent=4)
+    yield from _orders(evidence.run)
     if evidence.run.programs is not None:
         yield from _programs(evidence.run.programs)
     if waits := explain_waits(evidence.run):
@@ -135,10 +131,25 @@ def _longest_gaps(run: Run) -> Iterator[str]:
 
 
 def _not_restarted(run: Run) -> Iterator[str]:
-    """Yield the VMs that do not run at the end, with the reason. A pass can hide them."""
-    for each in grouped(why_not_restarted(run)):
-        text = f"not restarted by HA: {names(each.vms)} ({each.why})"
-        yield from paragraph(text, "  ", indent=4)
+    """Yield the VMs whose restarts waited or never came, with the reason. A pass can hide them."""
+    down = why_not_restarted(run)
+    ran = {vm for vm, it in {it.vm: it for it in run.recoveries}.items() if it.outcome == "running"}
+    late = {vm: why for vm, why in stated_reasons(run).items() if vm in ran and vm not in down}
+    for what, reasons in (("restarted only after a wait", late), ("not restarted by HA", down)):
+        for each in grouped(reasons):
+            yield from paragraph(f"{what}: {names(each.vms)} ({each.why})", "  ", indent=4)
+
+
+def _orders(run: Run) -> Iterator[str]:
+    """Yield the orders that were simply done in one line, and each other one in its own."""
+    done = [f"{it} at {format_seconds(round(it.at_s, 1))}" for it in run.orders if not it.remarks]
+    if done:
+        yield from paragraph(f"orders that were done: {names(done)}", "  ", indent=4)
+    for order in run.orders:
+        if order.remarks:
+            what = f"{order} at {format_seconds(order.at_s)}"
+            what += "" if order.problem else " was done;"
+            yield from paragraph(f"{what} {order.remarks}", "  ", indent=4)
 
 
 def _spares_arrays(faults: Sequence[PlannedFault]) -> bool:
@@ -205,16 +216,18 @@ def _fault(fault: ObservedFault, planned: PlannedFault | None) -> str:
         period = f"from {format_seconds(fault.began_s)} to the end"
     has_own_peers = planned is not None and planned.peers is not None and fault.peers
     peers = f" (peers {names(fault.peers)})" if has_own_peers else ""
-    what = f"{fault.kind} of {names(fault.targets)}{peers}{_planes(planned) if planned else ''}"
+    what = f"{fault.kind} of {names(fault.targets)}{peers}{_links(planned) if planned else ''}"
     empty = f"; {fault.why_empty}" if fault.why_empty else ""
     return f"{fault.name}: {what} {period}{seen}{empty}{unhealed}"
 
 
-def _planes(fault: PlannedFault) -> str:
+def _links(fault: PlannedFault) -> str:
+    """Return the planes and the direction of a fault that spares some of its links."""
     links = fault.parameters
-    if not isinstance(links, LinkFault) or {*links.planes} >= {*PLANES}:
+    if not isinstance(links, LinkFault):
         return ""
-    return f" (planes {', '.join(links.planes)})"
+    planes = "" if {*links.planes} >= {*PLANES} else f" (planes {', '.join(links.planes)})"
+    return planes + ("" if links.direction is Direction.BOTH else f" (direction {links.direction})")
 
 
 def plan_lines(loaded: Loaded) -> Iterator[str]:
@@ -273,7 +286,7 @@ def _aim_line(aim: ExpectedTargets) -> str:
         some_of = f"{aim.count} of " if aim.count < len(aim.candidates) else ""
         targets = f"{some_of}{names(aim.candidates)}, chosen by their state at that time"
     peers = f" (peers {_criteria(fault.peers)})" if fault.peers else ""
-    what = f"{fault.kind} of {targets}{peers}{_planes(fault)}"
+    what = f"{fault.kind} of {targets}{peers}{_links(fault)}"
     return f"at {format_duration(fault.at_s)}{lasting}: {what}"
 
 

@@ -40,9 +40,9 @@ def why_exposed(datacenter: Datacenter, launch: Launch) -> str:
         parts.append(f"{format_count(more, 'more group')} in a single rack")
     listed = f"{', '.join(parts[:-1])}, and {parts[-1]}" if others else parts[0]
     return (
-        f"{listed}; to survive the loss of a rack, add a rule with 'kind: keep-apart' and "
-        "'across: racks' to clusters[].rules; 'strength: should' lets them restart in a rack "
-        "that remains"
+        f"{listed}; to survive the loss of a rack, add a rule such as {{name: spread, "
+        'kind: keep-apart, vms: "web-*", across: racks} to clusters[].rules; '
+        "'strength: should' lets them restart in a rack that remains"
     )
 
 

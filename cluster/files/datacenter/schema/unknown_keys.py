@@ -187,6 +187,11 @@ _ADVICE = {
         ("services[].rto", "services[].rpo", "services[].max_downtime"),
         "limits belong in an experiment, such as expectations: [service_lost_s <= 5m, rpo_s <= 0s]",
     ),
+    **dict.fromkeys(
+        ("orders.lasts", "orders.for", "orders.duration", "orders.until"),
+        "an order has no duration; undo it by another one, such as "
+        "{at: 8m, exit_maintenance: HOST} or {at: 8m, power_on: HOST}",
+    ),
     "clients.count": "one client asks each VM; for more users, write a shorter time in every",
     "clients.retries": "leave it out; a client repeats no request, but sends the next one",
     "vms[].reservation": "write memory_reservation: 8GiB, or for CPU cpu: {reservation: 2GHz}",
@@ -271,7 +276,7 @@ def _meaning(key: str, entries: Iterable[type[Entry]], place: Place = ()) -> str
     sentence = re.split(r"\.(?: |$)", next(filter(None, texts), ""))[0]
     sentence = sentence.replace("`of`", "'of'").replace("`", "")  # that key reads as a plain word
     example = EXAMPLES.get(f"{''.join(place[-1:]).removesuffix('[]')}.{key}", EXAMPLES.get(key, ""))
-    if "such as" not in sentence and example.startswith("[{"):
+    if "such as" not in sentence and example.startswith(("[{", "{")):
         sentence += f", such as {example}"
     return sentence and f" ({sentence})"
 

@@ -205,7 +205,8 @@ def _fault(
     if entry.kind not in list(FaultKind):
         hint = kind_hint(entry.kind, "targets: {rack: NAME}")
         mistakes.add(f"{place}.kind", f"{shown(entry.kind)} is not a kind of fault; {hint}")
-        for key in (key for key in entry.others if key in _USUAL_KEYS):
+        is_order = "orders: [" in hint  # which has other keys
+        for key in (key for key in entry.others if key in _USUAL_KEYS and not is_order):
             mistakes.add(f"{place}.{key}", f"unknown key; did you mean {_USUAL_KEYS[key]}?")
         return None
     kind = FaultKind(entry.kind)

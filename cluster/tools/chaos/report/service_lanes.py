@@ -51,8 +51,8 @@ def key_of_services(results: Sequence[ServiceResult]) -> list[Markup]:
 
 def periods(result: ServiceResult) -> str:
     """Return all periods in words, with the group that was missing in each, and new leaders."""
-    down = [f"{_when(it)}{_whom(it)} (without {format_group(it.reason)})" for it in result.outages]
-    degraded = [f"{_when(it)} (without {format_group(it.reason)})" for it in result.degraded]
+    down = [f"{_when(it)}{_whom(it)} (it needs {format_group(it.reason)})" for it in result.outages]
+    degraded = [f"{_when(it)} (it wants {format_group(it.reason)})" for it in result.degraded]
     leaders = [f"{it.vm} from {format_seconds(it.from_s)}" for it in result.leaders if it.from_s]
     parts = {"": down, "degraded ": degraded, "led by ": leaders}
     found = (words + _listed(several) for words, several in parts.items() if several)

@@ -82,6 +82,10 @@ def fault(**keys):
         (fault(kind="site_trouble"), "site_loss (a whole site loses power) or "),
         (fault(kind="slow_link", targets="esx-1", delay="1s"), "did you mean latency?"),
         ({"expectations": ["errors of db-1 != 0"]}, "explains all figures"),
+        (
+            {"orders": [{"enter_maintenance": "esx-1", "lasts": "1m"}]},
+            "undo it by another one, such as {at: 8m, exit_maintenance: HOST}",
+        ),
         (fault(kind="meteor"), "'fusion docs faults' explains them"),
         (fault(kind="reboot", targets="san-1"), "the array san-1 can be the target of array_crash"),
         (fault(kind="guest_crash", targets="esx-1"), "esx-1 can be the target of host_crash, "),
@@ -190,6 +194,7 @@ def needs(**group):
         (with_vms(restart_priority="disabled"), "write ha: false in place of this key"),
         (with_vms(restart_priority="urgent"), "write high, medium or low"),
         ({"clusters": [{"name": "c", "host_failures": 1}]}, "{policy: slots, tolerated_hosts: 1}"),
+        (with_vms(load="90%"), "such as {kind: constant, percent: 40})"),
         (with_vms(topology_spread="zone"), "strength: should"),
         (with_vms(owner="me"), "if none fits, leave it out"),
         ({"faults": [{"kind": "host_crash"}]}, "belongs in an experiment"),
@@ -366,6 +371,22 @@ def test_a_takeover_is_named_although_the_other_member_fails_later(tmp_path):
     crashes = [{"kind": "guest_crash", "targets": f"db-{it}", "at": f"{4 * it}s"} for it in (1, 2)]
     file = written(tmp_path, needs(any="db-*"), faults=crashes, duration="25s", settle="2s")
     assert "'takeover: 5s' to its needs (any db-*)" in fusion("chaos", "run", file)[1]
+
+
+def test_the_keys_of_an_order_among_the_faults_get_no_hints_for_faults(tmp_path):
+    with pytest.raises(ExperimentFileError, match="exit_maintenance") as refusal:
+        load(written(tmp_path, **fault(kind="maintenance", duration="8m")))
+    assert "lasts" not in str(refusal.value)
+
+
+@pytest.mark.parametrize("has_room", [True, False])
+def test_the_summary_names_the_orders_and_the_restarts_that_waited(has_room, tmp_path):
+    hosts = [DATACENTER["hosts"][0] | {"count": 3 if has_room else 2}]
+    orders = [{"enter_maintenance": "esx-2"}, {"exit_maintenance": "esx-2", "at": "80s"}]
+    changes = fault(at="60s", targets="esx-1") | {"orders": orders, "duration": "2m"}
+    output = fusion("chaos", "run", written(tmp_path, {"hosts": hosts}, **changes))[1]
+    assert "done: enter maintenance esx-2 at 0s, exit maintenance esx-2 at 1m20s" in output
+    assert bool(re.search("only after a wait: db-1.* is in maintenance", output)) != has_room
 
 
 def test_a_failover_does_not_get_the_reason_of_an_earlier_one(tmp_path):

@@ -11,9 +11,9 @@ from fusion.availability.services.outages import Step
 from tests.support.chaos_evidence import passed, with_services
 
 WHEN = (
-    "from 23s to 26s for 25 % of the users (without any <b>web</b>-*), "
-    "from 26s to 41s (without any <b>web</b>-*); "
-    "degraded from 1m to 1m10s (without any cache-*)"
+    "from 23s to 26s for 25 % of the users (it needs any <b>web</b>-*), "
+    "from 26s to 41s (it needs any <b>web</b>-*); "
+    "degraded from 1m to 1m10s (it wants any cache-*)"
 )
 
 
@@ -25,7 +25,7 @@ def test_the_periods_name_the_group_that_was_missing() -> None:
 
 def test_a_short_period_has_its_duration_and_a_single_vm_only_its_name() -> None:
     brief = replace(with_services().run.services[1], outages=(Step(110.0, 110.3, 0.0, "any db"),))
-    assert periods(brief) == "at 1m50s for 300ms (without db)"
+    assert periods(brief) == "at 1m50s for 300ms (it needs db)"
 
 
 def test_a_page_shows_services_and_names_stay_text() -> None:
