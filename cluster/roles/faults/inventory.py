@@ -97,12 +97,19 @@ class Inventory:
             return []  # wherever the members are
         with suppress(FusionError):
             await self.running_vms()
-        return self.last_split_services(fault, datacenter, others)
+        return self._split_by(fault, datacenter, others)
 
     def last_split_services(
         self, fault: Fault, datacenter: PresentDatacenter, others: Sequence[Fault]
     ) -> list[str]:
-        """Return the same by the last answer of the VRM, since a reader may not change a run."""
+        """Return the same by the last answer of the VRM, since a reader may not change a run;
+        nothing if this has never asked.
+        """
+        return [] if self._running is None else self._split_by(fault, datacenter, others)
+
+    def _split_by(
+        self, fault: Fault, datacenter: PresentDatacenter, others: Sequence[Fault]
+    ) -> list[str]:
         services, running = datacenter.services, self._running
         host_of = None if running is None else {vm.name: vm.host for vm in running}
         before = split_services(others, services, host_of)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import count
@@ -33,6 +34,9 @@ Elapsed = Callable[[], float]
 
 _BUSY = "another fault there excluded it"
 _ADDED = "it was added after the fault had begun"
+
+#: Orders after which volumes may be elsewhere than in the datacenter file.
+_PLACES_VOLUMES = re.compile(r".*(volume|datastore|evacuate)|vm (create|clone|import|migrate)")
 
 #: Time for reading the results. A live fault expires by itself, in case its experiment is killed.
 _READING_S = 600.0
@@ -153,7 +157,7 @@ class RunFaults:
         """``inventory`` is given where real programs run."""
         self._inventory = inventory
         self._seed = experiment.seed
-        self._has_orders = bool(experiment.orders)
+        self._moves_volumes = any(_PLACES_VOLUMES.match(it.action) for it in experiment.orders)
         self._present = present
         self._injector = injector
         self._episodes: dict[str, _Episode] = {}
@@ -179,8 +183,12 @@ class RunFaults:
             hosts = {parties.host_of.get(target, target) for target in fault.targets}
             there = (vm for vm, host in host_of.items() if host in hosts)
             episode.vms = tuple(vm for vm in there if vm not in parties.guest_clusters)
-            episode.acts_after_s = acts_after_s(fault, datacenter, is_lasting=planned.to_the_end)
-            if fault.kind.spec.stops_vms or not self._has_orders:  # orders can move volumes
+            # Those of the same instant count too, although they are not injected yet.
+            others = [it.fault for it in self._episodes.values() if it.fault and it.ended_s is None]
+            episode.acts_after_s = acts_after_s(
+                fault, others, datacenter, is_lasting=planned.to_the_end
+            )
+            if fault.kind.spec.stops_vms or not self._moves_volumes:
                 episode.why_empty = why_empty(fault, datacenter, set(host_of.values()))
             if isinstance(fault.parameters, LinkFault):
                 episode.peers = fault.parameters.peers

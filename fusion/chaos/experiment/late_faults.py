@@ -40,7 +40,7 @@ def _needs_s(condition: Condition, fault: ObservedFault, run: Run) -> float:
 
     def needed_by(party: ClientResult | TrafficResult) -> float:
         if isinstance(party, TrafficResult):  # hosts report it with their heartbeats
-            return max(fault.shows_after_s, party.fails_after_s)
+            return max(fault.shows_after_s, fault.acts_after_s + party.fails_after_s)
         if _is_known_after(party, fault.began_s + for_clients_s):
             return for_clients_s
         return for_clients_s + max(party.fails_after_s - OFTEN_S, 0.0)

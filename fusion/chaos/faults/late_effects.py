@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Sequence
 from itertools import permutations
 
-from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.kinds import PartyRole
 from fusion.chaos.faults.parameters import LinkCut
 from fusion.chaos.faults.reach import taken_from_pools
 from fusion.chaos.faults.schedule import Fault
@@ -12,28 +14,33 @@ from fusion.policy.availability.failover_times import self_fencing_s, stall_begi
 from fusion.spec import Datacenter
 
 
-def acts_after_s(fault: Fault, datacenter: Datacenter, *, is_lasting: bool) -> float:
+def acts_after_s(
+    fault: Fault, others: Sequence[Fault], datacenter: Datacenter, *, is_lasting: bool
+) -> float:
     """Return the time by which ``fault`` has stalled its pools, and has frozen or stopped its VMs.
 
     Leases and watchdogs count only if it ``is_lasting``: one that is healed in time may rightly
-    stop no VM.
+    stop no VM. The ``others`` are active at its beginning.
     """
     stalls = any(datacenter.pools[name].stall_s for name in taken_from_pools(fault, datacenter))
     timers_s = [stall_begins_s(datacenter) if stalls else 0.0]
     if is_lasting and _takes_storage(fault, datacenter):
         timers_s.append(datacenter.lease_s)
-    if is_lasting and _separates_hosts(fault, datacenter):
+    if is_lasting and (
+        _separates_hosts(fault, datacenter) or _ends_quorum(fault, others, datacenter)
+    ):
         timers_s.append(self_fencing_s(datacenter))
     return max(timers_s)
 
 
 def _takes_storage(fault: Fault, datacenter: Datacenter) -> bool:
     """Return whether ``fault`` stops an array, cuts a host off from one or from the disks of
-    another host, or cuts off a node of an array, which then may have to stop.
+    another host, or stops or cuts off a node of an array, whose other node may fail to go on.
     """
     links = fault.parameters
     if not isinstance(links, LinkCut) or "storage" not in links.planes:
-        return fault.kind in (FaultKind.ARRAY_CRASH, FaultKind.ARRAY_HANG)
+        spec = fault.kind.spec
+        return spec.stops_target and spec.targets[0] in (PartyRole.ARRAY, PartyRole.ARRAY_NODE)
     hosts, nodes = {host.name for host in datacenter.hosts}, {*datacenter.array_nodes}
     storage = {*(array.name for array in datacenter.arrays), *datacenter.hosts_with_disks}
     return any(
@@ -50,3 +57,14 @@ def _separates_hosts(fault: Fault, datacenter: Datacenter) -> bool:
         and "management" in links.planes
         and all(hosts & {*side} for side in (fault.targets, links.peers))
     )
+
+
+def _ends_quorum(fault: Fault, others: Sequence[Fault], datacenter: Datacenter) -> bool:
+    """Return whether ``fault`` leaves some hosts of a cluster with a quorum, but no majority."""
+    stopped = {name for it in (fault, *others) if it.kind.spec.stops_target for name in it.targets}
+    voting = {each.name for each in datacenter.clusters if each.quorum}
+    hosts = [host for host in datacenter.hosts if host.cluster in voting]
+    sizes = Counter(host.cluster for host in hosts)
+    left = Counter(host.cluster for host in hosts if host.name not in stopped)
+    struck = (host.cluster for host in hosts if host.name in stopped and host.name in fault.targets)
+    return any(0 < 2 * left[cluster] <= sizes[cluster] for cluster in struck)

@@ -79,7 +79,8 @@ def why_empty(fault: Fault, datacenter: Datacenter, used_hosts: Collection[str])
         struck = {*fault.targets, *taken_from_pools(fault, datacenter)}
         volumes = (volume for spec in specs for volume in datacenter.volumes_of(spec))
         is_used = any(each.datastore in struck or each.array in struck for each in volumes)
-        return "" if is_used else "the datacenter file puts no volume there"
+        has_copies = datacenter.second_site is not None
+        return "" if is_used or has_copies else "the datacenter file puts no volume there"
     stops_hosts = fault.kind.spec.stops_vms and PartyRole.HOST in fault.kind.spec.targets
     # Standbys of fault tolerance are not among the VMs of a host.
     if not stops_hosts or not used_hosts or any(spec.fault_tolerance for spec in specs):

@@ -202,7 +202,7 @@ _ADVICE = {
 
 _OF_ADMISSION = re.compile("failures|tolera|failover_(cap|lev|host)|spare|reserve|n_?(plus|\\+)")
 _ADMISSION = (
-    "capacity for the VMs of dead hosts is clusters[].admission, such as {policy: slots, "
+    "capacity for the VMs of dead hosts is admission, such as {policy: slots, "
     "tolerated_hosts: 1} or {policy: percentage, cpu: 25%, memory: 25%}"
 )
 
@@ -238,8 +238,6 @@ def hint(path: Path, possible: Collection[str], top: type[Entry] | None) -> str:
     ]
     if plain.endswith("affinity") and not meant:
         return _APART if "anti" in plain else _RULE("keep-together", "")
-    if place in ("", "clusters") and _OF_ADMISSION.search(plain) and not (meant or places):
-        return _ADMISSION
     if (
         here[:1] == ["storage"]
         and re.search("mirror|replica|stretch|metro", plain)
@@ -257,7 +255,7 @@ def hint(path: Path, possible: Collection[str], top: type[Entry] | None) -> str:
         )
     if not meant:
         if not places:
-            return ""
+            return _ADMISSION if "admission" in possible and _OF_ADMISSION.search(plain) else ""
         there = (entry for at, entry in entries_of(top) if at == places[0][:-1])
         return f"it belongs in {_either(places)}{_meaning(written, there, places[0][:-1])}"
     inside = [each for each in places if _shared(each, [*here, meant[0]]) > len(here)]
@@ -276,7 +274,7 @@ def _meaning(key: str, entries: Iterable[type[Entry]], place: Place = ()) -> str
     sentence = re.split(r"\.(?: |$)", next(filter(None, texts), ""))[0]
     sentence = sentence.replace("`of`", "'of'").replace("`", "")  # that key reads as a plain word
     example = EXAMPLES.get(f"{''.join(place[-1:]).removesuffix('[]')}.{key}", EXAMPLES.get(key, ""))
-    if "such as" not in sentence and example.startswith(("[{", "{")):
+    if "such as" not in sentence and (example.startswith("[{") or key == "workload"):
         sentence += f", such as {example}"
     return sentence and f" ({sentence})"
 

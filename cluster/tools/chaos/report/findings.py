@@ -182,10 +182,12 @@ def measures(evidence: Evidence) -> list[Markup]:
 
 
 def _of_worst(figure: str, run: Run) -> str:
-    """Return the end of a title that names the service behind ``figure``, if there are several."""
-    if figure not in OF_OUTAGES or len(run.services) < 2:
+    """Return the end of a title that names the service behind ``figure``, if they differ."""
+    if figure not in OF_OUTAGES:
         return ""
-    return f" ({max(run.services, key=lambda each: OF_OUTAGES[figure](each, 0.0)).name})"
+    values = {each.name: OF_OUTAGES[figure](each, 0.0) for each in run.services}
+    is_same = len(set(values.values())) < 2
+    return "" if is_same else f" ({max(values, key=values.__getitem__)})"
 
 
 def _without_faults(evidence: Evidence, figure: str) -> str:

@@ -14,7 +14,7 @@ ARRAYS = [
 ]
 
 
-def output_of(folder, kind, target, datastore="ds-1", *options, **more):
+def output_of(folder, kind, target, datastore="ds-1", *options, orders=(), **more):
     vm = {"name": "db", "vcpus": 1, "memory": "1GiB", "initial_host": "h1"}
     datacenter = {
         "hosts": [{"name": "h{}", "count": 2, "cores": 8, "memory": "32GiB"}],
@@ -31,6 +31,7 @@ def output_of(folder, kind, target, datastore="ds-1", *options, **more):
         "datacenter": "dc.yaml",
         "duration": "10s",
         "faults": [{"kind": kind, "targets": target, "at": "2s"}],
+        "orders": orders,
         "expectations": ["violations == 0"],
     }
     (folder / "dc.yaml").write_text(json.dumps(datacenter | more))
@@ -67,3 +68,11 @@ def test_the_report_names_it_too(tmp_path):
     output_of(tmp_path, "host_crash", "h2", "ds-1", "--report", str(tmp_path / "report"))
     page = tmp_path / "report" / "report.html"
     assert f"Empty target: host_crash-1 (h2): {NO_VM}" in page.read_text(encoding="utf-8")
+
+
+@pytest.mark.parametrize(
+    ("order", "is_named"),
+    [({"enter_maintenance": "h2"}, True), ({"move_volume": "db", "to": "ds-2"}, False)],
+)
+def test_an_order_may_have_brought_a_volume(tmp_path, order, is_named):
+    assert (NO_VOLUME in output_of(tmp_path, "array_crash", "san-2", orders=[order])) == is_named

@@ -195,6 +195,7 @@ def needs(**group):
         (with_vms(restart_priority="urgent"), "write high, medium or low"),
         ({"clusters": [{"name": "c", "host_failures": 1}]}, "{policy: slots, tolerated_hosts: 1}"),
         (with_vms(load="90%"), "such as {kind: constant, percent: 40})"),
+        ({"failures_rates": {}}, "did you mean failure_rates?"),
         (with_vms(topology_spread="zone"), "strength: should"),
         (with_vms(owner="me"), "if none fits, leave it out"),
         ({"faults": [{"kind": "host_crash"}]}, "belongs in an experiment"),

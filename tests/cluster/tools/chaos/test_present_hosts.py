@@ -16,10 +16,10 @@ CRASH = {"kind": "host_crash", "at": "3s", "lasts": "8s", "targets": "h1"}
 CUT = {"kind": "partition", "at": "3s", "lasts": "8s", "targets": "san-1"}
 
 
-def run(folder, faults, hypothesis="vrm_up = 1", duration="30s", **datacenter):
+def run(folder, faults, condition="vrm_up = 1", duration="30s", key="hypotheses", **datacenter):
     (folder / "dc.yaml").write_text(json.dumps({"hosts": HOSTS, "vms": VMS} | datacenter))
     experiment = {"question": "Q?", "datacenter": "dc.yaml", "duration": duration, "faults": faults}
-    (folder / "x.yaml").write_text(json.dumps(experiment | {"hypotheses": [hypothesis]}))
+    (folder / "x.yaml").write_text(json.dumps(experiment | {key: [condition]}))
     code, output = fusion("chaos", "run", str(folder / "x.yaml"), "--json")
     assert code != 2, output
     return code, json.loads(output)["run"]["faults"][-1]["targets"]
@@ -132,6 +132,9 @@ OF_MANAGEMENT = {"kind": "partition", "targets": "h3", "planes": "management"}
         ({"kind": "slow_host", "targets": "h3", "percent": 9}, {}, 4),
         ({"kind": "host_crash", "targets": "h3"}, {"storage": POOL}, 8),
         ({"kind": "disk_loss", "targets": "h3"}, {"storage": POOL}, 8),
+        ({"kind": "host_crash", "targets": ["h2", "h3"]}, {"platform": "proxmox"}, 74),
+        ({"kind": "host_crash", "targets": "h3"}, {"platform": "proxmox"}, 4),
+        ({"kind": "array_node_crash", "targets": "san-1-b"}, {"storage": {"standby": True}}, 13),
         (OF_MANAGEMENT, {"platform": "proxmox"}, 74),
         (OF_MANAGEMENT | {"peers": "vrm"}, {"platform": "proxmox"}, 4),
         (OF_MANAGEMENT, {"clusters": [{"name": "c", "isolation_response": "stop"}]}, 13),
@@ -143,3 +146,13 @@ def test_a_fault_needs_the_time_of_the_timers_that_it_starts(fault, more, needs_
         assert (
             run(tmp_path, faults, duration=f"{needs_s + more_s}s", hosts=hosts, **more)[0] == code
         )
+
+
+@pytest.mark.parametrize(("duration", "code"), [("36s", 0), ("30s", 3)])
+def test_rare_traffic_needs_its_next_request_after_the_lease(duration, code, tmp_path):
+    cut = {"kind": "partition", "at": "2s", "targets": "h3", "planes": "storage"}
+    more = {
+        "hosts": [HOSTS[0] | {"count": 3}],
+        "traffic": [{"from": "db-1", "to": "db-2", "every": "20s"}],
+    }
+    assert run(tmp_path, [cut], "traffic_errors <= 0", duration, "expectations", **more)[0] == code
