@@ -47,6 +47,7 @@ from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.service_figures import budget_use
 from fusion.chaos.experiment.spec import Hypothesis, PlannedFault, Selector
 from fusion.chaos.experiment.verdict import explain_waits
+from fusion.chaos.faults.drawing import GATEWAY
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.parameters import PLANES, Direction, LinkFault
 from fusion.units import format_duration
@@ -62,6 +63,12 @@ _ARRAYS_SPARED = (
     "Storage arrays are in no rack: they fail only by faults of their own, such as array_crash. "
     "Without 'storage' in the datacenter file, all disks are on one shared array."
 )
+
+_NO_TRAFFIC = (
+    "Services count a VM as up while it answers clients. To measure cuts between VMs, add "
+    "'traffic' to the datacenter file, and name it as 'over' in their needs."
+)
+_DRAWN = "Targets were drawn from the seed; --seeds 1..20 tries others."
 
 #: Lists of targets name up to this number.
 MOST_NAMES = 8
@@ -101,8 +108,8 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
     planned = {each.name: each for each in evidence.experiment.faults}
     for fault in evidence.run.faults:
         yield from paragraph(_fault(fault, planned.get(fault.name)), "  ", indent=4)
-    if _spares_arrays(evidence.experiment.faults):
-        yield from paragraph(_ARRAYS_SPARED, "  ")
+    for remark in _untested(evidence):
+        yield from paragraph(remark, "  ")
     yield from _orders(evidence.run)
     if evidence.run.programs is not None:
         yield from _programs(evidence.run.programs)
@@ -150,6 +157,23 @@ def _orders(run: Run) -> Iterator[str]:
             what = f"{order} at {format_seconds(order.at_s)}"
             what += "" if order.problem else " was done;"
             yield from paragraph(f"{what} {order.remarks}", "  ", indent=4)
+
+
+def _untested(evidence: Evidence) -> Iterator[str]:
+    """Yield what a reader may think that the faults have covered."""
+    faults, run = evidence.experiment.faults, evidence.run
+    if _spares_arrays(faults):
+        yield _ARRAYS_SPARED
+    links = {it.name: it.parameters for it in faults if isinstance(it.parameters, LinkFault)}
+    spares_clients = any(
+        "service" in links[each.name].planes and GATEWAY not in (*each.targets, *each.peers)
+        for each in run.faults
+        if each.name in links
+    )
+    if spares_clients and run.services and not run.traffic and run.programs is None:
+        yield _NO_TRAFFIC
+    if any(each.targets.count or each.targets.share for each in faults):
+        yield _DRAWN
 
 
 def _spares_arrays(faults: Sequence[PlannedFault]) -> bool:

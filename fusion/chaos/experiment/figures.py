@@ -315,6 +315,11 @@ FIGURES: dict[str, Figure] = {
             "exit code of a check at the end of the run",
             by=FigureScope.CHECK,
         ),
-        Figure("violations", FigureKind.OUTCOME, "violations", "invariants that were violated"),
+        Figure(
+            "violations",
+            FigureKind.OUTCOME,
+            "violations",
+            "violated invariants, such as that no VM runs twice",
+        ),
     )
 }

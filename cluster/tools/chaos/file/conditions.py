@@ -55,7 +55,10 @@ _EXPLAINED = "'fusion docs experiment-file#figures' explains all figures"
 
 #: Advice on other names, by a part of them. A figure that is spelt alike would mean something else.
 _TOPICS = {
-    "vms_down": _ALWAYS("vms_running_share >= 100%") + ", or when: end to check only the end",
+    "vms_down(?!time)": _ALWAYS("vms_running_share >= 100%")
+    + ", or when: end to check only the end",
+    "vms?_(downtime|outage|recovery)": "write rto_s for the time until HA has restarted all VMs, "
+    "or longest_gap_s for the time without answers",
     "restart": "did you mean failovers for their number, or rto_s for their time?",
     "(error|success).?(rate|ratio)": "expect availability >= 99% for the requests to VMs, or "
     "service_availability >= 99% for the time in which a service answers",
@@ -65,7 +68,7 @@ _TOPICS = {
     "data.*los[st]|los[est].*data": "expect lost_durable_entries == 0; it covers the disks of "
     "each VM, since replication between VMs is not modelled",
     "quor": "a quorum has no figure; count its hosts, and " + _ALWAYS("hosts_normal >= 2"),
-    "split.?brain": "violations == 0 says that no VM runs twice",
+    "split.?brain|duplicate|twice|double": "violations == 0 says that no VM runs twice",
     r"^\w+ of \S+ +[^\s<>=≤≥!][^!]*[<>=≤≥]": "after 'of' comes one name or pattern without "
     "spaces, such as db-*",
     "ceph|osd|vsan|pool": "pools have no figure; their effect shows in longest_gap_s of VMs",

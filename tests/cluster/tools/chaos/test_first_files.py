@@ -86,6 +86,8 @@ def fault(**keys):
             {"orders": [{"enter_maintenance": "esx-1", "lasts": "1m"}]},
             "undo it by another one, such as {at: 8m, exit_maintenance: HOST}",
         ),
+        ({"expectations": ["vm_downtime_s <= 3m"]}, "write rto_s for the time until HA"),
+        ({"expectations": ["duplicate_vms == 0"]}, "violations == 0 says that no VM runs twice"),
         (fault(kind="meteor"), "'fusion docs faults' explains them"),
         (fault(kind="reboot", targets="san-1"), "the array san-1 can be the target of array_crash"),
         (fault(kind="guest_crash", targets="esx-1"), "esx-1 can be the target of host_crash, "),
@@ -411,3 +413,18 @@ def test_the_report_says_which_service_is_behind_a_key_figure(tmp_path):
     page = (tmp_path / "report.html").read_text(encoding="utf-8")
     assert "Service downtime (records)" in page
     assert "Error budget used (strict)" in page
+
+
+@pytest.mark.parametrize(
+    ("keys", "said"),
+    [
+        ({"targets": "esx-1", "peers": "esx-2"}, ["add 'traffic'"]),
+        ({"targets": "esx-1", "peers": "esx-2", "planes": "migration"}, []),
+        ({"targets": {"count": 1, "role": "host"}}, ["--seeds 1..20"]),
+    ],
+)
+def test_the_summary_says_what_a_cut_has_not_tested(keys, said, tmp_path):
+    changes = fault(kind="partition", lasts="1s", **keys) | {"duration": "5s"}
+    output = fusion("chaos", "run", written(tmp_path, **changes))[1]
+    assert "partition of" in output
+    assert [each for each in ("add 'traffic'", "--seeds 1..20") if each in output] == said
