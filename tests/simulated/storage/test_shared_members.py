@@ -18,6 +18,8 @@ from cluster.rpc.v1.snapshots_pb2_grpc import VmSnapshotsStub
 from cluster.rpc.v1.transfers_pb2_grpc import VmTransfersStub
 from cluster.rpc.v1.volume_audit_pb2 import AuditVolumesQuery
 from cluster.rpc.v1.volume_audit_pb2_grpc import VolumeAuditStub
+from cluster.runtime.network import Plane
+from cluster.simulated.network.wires import Quality
 from fusion.policy.hibernation_plan import HibernationPlan
 from fusion.spec import GIB, Constant, VolumeSpec
 from fusion.storage.reservations import Action, ReservationCommand, ReservationType
@@ -162,6 +164,20 @@ def test_a_vm_that_waits_for_room_runs_on_once_its_write_is_a_conflict() -> None
         array.fill("ds-2", 0.0)
         there.settle()
         assert shared.writers() == {"a"}
+        shared.check()
+
+
+@pytest.mark.parametrize("after_s", [0.0, 0.15, 0.3, 0.45, 0.6, 0.75])
+def test_a_member_that_reads_its_ledger_again_survives_the_detachment(after_s) -> None:
+    with sharing() as shared:
+        there = shared.there
+        shared.reserve(ReservationType.WRITE_EXCLUSIVE)  # each request of b begins with a read
+        host = there.world.fabric.node_of(there.vms()["b"].host)
+        there.world.wires.shape(host, ARRAY, Plane.STORAGE, Quality(0.2, jitter_s=0.0))
+        there.wait(2.0 + after_s)
+        shared.done("Detach", vm="b")
+        there.wait(3.0)
+        assert not [each for each in there.events() if each.kind == "vm.discarded"]
         shared.check()
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 
 from cluster.roles.agent.host.host_group import HostGroup
-from cluster.roles.agent.vms.ledgers.memory import GuestSilent, LedgerMemory, volume_named
+from cluster.roles.agent.vms.ledgers.memory import LedgerMemory, volume_named
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import VmCopy
 from cluster.runtime.clock import Clock
@@ -74,8 +74,7 @@ class LedgerMemories:
             if not copy.volumes:
                 raise Refused(f"{copy} has no volume, so its guest keeps no ledger; give it one")
             memory = self._renew(copy, boot, memory, volume or copy.volumes[0], index)
-        if memory.closing:
-            raise GuestSilent(f"volume {index} of {copy} is being detached")
+        memory.check_attached()
         return memory, state
 
     def _renew(

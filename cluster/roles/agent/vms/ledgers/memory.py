@@ -48,6 +48,11 @@ class LedgerMemory:
             what = f"an I/O error on its volume {self.index}"
             raise GuestSilent(f"{self.copy} had {what}: {self.io_error}")
 
+    def check_attached(self) -> None:
+        """Raise ``GuestSilent`` if the guest is about to lose the volume, or has lost it."""
+        if self.closing:
+            raise GuestSilent(f"volume {self.index} of {self.copy} is being detached")
+
     def settle(self, client: str, number: int, *, written: bool) -> None:
         """Notify the callers that wait for an entry whether it was written."""
         for future in self.waiters.pop((client, number), ()):

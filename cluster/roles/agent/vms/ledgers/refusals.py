@@ -30,11 +30,13 @@ class ArrayRefusals:
         """Handle the refusal of an array; return whether the write waits for room, or is dropped.
 
         The array may refuse ``epoch`` because of a hand-over, or because the VM got another one on
-        this host: that voids no copy.
+        this host; and it refuses a read that a detachment has overtaken. These void no copy.
         """
         copy, volume = memory.copy, memory.volume
         match failure.code():
             case grpc.StatusCode.FAILED_PRECONDITION if copy.changes_owner or copy.epoch != epoch:
+                return False
+            case grpc.StatusCode.FAILED_PRECONDITION if memory.closing and memory.ended:
                 return False
             case grpc.StatusCode.FAILED_PRECONDITION:
                 why = f"array {volume.array} refused to {what} for it: {failure.details()}"

@@ -53,6 +53,7 @@ class LedgerRequests:
         if not memory.complete:
             await self.reader.complete(memory)
             await self.check_may_answer(memory)
+        memory.check_attached()  # nothing may be written after the detachment
         return memory
 
     async def _wait_for_backlog(self, memory: LedgerMemory) -> None:
