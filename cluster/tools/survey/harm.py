@@ -211,9 +211,8 @@ def _as_at_end(failover: ObservedFailover, end_s: float) -> ObservedFailover:
 
     A trial that ends early is repaired before it is read, and the VMs that wait may find room then.
     """
-    phases = dict(failover.phases)
-    started_s = failover.began_s + sum(phases.values()) - phases.get("boot", 0.0)
-    is_later = started_s > end_s if "place" in phases else failover.outcome == UNDER_WAY
+    is_placed = "place" in dict(failover.phases)
+    is_later = started_s(failover) > end_s if is_placed else failover.outcome == UNDER_WAY
     if not is_later:
         return failover
     waited = tuple(each for each in failover.phases if each[0] not in ("place", "boot"))
@@ -237,6 +236,12 @@ def _waits(run: Run) -> Iterator[tuple[str, str]]:
     for event in run.events:
         if event.kind == "vm.failover.waits" and (found := _WAITS.match(event.message)):
             yield found["vm"], found["why"]
+
+
+def started_s(recovery: ObservedFailover) -> float:
+    """Return when the VM began to boot, if ``recovery`` has the phase ``place``."""
+    phases = dict(recovery.phases)
+    return recovery.began_s + sum(phases.values()) - phases.get("boot", 0.0)
 
 
 def ended_s(recovery: ObservedFailover) -> float:

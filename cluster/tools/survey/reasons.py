@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
 from cluster.tools.survey.failures import NETWORK, Failure, Part
-from cluster.tools.survey.harm import Result, ended_s
+from cluster.tools.survey.harm import Result, ended_s, started_s
 from cluster.tools.survey.outlook import Outlook
 from cluster.tools.survey.pool_reasons import PoolReasons
 from cluster.tools.survey.side_effects import lost_voters, struck_hosts
@@ -169,9 +169,9 @@ class Reasons:
         phases, repair_s = dict(recovery.phases), result.case.repair_s
         if (running_s := ended_s(recovery)) < repair_s:
             return running_s > repair_s - LATE_S
-        started_s = recovery.began_s + sum(phases.values()) - phases.get("boot", 0.0)
-        booted_s = started_s + self._specs[recovery.vm].boot_s
-        return "place" in phases and started_s < repair_s < booted_s + LATE_S
+        from_s = started_s(recovery)
+        booted_s = from_s + self._specs[recovery.vm].boot_s
+        return "place" in phases and from_s < repair_s < booted_s + LATE_S
 
     def _why_late(self, result: Result, recovery: ObservedFailover) -> Reason:
         reason = self._delay(result, recovery) or self._boot(recovery)

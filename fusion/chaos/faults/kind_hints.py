@@ -12,7 +12,7 @@ from difflib import get_close_matches
 from fusion.chaos.faults.kinds import FaultKind
 
 CUT_FROM_STORAGE = "to cut a host off from its storage, write partition with planes: storage"
-PLANNED_WORK = (
+_PLANNED_WORK = (
     "planned work is an order, and its end is another one, such as orders: "
     "[{at: 30s, enter_maintenance: HOST}, {at: 8m, exit_maintenance: HOST}]"
 )
@@ -54,7 +54,7 @@ def kind_hint(written: str, of_rack: str) -> str:
     if _PLACES.intersection(words):
         return f"for a whole rack, write host_crash with {of_rack}"
     if _PLANNED.intersection(words):
-        return PLANNED_WORK
+        return _PLANNED_WORK
     if "failover" in words and {"site", "dr"}.intersection(words):
         return "that is an order for one of the site_groups, such as orders: [{fail_over: GROUP}]"
     if _DISKS.intersection(words):
