@@ -14,7 +14,7 @@ import pytest
 import yaml
 
 from cluster.cli.chaos import many_seeds
-from cluster.cli.chaos.words import lines_of
+from cluster.cli.chaos.summary import lines_of
 from cluster.tools.chaos import seeds as chaos_seeds
 from cluster.tools.chaos.file import Loaded, experiments, load
 from cluster.tools.chaos.seeds import SeedOutcome

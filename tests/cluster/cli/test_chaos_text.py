@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from cluster.cli.chaos.figures import comparison_lines, distribution_lines, folded
-from cluster.cli.chaos.words import lines_of
+from cluster.cli.chaos.summary import lines_of
 from cluster.cli.terminal.text import paragraph
 from cluster.tools.chaos.report import ReportedCampaign, Trials
 from fusion.base.seeds import generator

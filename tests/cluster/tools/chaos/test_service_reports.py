@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from cluster.cli.chaos.words import lines_of
+from cluster.cli.chaos.summary import lines_of
 from cluster.tools.chaos.report.page import page
 from cluster.tools.chaos.report.service_lanes import periods
 from fusion.availability.services.outages import Step

@@ -1,0 +1,107 @@
+"""Output of a dry run: the planned faults, their targets and the blast radius."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from cluster.cli.chaos.words import names, spared_links
+from cluster.cli.terminal.text import paragraph
+from cluster.tools.chaos.blast_radius import planned_radius, vms_on_planned_hosts
+from cluster.tools.chaos.consent import command_lines
+from cluster.tools.chaos.expected_targets import ExpectedTargets, expected_targets
+from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.file.added_hosts import with_added_hosts
+from cluster.tools.chaos.file.writing import selector_entry
+from fusion.chaos.experiment.formatting import (
+    format_count,
+)
+from fusion.chaos.experiment.selection import Parties
+from fusion.chaos.experiment.spec import Selector
+from fusion.chaos.faults.kinds import PartyRole
+from fusion.units import format_duration
+
+
+def plan_lines(loaded: Loaded) -> Iterator[str]:
+    """Yield the planned faults, their targets and the blast radius."""
+    experiment = loaded.experiment
+    yield from paragraph(experiment.question)
+    lasts = format_duration(experiment.duration_s)
+    yield f"{experiment.name} on {experiment.scenario}, seed {experiment.seed}, for {lasts}"
+    for aim in expected_targets(loaded):
+        yield from paragraph(_aim_line(aim), "  ", indent=4)
+    for order in experiment.orders:
+        whom = "VMs" if order.vms else f"{order.role.replace('_', ' ')}s"
+        words = [order.action.replace("_", " "), *[whom] * order.has_targets, *order.arguments]
+        yield f"  at {format_duration(order.at_s)}: {' '.join(words)}"
+    if commands := [*command_lines(loaded)]:
+        yield "with --run-programs, it runs:"
+        yield from (f"  {line}" for line in commands)
+    yield "blast radius:"
+    for line in _radius_lines(loaded):
+        yield from paragraph(line, "  ", indent=4)
+    yield "nothing was started or changed"
+
+
+def _radius_lines(loaded: Loaded) -> Iterator[str]:
+    parties = Parties.of(with_added_hosts(loaded.datacenter, loaded.experiment))
+    planned = set(planned_radius(loaded))
+    for role in PartyRole:
+        if found := [name for name in parties.names[role] if name in planned]:
+            alone = len(found) == 1 and found[0] == role
+            yield role if alone else f"{_counted(len(found), role)}: {names(found)}"
+    if carried := vms_on_planned_hosts(loaded):
+        yield (
+            f"and whichever of {_counted(len(carried), PartyRole.VM)} run on these hosts at that "
+            "time"
+        )
+
+
+def _counted(number: int, role: PartyRole) -> str:
+    return format_count(number, "VM" if role is PartyRole.VM else role.replace("_", " "))
+
+
+def _aim_line(aim: ExpectedTargets) -> str:
+    fault, selector = aim.fault, aim.fault.targets
+    lasting = f" for {format_duration(fault.lasts_s)}" if fault.lasts_s else ""
+    lasting = " to the end" if fault.to_the_end else lasting
+    if aim.targets:
+        targets = names(aim.targets)
+        if len(aim.targets) < len(aim.candidates):
+            targets += f", chosen at random from {len(aim.candidates)}"
+    elif selector.leader_of:
+        host = "" if PartyRole.VM in fault.kind.spec.targets else "the host of "
+        targets = f"{host}the VM that leads {selector.leader_of} at that time"
+    elif selector.host_of:
+        targets = f"the host that runs {selector.host_of} at that time"
+    else:
+        some_of = f"{aim.count} of " if aim.count < len(aim.candidates) else ""
+        targets = f"{some_of}{names(aim.candidates)}, chosen by their state at that time"
+    peers = f" (peers {_criteria(fault.peers)})" if fault.peers else ""
+    what = f"{fault.kind} of {targets}{peers}{spared_links(fault)}"
+    return f"at {format_duration(fault.at_s)}{lasting}: {what}"
+
+
+def _criteria(selector: Selector) -> str:
+    return ", ".join(
+        names(value) if key == "names" else f"{key}: {value}"
+        for key, value in selector_entry(selector).items()
+    )
+
+
+def plan_rows(loaded: Loaded) -> list[dict[str, Any]]:
+    """Return the faults of an experiment with their candidates, and their targets where the seed
+    alone determines them.
+    """
+    return [
+        {
+            "name": aim.fault.name,
+            "kind": aim.fault.kind.value,
+            "at_s": aim.fault.at_s,
+            "lasts_s": aim.fault.lasts_s,
+            "targets": list(aim.targets),
+            "candidates": list(aim.candidates),
+            "count": aim.count,
+        }
+        for aim in expected_targets(loaded)
+    ]

@@ -1,0 +1,229 @@
+"""Text of the result of an experiment: its verdict, its findings and what happened."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator, Sequence
+
+from cluster.cli.chaos.words import judged, names, spared_links
+from cluster.cli.terminal import output
+from cluster.cli.terminal.text import paragraph
+from cluster.tools.chaos.report.findings import ON_ITS_OWN, judges_tiers
+from cluster.tools.chaos.report.programs import printable
+from cluster.tools.chaos.report.relevant_findings import condition_of, relevant_findings
+from cluster.tools.chaos.report.service_lanes import periods
+from fusion.availability.services.clients import own_clients
+from fusion.availability.services.spec import USUAL_OBJECTIVE
+from fusion.base.names import format_names
+from fusion.base.shared_reasons import grouped
+from fusion.chaos.experiment.evidence import (
+    Evidence,
+    Finding,
+    ObservedFault,
+    Run,
+    ServiceResult,
+    Verdict,
+)
+from fusion.chaos.experiment.formatting import (
+    FigureKey,
+    format_finding,
+    format_hypothesis,
+    format_period,
+    format_seconds,
+)
+from fusion.chaos.experiment.not_restarted import stated_reasons, why_not_restarted
+from fusion.chaos.experiment.program_evidence import ProgramEvidence
+from fusion.chaos.experiment.service_figures import budget_use
+from fusion.chaos.experiment.spec import Hypothesis, PlannedFault
+from fusion.chaos.experiment.verdict import explain_waits
+from fusion.chaos.faults.drawing import GATEWAY
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import LinkFault
+
+_ARRAYS_SPARED = (
+    "Storage arrays are in no rack: they fail only by faults of their own, such as array_crash. "
+    "Without 'storage' in the datacenter file, all disks are on one shared array."
+)
+
+_NO_TRAFFIC = (
+    "Services count a VM as up while it answers clients. To measure cuts between VMs, add "
+    "'traffic' to the datacenter file, and name it as 'over' in the needs of the service."
+)
+_DRAWN = "The seed chose the targets. If others match too, --seeds 1..20 tries them."
+
+#: VMs whose longest gaps are shown; the report has all.
+MOST_GAPS = 4
+
+#: Last lines of the output of a check that are shown; the report has more.
+MOST_CHECK_LINES = 3
+
+
+def lines_of(evidence: Evidence) -> Iterator[str]:
+    """Yield the verdict and its findings, in lines that fit the terminal."""
+    verdict = evidence.verdict
+    yield from paragraph(evidence.experiment.question)
+    yield from paragraph(verdict.why, f"{judged(verdict.judgement)}: ", indent=2)
+    yield from _findings(verdict)
+    if judges_tiers(evidence):
+        yield from paragraph(ON_ITS_OWN, "  ")
+    for violation in evidence.run.violations:
+        yield from paragraph(f"violation of {violation}", "  ", indent=4)
+    for service in evidence.run.services:
+        if when := periods(service):
+            yield from paragraph(f"{service.name}: {_downtime(service)}{when}", "  ", indent=4)
+        if groups := ", ".join(service.instant_takeovers):
+            assumed = (
+                "requests are assumed to move to another VM at once; add for example "
+                f"'takeover: 5s' to its needs ({groups})"
+            )
+            yield from paragraph(f"{service.name}: {assumed}", "  ", indent=4)
+    yield from _longest_gaps(evidence.run)
+    yield from _not_restarted(evidence.run)
+    planned = {each.name: each for each in evidence.experiment.faults}
+    for fault in evidence.run.faults:
+        yield from paragraph(_fault(fault, planned.get(fault.name)), "  ", indent=4)
+    for remark in _untested(evidence):
+        yield from paragraph(remark, "  ")
+    yield from _orders(evidence.run)
+    if evidence.run.programs is not None:
+        yield from _programs(evidence.run.programs)
+    if waits := explain_waits(evidence.run):
+        yield from paragraph(waits, "  ")
+    if evidence.timers:
+        yield from paragraph(f"{evidence.timers}; see 'fusion docs platforms'", indent=2)
+    yield f"repeat: {evidence.command}"
+
+
+def _longest_gaps(run: Run) -> Iterator[str]:
+    """Yield the VMs whose clients had no answers. A service that stayed up hides them."""
+    own = own_clients(run.clients)
+    noticed = {each.vm for each in own if each.gaps}
+    gaps = [
+        (to_s - from_s, each.vm, to_s >= run.lasted_s)
+        for each in (*own, *(it for it in run.clients if it.vm not in noticed))
+        for from_s, to_s in each.gaps
+    ]
+    longest: dict[str, str] = {}
+    for gap_s, vm, is_open in sorted(gaps, key=lambda gap: -gap[0]):
+        longest.setdefault(vm, f"{vm} {'at least ' * is_open}{format_seconds(gap_s)}")
+    if longest:
+        text = f"longest time without answers: {format_names([*longest.values()], MOST_GAPS)}"
+        yield from paragraph(text, "  ", indent=4)
+
+
+def _not_restarted(run: Run) -> Iterator[str]:
+    """Yield the VMs whose restarts waited or never came, with the reason. A pass can hide them."""
+    down = why_not_restarted(run)
+    ran = {vm for vm, it in {it.vm: it for it in run.recoveries}.items() if it.outcome == "running"}
+    late = {vm: why for vm, why in stated_reasons(run).items() if vm in ran and vm not in down}
+    for what, reasons in (("restarted only after a wait", late), ("not restarted by HA", down)):
+        for each in grouped(reasons):
+            yield from paragraph(f"{what}: {names(each.vms)} ({each.why})", "  ", indent=4)
+
+
+def _orders(run: Run) -> Iterator[str]:
+    """Yield the orders that were simply done in one line, and each other one in its own."""
+    done = [f"{it} at {format_seconds(round(it.at_s, 1))}" for it in run.orders if not it.remarks]
+    if done:
+        yield from paragraph(f"orders that were done: {names(done)}", "  ", indent=4)
+    for order in run.orders:
+        if order.remarks:
+            what = f"{order} at {format_seconds(order.at_s)}"
+            what += "" if order.problem else " was done;"
+            yield from paragraph(f"{what} {order.remarks}", "  ", indent=4)
+
+
+def _untested(evidence: Evidence) -> Iterator[str]:
+    """Yield what a reader may think that the faults have covered."""
+    faults, run = evidence.experiment.faults, evidence.run
+    if _spares_arrays(faults):
+        yield _ARRAYS_SPARED
+    only_clients = run.programs is None and not any(it.is_over_traffic for it in run.services)
+    if run.services and only_clients and _cuts_only_vms(faults, run):
+        yield _NO_TRAFFIC
+    selectors = (it for each in faults for it in (each.targets, each.peers) if it is not None)
+    if any(each.count or each.share for each in selectors):
+        yield _DRAWN
+
+
+def _cuts_only_vms(faults: Sequence[PlannedFault], run: Run) -> bool:
+    """Return whether a fault affects the links between VMs, and not those to their clients."""
+    links = {it.name: it.parameters for it in faults if isinstance(it.parameters, LinkFault)}
+    hosts_and_vms = {span.entity for span in run.states}
+    return any(
+        "service" in links[each.name].planes
+        and GATEWAY not in (*each.targets, *each.peers)
+        and all(hosts_and_vms.intersection(side) for side in (each.targets, each.peers))
+        for each in run.faults
+        if each.name in links
+    )
+
+
+def _spares_arrays(faults: Sequence[PlannedFault]) -> bool:
+    """Return whether a rack fails without an array, which a real room may well contain."""
+    losses = (FaultKind.HOST_CRASH, FaultKind.POWER_OFF)
+    of_racks_s = {each.at_s for each in faults if each.targets.rack and each.kind in losses}
+    return bool(of_racks_s - {each.at_s for each in faults if each.kind.startswith("array")})
+
+
+def _programs(programs: ProgramEvidence) -> Iterator[str]:
+    """Yield the end of the output of each check, and the remarks on the programs."""
+    for check in programs.checks:
+        for line in check.output.splitlines()[-MOST_CHECK_LINES:]:
+            yield from paragraph(printable(line), f"  {check.name}: ", indent=4)
+    for remark in programs.remarks():
+        yield from paragraph(remark, "  ")
+
+
+def _findings(verdict: Verdict) -> Iterator[str]:
+    """Yield all findings; for a run that ended early, those that it reached."""
+    findings, left_out = relevant_findings(verdict)
+    widest = max((len(each.judgement) for each in findings), default=0)
+    for finding in findings:
+        yield from _finding(finding, widest)
+    if left_out:
+        yield from paragraph(left_out, "  ", indent=4)
+
+
+def _finding(finding: Finding, widest: int) -> Iterator[str]:
+    """Yield a finding; for a hypothesis, its claim follows below."""
+    of, key = finding.of, FigureKey.of(condition_of(finding))
+    value, without = key.shown(finding.value), key.shown(finding.control)
+    beside = ""
+    if finding.control is not None and value != without:
+        known = isinstance(of, Hypothesis) and finding.value is not None
+        measured = f" Measured: {value}." if known else ""
+        beside = f"{measured} Without faults: {without}."
+    padding = " " * (widest - len(finding.judgement))
+    yield from paragraph(
+        f"{format_finding(finding)}{beside}", f"  {judged(finding.judgement)}{padding}  "
+    )
+    if isinstance(of, Hypothesis):
+        for line in paragraph(format_hypothesis(of), " " * (widest + 4)):
+            yield output.painted(line, "2", sys.stdout)
+
+
+def _downtime(service: ServiceResult) -> str:
+    least = "at least " if service.unknown else ""
+    objective = f"{100 * service.objective:.10g} %"
+    objective += ", the default objective" * (service.objective == USUAL_OBJECTIVE)
+    lost = f"{least}{format_seconds(service.lost_s)} ({budget_use(service)} at {objective})"
+    return f"down for {lost}, " if service.outages else ""
+
+
+def _fault(fault: ObservedFault, planned: PlannedFault | None) -> str:
+    """Return the line of ``fault``; a random one is not ``planned``."""
+    why = f" ({fault.unseen})" if fault.unseen else ""
+    at = f" at {names(fault.missed)}" if fault.observed else ""
+    unseen = fault.missed or not fault.observed
+    seen = f", without a visible effect{at}{why}" if unseen else ""
+    unhealed = f"; could not be healed: {fault.unhealed}" if fault.unhealed else ""
+    period = format_period(fault.began_s, fault.ended_s)
+    if fault.to_the_end:
+        period = f"from {format_seconds(fault.began_s)} to the end"
+    has_own_peers = planned is not None and planned.peers is not None and fault.peers
+    peers = f" (peers {names(fault.peers)})" if has_own_peers else ""
+    links = spared_links(planned) if planned else ""
+    what = f"{fault.kind} of {names(fault.targets)}{peers}{links}"
+    empty = f"; {fault.why_empty}" if fault.why_empty else ""
+    return f"{fault.name}: {what} {period}{seen}{empty}{unhealed}"
