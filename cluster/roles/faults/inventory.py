@@ -40,6 +40,7 @@ class Inventory:
         self._vrm = VrmStub(network.channel(VRM))
         self._datastores = DatastoresStub(network.channel(VRM))
         self._running: list[RunningVm] | None = None
+        self._has_asked = False
 
     async def updated(self, parties: Parties, roles: Sequence[PartyRole]) -> Parties:
         """Return ``parties`` with the present names of ``roles``; without the VRM, unchanged."""
@@ -105,7 +106,7 @@ class Inventory:
         """Return the same by the last answer of the VRM, since a reader may not change a run;
         nothing if this has never asked.
         """
-        return [] if self._running is None else self._split_by(fault, datacenter, others)
+        return self._split_by(fault, datacenter, others) if self._has_asked else []
 
     def _split_by(
         self, fault: Fault, datacenter: PresentDatacenter, others: Sequence[Fault]
@@ -122,6 +123,7 @@ class Inventory:
 
         Raises ``FusionError`` if there was none.
         """
+        self._has_asked = True
         with suppress(grpc.aio.AioRpcError):
             answer = await self._vrm.ListVms(vrm.ListVmsQuery(without_use=True), timeout=ANSWER_S)
             self._running = [_running(vm) for vm in answer.vms if vm.host]

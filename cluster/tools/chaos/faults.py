@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-import re
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from itertools import count
 
@@ -34,9 +33,6 @@ Elapsed = Callable[[], float]
 
 _BUSY = "another fault there excluded it"
 _ADDED = "it was added after the fault had begun"
-
-#: Orders after which volumes may be elsewhere than in the datacenter file.
-_PLACES_VOLUMES = re.compile(r".*(volume|datastore|evacuate)|vm (create|clone|import|migrate)")
 
 #: Time for reading the results. A live fault expires by itself, in case its experiment is killed.
 _READING_S = 600.0
@@ -157,7 +153,7 @@ class RunFaults:
         """``inventory`` is given where real programs run."""
         self._inventory = inventory
         self._seed = experiment.seed
-        self._moves_volumes = any(_PLACES_VOLUMES.match(it.action) for it in experiment.orders)
+        self._moves_volumes = any(order.may_place_volumes for order in experiment.orders)
         self._present = present
         self._injector = injector
         self._episodes: dict[str, _Episode] = {}
@@ -167,10 +163,10 @@ class RunFaults:
         return bool(self._episodes)
 
     async def start(
-        self, planned: PlannedFault, host_of: Mapping[str, str], now_s: Elapsed
+        self, planned: PlannedFault, host_of: Mapping[str, str], absent: Set[str], now_s: Elapsed
     ) -> None:
         """Start ``planned`` on the targets that it selects. Without a target it is recorded as not
-        observed.
+        observed. The hosts ``absent`` are not up.
         """
         episode = _Episode(planned, (), (), now_s(), asyncio.Event())
         self._episodes[planned.name] = episode
@@ -186,7 +182,7 @@ class RunFaults:
             # Those of the same instant count too, although they are not injected yet.
             others = [it.fault for it in self._episodes.values() if it.fault and it.ended_s is None]
             episode.acts_after_s = acts_after_s(
-                fault, others, datacenter, is_lasting=planned.to_the_end
+                fault, others, absent, datacenter, is_lasting=planned.to_the_end
             )
             if fault.kind.spec.stops_vms or not self._moves_volumes:
                 episode.why_empty = why_empty(fault, datacenter, set(host_of.values()))

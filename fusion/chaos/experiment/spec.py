@@ -126,6 +126,12 @@ MOVE_VOLUME = "move_volume"
 ADD_HOST, REMOVE_HOST = "host add", "host remove"
 ROLL_HOSTS = "host maintenance roll"
 
+#: Orders after which volumes may be elsewhere than in the datacenter file.
+PLACING_VOLUMES = (
+    *(MOVE_VOLUME, EVACUATE, "datastore evacuate", "vm create", "vm clone", "vm migrate"),
+    *("volume create", "volume copy", "volume migrate", "template create", "template deploy"),
+)
+
 
 @dataclass(frozen=True, slots=True)
 class ExperimentStep:
@@ -162,6 +168,11 @@ class ExperimentStep:
     @property
     def is_command(self) -> bool:
         return " " in self.action
+
+    @property
+    def may_place_volumes(self) -> bool:
+        """Whether volumes may be elsewhere afterwards than in the datacenter file."""
+        return self.action in PLACING_VOLUMES
 
     @property
     def rolled_hosts(self) -> tuple[str, ...]:

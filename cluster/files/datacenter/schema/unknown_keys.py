@@ -202,7 +202,7 @@ _ADVICE = {
 
 _OF_ADMISSION = re.compile("failures|tolera|failover_(cap|lev|host)|spare|reserve|n_?(plus|\\+)")
 _ADMISSION = (
-    "capacity for the VMs of dead hosts is admission, such as {policy: slots, "
+    "capacity for the VMs of dead hosts is the admission of a cluster, such as {policy: slots, "
     "tolerated_hosts: 1} or {policy: percentage, cpu: 25%, memory: 25%}"
 )
 
@@ -255,7 +255,8 @@ def hint(path: Path, possible: Collection[str], top: type[Entry] | None) -> str:
         )
     if not meant:
         if not places:
-            return _ADMISSION if "admission" in possible and _OF_ADMISSION.search(plain) else ""
+            is_near = "admission" in possible or "clusters" in possible
+            return _ADMISSION if is_near and _OF_ADMISSION.search(plain) else ""
         there = (entry for at, entry in entries_of(top) if at == places[0][:-1])
         return f"it belongs in {_either(places)}{_meaning(written, there, places[0][:-1])}"
     inside = [each for each in places if _shared(each, [*here, meant[0]]) > len(here)]

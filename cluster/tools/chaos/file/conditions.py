@@ -68,7 +68,8 @@ _TOPICS = {
     "data.*los[st]|los[est].*data": "expect lost_durable_entries == 0; it covers the disks of "
     "each VM, since replication between VMs is not modelled",
     "quor": "a quorum has no figure; count its hosts, and " + _ALWAYS("hosts_normal >= 2"),
-    "split.?brain|duplicate|twice|double": "violations == 0 says that no VM runs twice",
+    "split.?brain|twice|(duplicate|double).*vm|vm.*(duplicate|double)": "violations == 0 says "
+    "that no VM runs twice",
     r"^\w+ of \S+ +[^\s<>=≤≥!][^!]*[<>=≤≥]": "after 'of' comes one name or pattern without "
     "spaces, such as db-*",
     "ceph|osd|vsan|pool": "pools have no figure; their effect shows in longest_gap_s of VMs",

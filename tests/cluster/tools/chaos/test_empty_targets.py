@@ -4,6 +4,8 @@ import json
 
 import pytest
 
+from cluster.api.orders.table import COMMANDS
+from fusion.chaos.experiment.spec import PLACING_VOLUMES
 from tests.released.interfaces import fusion
 
 NO_VM, NO_VOLUME = "no VM was seen there", "the datacenter file puts no volume there"
@@ -76,3 +78,7 @@ def test_the_report_names_it_too(tmp_path):
 )
 def test_an_order_may_have_brought_a_volume(tmp_path, order, is_named):
     assert (NO_VOLUME in output_of(tmp_path, "array_crash", "san-2", orders=[order])) == is_named
+
+
+def test_the_commands_that_place_volumes_are_orders():
+    assert {action for action in PLACING_VOLUMES if " " in action} <= {*COMMANDS}

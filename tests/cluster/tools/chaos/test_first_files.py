@@ -197,6 +197,7 @@ def needs(**group):
         (with_vms(restart_priority="urgent"), "write high, medium or low"),
         ({"clusters": [{"name": "c", "host_failures": 1}]}, "{policy: slots, tolerated_hosts: 1}"),
         (with_vms(load="90%"), "such as {kind: constant, percent: 40})"),
+        ({"failures_to_tolerate": 1}, "the admission of a cluster"),
         ({"failures_rates": {}}, "did you mean failure_rates?"),
         (with_vms(topology_spread="zone"), "strength: should"),
         (with_vms(owner="me"), "if none fits, leave it out"),
@@ -420,7 +421,9 @@ def test_the_report_says_which_service_is_behind_a_key_figure(tmp_path):
     [
         ({"targets": "esx-1", "peers": "esx-2"}, ["add 'traffic'"]),
         ({"targets": "esx-1", "peers": "esx-2", "planes": "migration"}, []),
+        ({"targets": "esx-1", "peers": "vrm"}, []),
         ({"targets": {"count": 1, "role": "host"}}, ["--seeds 1..20"]),
+        ({"targets": "vrm", "peers": {"count": 1, "role": "host"}}, ["--seeds 1..20"]),
     ],
 )
 def test_the_summary_says_what_a_cut_has_not_tested(keys, said, tmp_path):
@@ -428,3 +431,13 @@ def test_the_summary_says_what_a_cut_has_not_tested(keys, said, tmp_path):
     output = fusion("chaos", "run", written(tmp_path, **changes))[1]
     assert "partition of" in output
     assert [each for each in ("add 'traffic'", "--seeds 1..20") if each in output] == said
+
+
+@pytest.mark.parametrize(("over", "is_said"), [({}, True), ({"over": "sync"}, False)])
+def test_traffic_shows_a_cut_only_to_a_service_that_names_it(over, is_said, tmp_path):
+    changes = fault(kind="partition", lasts="1s", targets="esx-1", peers="esx-2")
+    traffic = {"traffic": [{"name": "sync", "from": "db-1", "to": "db-2"}]}
+    file = written(tmp_path, needs(all="db-2", **over) | traffic, duration="5s", **changes)
+    output = fusion("chaos", "run", file)[1]
+    assert "partition of" in output
+    assert ("add 'traffic'" in output) == is_said

@@ -17,9 +17,10 @@ CUT = {"kind": "partition", "at": "3s", "lasts": "8s", "targets": "san-1"}
 
 
 def run(folder, faults, condition="vrm_up = 1", duration="30s", key="hypotheses", **datacenter):
+    orders = datacenter.pop("orders", [])
     (folder / "dc.yaml").write_text(json.dumps({"hosts": HOSTS, "vms": VMS} | datacenter))
     experiment = {"question": "Q?", "datacenter": "dc.yaml", "duration": duration, "faults": faults}
-    (folder / "x.yaml").write_text(json.dumps(experiment | {key: [condition]}))
+    (folder / "x.yaml").write_text(json.dumps(experiment | {key: [condition], "orders": orders}))
     code, output = fusion("chaos", "run", str(folder / "x.yaml"), "--json")
     assert code != 2, output
     return code, json.loads(output)["run"]["faults"][-1]["targets"]
@@ -146,6 +147,35 @@ def test_a_fault_needs_the_time_of_the_timers_that_it_starts(fault, more, needs_
         assert (
             run(tmp_path, faults, duration=f"{needs_s + more_s}s", hosts=hosts, **more)[0] == code
         )
+
+
+def crash(host, at="10s", **more):
+    return {"kind": "host_crash", "targets": host, "at": at} | more
+
+
+ONE_OFF = [*HOSTS, HOSTS[0] | {"count": 1, "first": 3, "start": False}]
+WITH_ARBITER = {"hosts": HOSTS, "clusters": [{"name": "c", "quorum": {"arbiter": True}}]}
+OF_ARBITER = {"kind": "partition", "targets": "h1", "peers": "arbiter", "at": "12s"}
+
+
+@pytest.mark.parametrize(
+    ("faults", "more", "code"),
+    [
+        ([crash("h2")], {}, 0),
+        ([crash("h2")], {"hosts": ONE_OFF}, 3),
+        ([crash("h2")], {"orders": [{"at": "1s", "power_off": "h3"}]}, 3),
+        ([OF_MANAGEMENT | {"at": "9s", "lasts": "20s"}, crash("h2")], {}, 3),
+        ([crash("h3", "2s"), crash("h2", lasts="5s")], {}, 3),
+        ([crash("h3", "2s", lasts="1s"), crash("h2")], {}, 3),
+        ([crash("h3", "2s"), crash("h2", lasts="1s", kind="host_hang")], {}, 0),
+        ([crash("h2")], WITH_ARBITER, 0),
+        ([crash("h2"), OF_ARBITER], WITH_ARBITER, 3),
+        ([OF_ARBITER], WITH_ARBITER, 0),
+    ],
+)
+def test_the_last_vote_of_a_majority_needs_the_time_of_the_watchdog(faults, more, code, tmp_path):
+    more = {"hosts": [HOSTS[0] | {"count": 3}], "platform": "proxmox"} | more
+    assert run(tmp_path, faults, **more)[0] == code
 
 
 @pytest.mark.parametrize(("duration", "code"), [("36s", 0), ("30s", 3)])
