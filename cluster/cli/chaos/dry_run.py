@@ -13,9 +13,7 @@ from cluster.tools.chaos.expected_targets import ExpectedTargets, expected_targe
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from cluster.tools.chaos.file.writing import selector_entry
-from fusion.chaos.experiment.formatting import (
-    format_count,
-)
+from fusion.chaos.experiment.formatting import format_count
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.spec import Selector
 from fusion.chaos.faults.kinds import PartyRole

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 
+from cluster.cli.chaos.untested import untested
 from cluster.cli.chaos.words import judged, names, spared_links
 from cluster.cli.terminal import output
 from cluster.cli.terminal.text import paragraph
@@ -36,20 +37,6 @@ from fusion.chaos.experiment.program_evidence import ProgramEvidence
 from fusion.chaos.experiment.service_figures import budget_use
 from fusion.chaos.experiment.spec import Hypothesis, PlannedFault
 from fusion.chaos.experiment.verdict import explain_waits
-from fusion.chaos.faults.drawing import GATEWAY
-from fusion.chaos.faults.kinds import FaultKind
-from fusion.chaos.faults.parameters import LinkFault
-
-_ARRAYS_SPARED = (
-    "Storage arrays are in no rack: they fail only by faults of their own, such as array_crash. "
-    "Without 'storage' in the datacenter file, all disks are on one shared array."
-)
-
-_NO_TRAFFIC = (
-    "Services count a VM as up while it answers clients. To measure cuts between VMs, add "
-    "'traffic' to the datacenter file, and name it as 'over' in the needs of the service."
-)
-_DRAWN = "The seed chose the targets. If others match too, --seeds 1..20 tries them."
 
 #: VMs whose longest gaps are shown; the report has all.
 MOST_GAPS = 4
@@ -78,11 +65,12 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
             )
             yield from paragraph(f"{service.name}: {assumed}", "  ", indent=4)
     yield from _longest_gaps(evidence.run)
+    yield from _stalls(evidence.run)
     yield from _not_restarted(evidence.run)
     planned = {each.name: each for each in evidence.experiment.faults}
     for fault in evidence.run.faults:
         yield from paragraph(_fault(fault, planned.get(fault.name)), "  ", indent=4)
-    for remark in _untested(evidence):
+    for remark in untested(evidence):
         yield from paragraph(remark, "  ")
     yield from _orders(evidence.run)
     if evidence.run.programs is not None:
@@ -111,6 +99,14 @@ def _longest_gaps(run: Run) -> Iterator[str]:
         yield from paragraph(text, "  ", indent=4)
 
 
+def _stalls(run: Run) -> Iterator[str]:
+    """Yield the first stall of a pool, and the first block: they silence VMs on healthy hosts."""
+    for kind in ("datastore.stalled", "datastore.blocked"):
+        if event := next((each for each in run.events if each.kind == kind), None):
+            text = f"at {format_seconds(event.at_s)}, {event.message}"
+            yield from paragraph(text, "  ", indent=4)
+
+
 def _not_restarted(run: Run) -> Iterator[str]:
     """Yield the VMs whose restarts waited or never came, with the reason. A pass can hide them."""
     down = why_not_restarted(run)
@@ -131,39 +127,6 @@ def _orders(run: Run) -> Iterator[str]:
             what = f"{order} at {format_seconds(order.at_s)}"
             what += "" if order.problem else " was done;"
             yield from paragraph(f"{what} {order.remarks}", "  ", indent=4)
-
-
-def _untested(evidence: Evidence) -> Iterator[str]:
-    """Yield what a reader may think that the faults have covered."""
-    faults, run = evidence.experiment.faults, evidence.run
-    if _spares_arrays(faults):
-        yield _ARRAYS_SPARED
-    only_clients = run.programs is None and not any(it.is_over_traffic for it in run.services)
-    if run.services and only_clients and _cuts_only_vms(faults, run):
-        yield _NO_TRAFFIC
-    selectors = (it for each in faults for it in (each.targets, each.peers) if it is not None)
-    if any(each.count or each.share for each in selectors):
-        yield _DRAWN
-
-
-def _cuts_only_vms(faults: Sequence[PlannedFault], run: Run) -> bool:
-    """Return whether a fault affects the links between VMs, and not those to their clients."""
-    links = {it.name: it.parameters for it in faults if isinstance(it.parameters, LinkFault)}
-    hosts_and_vms = {span.entity for span in run.states}
-    return any(
-        "service" in links[each.name].planes
-        and GATEWAY not in (*each.targets, *each.peers)
-        and all(hosts_and_vms.intersection(side) for side in (each.targets, each.peers))
-        for each in run.faults
-        if each.name in links
-    )
-
-
-def _spares_arrays(faults: Sequence[PlannedFault]) -> bool:
-    """Return whether a rack fails without an array, which a real room may well contain."""
-    losses = (FaultKind.HOST_CRASH, FaultKind.POWER_OFF)
-    of_racks_s = {each.at_s for each in faults if each.targets.rack and each.kind in losses}
-    return bool(of_racks_s - {each.at_s for each in faults if each.kind.startswith("array")})
 
 
 def _programs(programs: ProgramEvidence) -> Iterator[str]:

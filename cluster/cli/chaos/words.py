@@ -9,9 +9,7 @@ from collections.abc import Sequence
 from cluster.cli.terminal import output
 from cluster.tools.chaos.runner import ExperimentProgress
 from fusion.base.names import format_names
-from fusion.chaos.experiment.evidence import (
-    Judgement,
-)
+from fusion.chaos.experiment.evidence import Judgement
 from fusion.chaos.experiment.spec import PlannedFault
 from fusion.chaos.faults.parameters import PLANES, Direction, LinkFault
 

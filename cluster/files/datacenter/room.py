@@ -13,6 +13,8 @@ from fusion.units import format_count
 
 #: Groups in one rack that a note names after the first.
 _MOST_NAMED = 3
+#: VMs that the example of a rule lists.
+_MOST_LISTED = 8
 
 
 def foreseen_launch(datacenter: Datacenter) -> Launch:
@@ -39,9 +41,12 @@ def why_exposed(datacenter: Datacenter, launch: Launch) -> str:
     if more := len(others[_MOST_NAMED:]):
         parts.append(f"{format_count(more, 'more group')} in a single rack")
     listed = f"{', '.join(parts[:-1])}, and {parts[-1]}" if others else parts[0]
+    cluster = next(vm.spec.cluster for vm in datacenter.vms if vm.spec.name == vms[0])
+    members = f"[{', '.join(vms)}]" if len(vms) <= _MOST_LISTED else "PATTERN"
+    rule = f"{{name: spread, kind: keep-apart, vms: {members}, across: racks}}"
     return (
-        f"{listed}; to survive the loss of a rack, add a rule such as {{name: spread, "
-        'kind: keep-apart, vms: "web-*", across: racks} to clusters[].rules; '
+        f"{listed}; to survive the loss of a rack, give each group a rule such as "
+        f"clusters: [{{name: {cluster}, rules: [{rule}]}}]; "
         "'strength: should' lets them restart in a rack that remains"
     )
 

@@ -151,6 +151,7 @@ def test_groups_that_one_rack_would_take_down_are_named(
         assert run(["validate", str(file), "--json"]) == 0
         found = json.loads(capsys.readouterr().out)["notes"]
         assert [note.partition(";")[0] for note in found] == notes
+        assert all("{name: c, rules: [" in it and "[web-1, web-2, web-3]" in it for it in found)
 
 
 def test_clock_speeds_are_assumed_and_named(

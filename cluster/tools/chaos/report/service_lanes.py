@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from heapq import nlargest
 
 from cluster.files.reports.charts.elements import Markup
 from cluster.files.reports.charts.lanes import Bar, Row, key_entry
@@ -26,6 +27,8 @@ _EXPLAINED = {
 
 #: Limit of the periods that a sentence lists.
 MOST_PERIODS = 3
+#: Share of the longest period below which a sentence only counts one.
+_LEAST_SHARE = 0.001
 
 
 def service_rows(results: Sequence[ServiceResult]) -> list[Row]:
@@ -50,12 +53,16 @@ def key_of_services(results: Sequence[ServiceResult]) -> list[Markup]:
 
 
 def periods(result: ServiceResult) -> str:
-    """Return all periods in words, with the group that was missing in each, and new leaders."""
-    down = [f"{_when(it)}{_whom(it)} (it needs {format_group(it.reason)})" for it in result.outages]
-    degraded = [f"{_when(it)} (it wants {format_group(it.reason)})" for it in result.degraded]
+    """Return the periods in words, with the group that was missing in each, and new leaders."""
     leaders = [f"{it.vm} from {format_seconds(it.from_s)}" for it in result.leaders if it.from_s]
-    parts = {"": down, "degraded ": degraded, "led by ": leaders}
-    found = (words + _listed(several) for words, several in parts.items() if several)
+    parts = {
+        "": _longest(
+            result.outages, lambda it: f"{_whom(it)} (it needs {format_group(it.reason)})"
+        ),
+        "degraded ": _longest(result.degraded, lambda it: f" (it wants {format_group(it.reason)})"),
+        "led by ": _listed(leaders),
+    }
+    found = (words + text for words, text in parts.items() if text)
     return "; ".join(filter(None, (*found, result.unknown.removeprefix(f"{result.name} was "))))
 
 
@@ -87,6 +94,20 @@ def _when(step: Step) -> str:
 
 def _whom(step: Step) -> str:
     return f" for {format_share(1.0 - step.share)} of the users" if step.share else ""
+
+
+def _longest(steps: Sequence[Step], details: Callable[[Step], str]) -> str:
+    """Return the longest of ``steps`` in their order, and the number of the others."""
+    least_s = _LEAST_SHARE * max(map(_length_s, steps), default=0.0)
+    longest = nlargest(MOST_PERIODS, steps, key=_length_s)
+    named = [each for each in steps if each in longest and _length_s(each) >= least_s]
+    more = len(steps) - len(named)
+    others = [f"and {format_count(more, 'shorter period')}"] if more else []
+    return ", ".join([*(_when(each) + details(each) for each in named), *others])
+
+
+def _length_s(step: Step) -> float:
+    return step.to_s - step.from_s
 
 
 def _listed(several: Sequence[str]) -> str:

@@ -88,6 +88,7 @@ def fault(**keys):
         ),
         ({"expectations": ["vm_downtime_s <= 3m"]}, "write rto_s for the time until HA"),
         ({"expectations": ["duplicate_vms == 0"]}, "violations == 0 says that no VM runs twice"),
+        (fault(targets={"random": 1}), "did you mean count?"),
         (fault(kind="meteor"), "'fusion docs faults' explains them"),
         (fault(kind="reboot", targets="san-1"), "the array san-1 can be the target of array_crash"),
         (fault(kind="guest_crash", targets="esx-1"), "esx-1 can be the target of host_crash, "),
@@ -441,3 +442,50 @@ def test_traffic_shows_a_cut_only_to_a_service_that_names_it(over, is_said, tmp_
     output = fusion("chaos", "run", file)[1]
     assert "partition of" in output
     assert ("add 'traffic'" in output) == is_said
+
+
+def said_by(tmp_path, datacenter=None, **changes):
+    return " ".join(fusion("chaos", "run", written(tmp_path, datacenter, **changes))[1].split())
+
+
+def test_the_fault_for_the_arrays_of_a_rack_can_be_pasted(tmp_path):
+    faults = [{"kind": "host_crash", "at": "2s", "targets": {"rack": "room-a"}}]
+    added = re.search(r"add the fault (.*}}),", said_by(tmp_path, faults=faults, duration="9s"))
+    output = said_by(tmp_path, faults=[*faults, yaml.safe_load(added[1])], duration="9s")
+    assert "array_crash of san-1 from 2s" in output
+    assert "in no rack" not in output
+
+
+@pytest.mark.parametrize(("lasts", "is_said"), [({}, True), ({"lasts": "20s"}, False)])
+def test_more_time_is_not_the_advice_for_a_failover_without_storage(lasts, is_said, tmp_path):
+    crash = {"kind": "host_crash", "at": "2s", "targets": {"leader_of": "records"}}
+    faults = [crash, {"kind": "array_crash", "at": "2s", "targets": "san-1"} | lasts]
+    output = said_by(tmp_path, faults=faults, duration="23s")
+    assert "not restarted by HA" in output
+    assert ("waits until array_crash-2 is healed" in output) == is_said
+
+
+@pytest.mark.parametrize(
+    ("targets", "limit", "is_said"),
+    [("esx-1", "1m", True), ("esx-1", "0s", False), ({"leader_of": "records"}, "1m", False)],
+)
+def test_a_pass_for_one_named_host_says_nothing_about_others(targets, limit, is_said, tmp_path):
+    expected = [f"service_lost_s <= {limit}"]
+    changes = fault(at="2s", targets=targets) | {"duration": "25s", "expectations": expected}
+    assert ("chaos survey" in said_by(tmp_path, **changes)) == is_said
+
+
+@pytest.mark.parametrize(
+    ("target", "is_said"), [({"leader_of": "records"}, True), ("esx-3", False)]
+)
+def test_no_lost_data_says_nothing_about_a_new_leader(target, is_said, tmp_path):
+    changes = fault(at="2s", targets=target) | {"expectations": ["lost_durable_entries == 0"]}
+    output = said_by(tmp_path, duration="25s", **changes)
+    assert "host_crash of" in output
+    assert ("Replication between VMs" in output) == is_said
+
+
+def test_the_summary_names_the_stall_of_a_pool(tmp_path):
+    pool = {"storage": {"pools": [{"name": "tank", "like": "ceph", "hosts": "*", "disks": "1TiB"}]}}
+    output = said_by(tmp_path, pool, duration="12s", **fault(at="2s", targets="esx-3"))
+    assert "datastore tank is stalled" in output

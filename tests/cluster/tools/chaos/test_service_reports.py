@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from cluster.cli.chaos.summary import lines_of
 from cluster.tools.chaos.report.page import page
 from cluster.tools.chaos.report.service_lanes import periods
@@ -26,6 +28,23 @@ def test_the_periods_name_the_group_that_was_missing() -> None:
 def test_a_short_period_has_its_duration_and_a_single_vm_only_its_name() -> None:
     brief = replace(with_services().run.services[1], outages=(Step(110.0, 110.3, 0.0, "any db"),))
     assert periods(brief) == "at 1m50s for 300ms (it needs db)"
+
+
+@pytest.mark.parametrize(
+    ("lengths_s", "said"),
+    [
+        (
+            (2, 4, 3, 50),
+            ["from 1m to 1m4s", "from 2m to 2m3s", "from 3m to 3m50s", "and 1 shorter period"],
+        ),
+        ((50, 0.04), ["from 0s to 50s", "and 1 shorter period"]),
+        ((50, 0.06), ["from 0s to 50s", "at 1m for 60ms"]),
+    ],
+)
+def test_the_longest_periods_are_named(lengths_s, said) -> None:
+    steps = [Step(60 * at, 60 * at + it, 0.0, "any db") for at, it in enumerate(lengths_s)]
+    text = periods(replace(with_services().run.services[1], outages=tuple(steps)))
+    assert text.replace(" (it needs db)", "").split(", ") == said
 
 
 def test_a_page_shows_services_and_names_stay_text() -> None:
