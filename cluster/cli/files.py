@@ -117,11 +117,11 @@ def _validate(source: str, speed: float | None, datasets: Path | None) -> Result
 
 def _foresee_launch(datacenter: Datacenter) -> tuple[Sequence[SharedReason], list[str], list[str]]:
     """Warn of the VMs that will not start; return them, the warnings, and notes on the others."""
-    from cluster.files.datacenter.room import foreseen_launch, why_exposed, why_unprotected
+    from cluster.files.datacenter import room
     from fusion.base.shared_reasons import grouped, sentences
 
     try:
-        launch = foreseen_launch(datacenter)
+        launch = room.foreseen_launch(datacenter)
     except InvalidInput as error:  # a policy that cannot be created is no mistake of the file
         output.warning(str(error))
         return (), [str(error)], []
@@ -129,8 +129,8 @@ def _foresee_launch(datacenter: Datacenter) -> tuple[Sequence[SharedReason], lis
     warnings = list(sentences(crowded_out, "will not start"))
     for sentence in warnings:
         output.warning(sentence)
-    notes = filter(None, [why_exposed(datacenter, launch), why_unprotected(launch)])
-    return crowded_out, warnings, list(notes)
+    of_racks = room.why_outvoted(datacenter), room.why_exposed(datacenter, launch)
+    return crowded_out, warnings, list(filter(None, (*of_racks, room.why_unprotected(launch))))
 
 
 def _validate_experiment(source: str, datasets: Path | None) -> Result:

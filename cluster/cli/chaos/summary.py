@@ -32,8 +32,9 @@ from fusion.chaos.experiment.formatting import (
     format_period,
     format_seconds,
 )
-from fusion.chaos.experiment.not_restarted import stated_reasons, why_not_restarted
+from fusion.chaos.experiment.not_restarted import first_reasons, why_not_restarted
 from fusion.chaos.experiment.program_evidence import ProgramEvidence
+from fusion.chaos.experiment.quorum_losses import QuorumLosses
 from fusion.chaos.experiment.service_figures import budget_use
 from fusion.chaos.experiment.spec import Hypothesis, PlannedFault
 from fusion.chaos.experiment.verdict import explain_waits
@@ -66,7 +67,9 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
             yield from paragraph(f"{service.name}: {assumed}", "  ", indent=4)
     yield from _longest_gaps(evidence.run)
     yield from _stalls(evidence.run)
-    yield from _not_restarted(evidence.run)
+    if losses := str(QuorumLosses.of(evidence.run.events, evidence.run.lasted_s)):
+        yield from paragraph(losses, "  ", indent=4)
+    yield from _restarts(evidence.run)
     planned = {each.name: each for each in evidence.experiment.faults}
     for fault in evidence.run.faults:
         yield from paragraph(_fault(fault, planned.get(fault.name)), "  ", indent=4)
@@ -107,11 +110,13 @@ def _stalls(run: Run) -> Iterator[str]:
             yield from paragraph(text, "  ", indent=4)
 
 
-def _not_restarted(run: Run) -> Iterator[str]:
-    """Yield the VMs whose restarts waited or never came, with the reason. A pass can hide them."""
+def _restarts(run: Run) -> Iterator[str]:
+    """Yield the VMs that HA has restarted, and the reasons if it did so late or never."""
     down = why_not_restarted(run)
     ran = {vm for vm, it in {it.vm: it for it in run.recoveries}.items() if it.outcome == "running"}
-    late = {vm: why for vm, why in stated_reasons(run).items() if vm in ran and vm not in down}
+    late = {vm: why for vm, why in first_reasons(run).items() if vm in ran and vm not in down}
+    if prompt := sorted(ran - {*late, *down}):
+        yield from paragraph(f"restarted by HA: {names(prompt)}", "  ", indent=4)
     for what, reasons in (("restarted only after a wait", late), ("not restarted by HA", down)):
         for each in grouped(reasons):
             yield from paragraph(f"{what}: {names(each.vms)} ({each.why})", "  ", indent=4)

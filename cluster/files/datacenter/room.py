@@ -1,4 +1,4 @@
-"""Placement of the launch in advance: VMs of a datacenter file without room, or all in one rack."""
+"""The launch in advance: VMs without room, and what the loss of one rack would take down."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from cluster.runtime.policies import loading as policy
 from fusion.base.shared_reasons import SharedReason, grouped, sentences
+from fusion.policy.availability.lost_votes import more_votes, without_quorum
 from fusion.policy.launch import Launch, place_launch
 from fusion.policy.one_rack import groups_in_one_rack
 from fusion.spec import Datacenter
@@ -49,6 +50,22 @@ def why_exposed(datacenter: Datacenter, launch: Launch) -> str:
         f"clusters: [{{name: {cluster}, rules: [{rule}]}}]; "
         "'strength: should' lets them restart in a rack that remains"
     )
+
+
+def why_outvoted(datacenter: Datacenter) -> str:
+    """Return a sentence on the first rack whose loss ends a quorum in others; empty without one."""
+    racks: dict[str, set[str]] = {}
+    for host in datacenter.hosts if any(each.quorum for each in datacenter.clusters) else ():
+        racks.setdefault(host.rack, set()).add(host.name)
+    # The check of the file warns of a quorum that any one host takes.
+    for rack, lost in ((rack, hosts) for rack, hosts in racks.items() if len(hosts) > 1):
+        if clusters := without_quorum(datacenter, lost).keys() - without_quorum(datacenter, ()):
+            name = min(clusters)
+            return (
+                f"without rack {rack}, cluster {name} has no quorum: its other hosts reset if they "
+                f"have VMs with HA, and nothing restarts; {more_votes(datacenter, name, lost)}"
+            )
+    return ""
 
 
 def _named(vms: Sequence[str]) -> str:

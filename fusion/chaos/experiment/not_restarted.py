@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 
 from fusion.chaos.experiment.evidence import UNDER_WAY, Run
 from fusion.vms.guest_faults.faults import STAYS_DOWN
@@ -14,17 +15,26 @@ _LEFT_DOWN = re.compile(rf"VM i-\d+ \((?P<vm>.+?)\) .*{STAYS_DOWN}")
 
 
 def stated_reasons(run: Run) -> dict[str, str]:
-    """Return the last reason that an event gives for each VM that waits, or is not restarted, in
-    its last failover.
-    """
+    """Return the last reason for each VM that waits, or is not restarted."""
+    return dict(_reasons(run))
+
+
+def first_reasons(run: Run) -> dict[str, str]:
+    """Return why each VM began to wait. Later reasons often hold only while hosts return."""
+    found: dict[str, str] = {}
+    for vm, why in _reasons(run):
+        found.setdefault(vm, why)
+    return found
+
+
+def _reasons(run: Run) -> Iterator[tuple[str, str]]:
+    """Yield each reason that an event gives for a VM in its last failover, after the VM's name."""
     began_s = {each.vm: each.began_s for each in run.recoveries}
     events = (it for it in run.events if it.kind in ("vm.failover.waits", "vm.failover.gave-up"))
-    return {
-        found["vm"]: found["why"]
-        for event in events
-        if (found := _NOT_RESTARTED.match(event.message))
-        and event.at_s >= began_s.get(found["vm"], event.at_s)
-    }
+    for event in events:
+        found = _NOT_RESTARTED.match(event.message)
+        if found and event.at_s >= began_s.get(found["vm"], event.at_s):
+            yield found["vm"], found["why"]
 
 
 def why_not_restarted(run: Run) -> dict[str, str]:

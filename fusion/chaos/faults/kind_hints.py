@@ -82,5 +82,5 @@ def kind_hint(written: str, of_rack: str) -> str:
 
 def _with_effect(kind: FaultKind) -> str:
     """Return ``kind`` with the beginning of its effect, since a name is too little to choose by."""
-    effect = re.split("[,:]", kind.spec.effect)[0].replace("`", "'")
+    effect = re.split(":|,(?! and)", kind.spec.effect)[0].replace("`", "'")
     return f"{kind} ({effect})"

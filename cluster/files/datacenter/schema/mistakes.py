@@ -125,8 +125,8 @@ def _sentence(
 ) -> str:
     path = _written_path(flaw.path, document, keep_last=flaw.kind in ("missing", "kind"))
     example, value = _example(path, examples), flaw.value
-    if path == ("storage",) and re.search("ceph|rbd|vsan", _SHORT.repr(value), re.IGNORECASE):
-        example = f"; write for example storage: {{pools: {EXAMPLES['storage.pools']}}}"
+    if path == ("storage",):
+        example = _example_of_storage(value)
     if path == ("faults",) and flaw.kind == "mapping" and isinstance(value, list):
         return (
             "faults: a list of planned faults belongs in an experiment, whose datacenter: names "
@@ -157,6 +157,13 @@ def _sentence(
             text = f"{shown(value)} {_wrong(flaw, example)}"
     place = place_of(path)
     return f"{place}: {text}" if place else text
+
+
+def _example_of_storage(value: object) -> str:
+    """Return the end of a sentence with an example of the kind of storage that ``value`` names."""
+    if re.search("ceph|rbd|vsan", _SHORT.repr(value), re.IGNORECASE):
+        return f"; write for example storage: {{pools: {EXAMPLES['storage.pools']}}}"
+    return f"{_example(('storage',), EXAMPLES)} (a SAN or NAS is an array, and in no rack)"
 
 
 def _is_by_names(entries: dict[object, object]) -> bool:

@@ -74,7 +74,7 @@ def fault(**keys):
             "another time, write host_crash",
         ),
         (fault(kind="reboot", targets="esx-1", why="x"), "for reboot: name, kind, at, targets;"),
-        (fault(kind="nas_reboot"), "array_crash (a storage array crashes) or array_hang (a "),
+        (fault(kind="nas_reboot"), "is healed) or array_hang (a storage array hangs, and "),
         *(
             (fault(kind=kind, targets="esx-1"), "write partition with planes: storage")
             for kind in ("storage_disconnect", "storage_cut", "san_outage", "disk_loss")
@@ -489,3 +489,31 @@ def test_the_summary_names_the_stall_of_a_pool(tmp_path):
     pool = {"storage": {"pools": [{"name": "tank", "like": "ceph", "hosts": "*", "disks": "1TiB"}]}}
     output = said_by(tmp_path, pool, duration="12s", **fault(at="2s", targets="esx-3"))
     assert "datastore tank is stalled" in output
+
+
+def in_rooms(first, second):
+    hosts = DATACENTER["hosts"][0]
+    other = hosts | {"name": "far-{}", "count": second, "rack": "room-b"}
+    return {"platform": "proxmox", "hosts": [hosts | {"count": first}, other]}
+
+
+@pytest.mark.parametrize(
+    ("hosts", "arbiter", "is_said"),
+    [((3, 2), False, True), ((2, 2), False, True), ((2, 2), True, False)],
+)
+def test_validate_names_a_rack_that_takes_the_quorum(hosts, arbiter, is_said, tmp_path):
+    cluster = {"clusters": [{"name": "c", "quorum": {"arbiter": arbiter}}]}
+    written(tmp_path, in_rooms(*hosts) | cluster)
+    output = fusion("validate", str(tmp_path / EXPERIMENT["datacenter"]), "--json")[1]
+    notes = json.loads(output)["notes"]
+    assert any(it.startswith("without rack room-a, cluster c has no") for it in notes) == is_said
+
+
+@pytest.mark.parametrize(
+    ("targets", "said"),
+    [({"rack": "room-a"}, "their quorum"), ({"host_of": "db-1"}, "restarted by HA: db-1")],
+    ids=["rack", "host"],
+)
+def test_the_summary_says_what_the_other_hosts_did(targets, said, tmp_path):
+    output = said_by(tmp_path, in_rooms(3, 2), duration="3m", **fault(at="2s", targets=targets))
+    assert re.findall("their quorum|(?<!not )restarted by HA: db-1", output) == [said]
