@@ -39,6 +39,12 @@ from fusion.chaos.experiment.service_figures import budget_use
 from fusion.chaos.experiment.spec import Hypothesis, PlannedFault
 from fusion.chaos.experiment.verdict import explain_waits
 
+_WAITS_OF_POOLS = {
+    "datastore.stalled": "These VMs count as silent for the 'stall' of the pool.",
+    "datastore.blocked": "A pool needs a quorum and its 'minimum' of copies; for its 'domain' and "
+    "'monitors', see 'fusion docs pools'.",
+}
+
 #: VMs whose longest gaps are shown; the report has all.
 MOST_GAPS = 4
 
@@ -81,7 +87,9 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
     if waits := explain_waits(evidence.run):
         yield from paragraph(waits, "  ")
     if evidence.timers:
-        yield from paragraph(f"{evidence.timers}; see 'fusion docs platforms'", indent=2)
+        yield from paragraph(
+            f"{evidence.timers}; for timers, see 'fusion docs platforms'", indent=2
+        )
     yield f"repeat: {evidence.command}"
 
 
@@ -104,9 +112,9 @@ def _longest_gaps(run: Run) -> Iterator[str]:
 
 def _stalls(run: Run) -> Iterator[str]:
     """Yield the first stall of a pool, and the first block: they silence VMs on healthy hosts."""
-    for kind in ("datastore.stalled", "datastore.blocked"):
+    for kind, meaning in _WAITS_OF_POOLS.items():
         if event := next((each for each in run.events if each.kind == kind), None):
-            text = f"at {format_seconds(event.at_s)}, {event.message}"
+            text = f"at {format_seconds(event.at_s)}, {event.message}. {meaning}"
             yield from paragraph(text, "  ", indent=4)
 
 

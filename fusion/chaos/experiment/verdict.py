@@ -434,7 +434,7 @@ def _overall(
         return INCONCLUSIVE, why
     if len(findings) == 1:
         return PASS, explain_finding(findings[0])
-    return PASS, f"All {len(findings)} hypotheses and expectations held."
+    return PASS, f"All {len(findings)} conditions held."
 
 
 def _reason_for_doubt(experiment: Experiment, run: Run) -> str:

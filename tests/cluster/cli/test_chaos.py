@@ -112,7 +112,7 @@ def test_a_run_is_judged_told_and_written_down(fusion: Fusion, folder: Path) -> 
         "chaos", "run", source, "--seed", "3", "--report", str(report), "--junit", str(junit)
     )
     assert said.code == 0, said.out
-    assert "pass: All 2 hypotheses and expectations held." in said.out
+    assert "pass: All 2 conditions held." in said.out
     assert f"repeat: fusion chaos run {source} --world simulated --seed 3" in said.out
     assert "<svg" in (report / "report.html").read_text()
     assert json.loads((report / "report.json").read_text())["seed"] == 3

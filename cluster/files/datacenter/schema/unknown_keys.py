@@ -63,6 +63,7 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
     "min_size": ("minimum",),
     **dict.fromkeys(("failover", "failover_time", "switchover"), ("takeover",)),
     "quorum": ("majority",),
+    **dict.fromkeys(("scope", "across", "failure_domain", "domain"), ("across", "domain")),
     "vms": ("names",),
     **dict.fromkeys(("interval", "period"), ("every",)),
     "timeout": ("time_limit",),

@@ -517,3 +517,23 @@ def test_validate_names_a_rack_that_takes_the_quorum(hosts, arbiter, is_said, tm
 def test_the_summary_says_what_the_other_hosts_did(targets, said, tmp_path):
     output = said_by(tmp_path, in_rooms(3, 2), duration="3m", **fault(at="2s", targets=targets))
     assert re.findall("their quorum|(?<!not )restarted by HA: db-1", output) == [said]
+
+
+@pytest.mark.parametrize(
+    ("racks", "per_rack", "domain", "said"),
+    [
+        ("abc", 2, "host", ["write domain: rack in the pool to keep them apart"]),
+        ("ab", 2, "host", ["keeping them apart (domain: rack) needs 3 racks"]),
+        ("abc", 2, "rack", []),
+        ("abc", 1, "host", []),
+        ("a", 3, "host", []),
+    ],
+)
+def test_validate_names_a_pool_that_one_rack_can_block(racks, per_rack, domain, said, tmp_path):
+    host = DATACENTER["hosts"][0] | {"count": per_rack}
+    hosts = [host | {"name": f"{rack}-{{}}", "rack": rack} for rack in racks]
+    pool = {"name": "tank", "like": "ceph", "hosts": "*", "disks": "1TiB", "domain": domain}
+    written(tmp_path, {"hosts": hosts, "storage": {"pools": [pool]}})
+    output = fusion("validate", str(tmp_path / EXPERIMENT["datacenter"]), "--json")[1]
+    notes = json.loads(output)["notes"]
+    assert [it.partition("; ")[2] for it in notes if "block without it" in it] == said
