@@ -12,7 +12,7 @@ from fusion.units import format_duration, format_size
 #: Datastores that a sentence names.
 _MOST_NAMED = 5
 
-_WITHOUT_DATA = "; thin volumes are taken as empty, so write 'used' if there is data"
+_WITHOUT_DATA = "; thin volumes are taken as empty, unless the pool has data, such as used: 3TiB"
 
 
 def pool_notes(arrays: Iterable[ArraySpec]) -> list[str]:

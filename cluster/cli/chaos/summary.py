@@ -40,7 +40,7 @@ from fusion.chaos.experiment.spec import Hypothesis, PlannedFault
 from fusion.chaos.experiment.verdict import explain_waits
 
 _WAITS_OF_POOLS = {
-    "datastore.stalled": "These VMs count as silent for the 'stall' of the pool.",
+    "datastore.stalled": "These VMs are silent for the short 'stall' in 'fusion docs pools'.",
     "datastore.blocked": "A pool needs a quorum and its 'minimum' of copies; for its 'domain' and "
     "'monitors', see 'fusion docs pools'.",
 }
@@ -182,7 +182,7 @@ def _finding(finding: Finding, widest: int) -> Iterator[str]:
 def _downtime(service: ServiceResult) -> str:
     least = "at least " if service.unknown else ""
     objective = f"{100 * service.objective:.10g} %"
-    objective += ", the default objective" * (service.objective == USUAL_OBJECTIVE)
+    objective += ", which is also the default" * (service.objective == USUAL_OBJECTIVE)
     lost = f"{least}{format_seconds(service.lost_s)} ({budget_use(service)} at {objective})"
     return f"down for {lost}, " if service.outages else ""
 
@@ -201,5 +201,6 @@ def _fault(fault: ObservedFault, planned: PlannedFault | None) -> str:
     peers = f" (peers {names(fault.peers)})" if has_own_peers else ""
     links = spared_links(planned) if planned else ""
     what = f"{fault.kind} of {names(fault.targets)}{peers}{links}"
+    there = f"; VMs there: {names(fault.vms)}" if fault.vms else ""
     empty = f"; {fault.why_empty}" if fault.why_empty else ""
-    return f"{fault.name}: {what} {period}{seen}{empty}{unhealed}"
+    return f"{fault.name}: {what} {period}{seen}{empty or there}{unhealed}"

@@ -24,7 +24,7 @@ _NO_TRAFFIC = (
 )
 _DRAWN = "The seed chose the targets. If others match too, --seeds 1..20 tries them."
 _OTHER_HOSTS = (
-    "Other hosts have other VMs; 'fusion chaos survey DATACENTER-FILE' tries every host and rack."
+    "Other hosts were not tried; 'fusion chaos survey DATACENTER-FILE' tries each, and pairs."
 )
 _NO_REPLICATION = (
     "Lost data is measured on the disks of each VM. Replication between VMs is not modelled, so "
@@ -44,19 +44,18 @@ def untested(evidence: Evidence) -> Iterator[str]:
     selectors = (it for each in faults for it in (each.targets, each.peers) if it is not None)
     if any(each.count or each.share for each in selectors):
         yield _DRAWN
-    elif evidence.verdict.judgement is Judgement.PASS and _spares_other_hosts(faults, run):
+    elif evidence.verdict.judgement is Judgement.PASS and _spares_other_hosts(run):
         yield _OTHER_HOSTS
     asks_for_data = any(it.figure in _OF_DATA for it in evidence.experiment.expectations)
     if asks_for_data and run.programs is None and any(it.leaders[1:] for it in run.services):
         yield _NO_REPLICATION
 
 
-def _spares_other_hosts(faults: Sequence[PlannedFault], run: Run) -> bool:
-    """Return whether the only fault strikes some hosts, whatever VMs happen to be there."""
-    if len(faults) != 1 or faults[0].targets.depends_on_run:
-        return False
+def _spares_other_hosts(run: Run) -> bool:
+    """Return whether the faults have struck some hosts, and not all."""
     hosts = {span.entity for span in run.states if span.state == HostState.NORMAL}
-    return any(each.vms and {*each.targets} < hosts for each in run.faults)
+    struck = hosts & {target for each in run.faults for target in each.targets}
+    return bool(struck) and struck < hosts
 
 
 def _cuts_only_vms(faults: Sequence[PlannedFault], run: Run) -> bool:

@@ -48,7 +48,7 @@ def why_exposed(datacenter: Datacenter, launch: Launch) -> str:
     return (
         f"{listed}; to survive the loss of a rack, give each group a rule such as "
         f"clusters: [{{name: {cluster}, rules: [{rule}]}}]; "
-        "'strength: should' lets them restart in a rack that remains"
+        "'strength: should' in it lets them restart in a rack that remains"
     )
 
 

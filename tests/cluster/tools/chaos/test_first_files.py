@@ -198,6 +198,7 @@ def needs(**group):
         (with_vms(restart_priority="urgent"), "write high, medium or low"),
         ({"clusters": [{"name": "c", "host_failures": 1}]}, "{policy: slots, tolerated_hosts: 1}"),
         (with_vms(load="90%"), "such as {kind: constant, percent: 40})"),
+        ({"storage": [{"type": "vSAN"}]}, "like: vsan"),
         ({"failures_to_tolerate": 1}, "the admission of a cluster"),
         ({"failures_rates": {}}, "did you mean failure_rates?"),
         (with_vms(topology_spread="zone"), "strength: should"),
@@ -411,7 +412,7 @@ def test_the_report_says_which_service_is_behind_a_key_figure(tmp_path):
     changes = fault(at="2s", targets={"host_of": "db-1"}) | {"duration": "20s"}
     file = written(tmp_path, {"services": services}, **changes)
     output = fusion("chaos", "run", file, "--report", str(tmp_path))[1]
-    assert re.findall(r"at ([\d.]+) %, the default objective", output) == ["99.95"]
+    assert re.findall(r"at ([\d.]+) %, which is also the default", output) == ["99.95"]
     page = (tmp_path / "report.html").read_text(encoding="utf-8")
     assert "Service downtime (records)" in page
     assert "Error budget used (strict)" in page
@@ -467,12 +468,14 @@ def test_more_time_is_not_the_advice_for_a_failover_without_storage(lasts, is_sa
 
 @pytest.mark.parametrize(
     ("targets", "limit", "is_said"),
-    [("esx-1", "1m", True), ("esx-1", "0s", False), ({"leader_of": "records"}, "1m", False)],
+    [("esx-1", "1m", True), ("esx-1", "0s", False), ("esx-*", "1m", False)],
 )
-def test_a_pass_for_one_named_host_says_nothing_about_others(targets, limit, is_said, tmp_path):
+def test_a_pass_for_one_host_says_nothing_about_others(targets, limit, is_said, tmp_path):
     expected = [f"service_lost_s <= {limit}"]
     changes = fault(at="2s", targets=targets) | {"duration": "25s", "expectations": expected}
-    assert ("chaos survey" in said_by(tmp_path, **changes)) == is_said
+    output = said_by(tmp_path, **changes)
+    assert "VMs there: db-" in output
+    assert ("chaos survey" in output) == is_said
 
 
 @pytest.mark.parametrize(
