@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import cache
 
 from fusion.spec import Datacenter
 from fusion.storage.pool_notes import pool_notes
-from fusion.storage.pool_spec import PoolSpec
+from fusion.storage.pool_spec import MONITORS, PoolKind
 
 
 def storage_notes(datacenter: Datacenter) -> Iterator[str]:
@@ -23,15 +24,30 @@ def storage_notes(datacenter: Datacenter) -> Iterator[str]:
             yield now
         elif later := pool.trouble(pool.worst(1)):
             yield f"if a host dies, {later}"
-        yield from _copies_in_one_rack(pool.title, pool.spec, datacenter)
+    yield from _blocked_by_racks(datacenter)
 
 
-def _copies_in_one_rack(title: str, pool: PoolSpec, datacenter: Datacenter) -> Iterator[str]:
-    """Yield a note if a pool spans racks, and does not keep its copies in different ones."""
-    members = set(pool.hosts)
-    racks = {host.rack for host in datacenter.hosts if host.name in members}
-    if not pool.racks and pool.copies > 1 and 1 < len(racks) < len(members):
-        fix = "write domain: rack in the pool to keep them apart"
-        if len(racks) < pool.least_domains:
-            fix = f"keeping them apart (domain: rack) needs {pool.least_domains} racks"
-        yield f"{title} can have several copies or votes in one rack, and block without it; {fix}"
+def _blocked_by_racks(datacenter: Datacenter) -> Iterator[str]:
+    """Yield a note on each pool that spans racks, and blocks without one of them."""
+    from fusion.studies.pool_losses import PoolLosses
+
+    rack_of = {host.name: host.rack for host in datacenter.hosts}
+    losses = cache(lambda: PoolLosses(datacenter, (vm.spec for vm in datacenter.vms)))
+    for name, pool in datacenter.pools.items():
+        racks: dict[str, list[str]] = {}
+        for host in pool.hosts if pool.kind is not PoolKind.LOCAL else ():
+            racks.setdefault(rack_of[host], []).append(host)
+        blocking = (
+            rack
+            for rack, hosts in racks.items()
+            if 1 < len(hosts) < len(pool.hosts)
+            and any(it.pool == name and it.blocked_vms for it in losses().of(hosts)[1])
+        )
+        if (rack := next(blocking, None)) is not None:
+            least = max(pool.least_domains, MONITORS)
+            fix = f"its copies and its quorum need {least} racks, and domain: rack"
+            if len(racks) >= least:
+                fix = (
+                    "put its monitors in different racks" if pool.racks else "give it domain: rack"
+                )
+            yield f"without rack {rack}, pool {name} blocks VMs; {fix}"

@@ -36,6 +36,10 @@ from fusion.chaos.experiment.spec import (
     When,
 )
 from fusion.chaos.faults.kinds import FaultKind
+from fusion.spec import ClusterSpec, Datacenter
+
+#: For texts that also look at the datacenter of the evidence.
+EMPTY = Datacenter("empty", (ClusterSpec("empty"),), ())
 
 LASTS_S = 120.0
 STRUCK_S, HEALED_S = 20.0, 60.0

@@ -38,12 +38,9 @@ from fusion.chaos.experiment.quorum_losses import QuorumLosses
 from fusion.chaos.experiment.service_figures import budget_use
 from fusion.chaos.experiment.spec import Hypothesis, PlannedFault
 from fusion.chaos.experiment.verdict import explain_waits
-
-_WAITS_OF_POOLS = {
-    "datastore.stalled": "These VMs are silent for the short 'stall' in 'fusion docs pools'.",
-    "datastore.blocked": "A pool needs a quorum and its 'minimum' of copies; for its 'domain' and "
-    "'monitors', see 'fusion docs pools'.",
-}
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.spec import Datacenter
+from fusion.storage.pool_spec import PoolKind
 
 #: VMs whose longest gaps are shown; the report has all.
 MOST_GAPS = 4
@@ -52,7 +49,7 @@ MOST_GAPS = 4
 MOST_CHECK_LINES = 3
 
 
-def lines_of(evidence: Evidence) -> Iterator[str]:
+def lines_of(evidence: Evidence, datacenter: Datacenter) -> Iterator[str]:
     """Yield the verdict and its findings, in lines that fit the terminal."""
     verdict = evidence.verdict
     yield from paragraph(evidence.experiment.question)
@@ -72,14 +69,14 @@ def lines_of(evidence: Evidence) -> Iterator[str]:
             )
             yield from paragraph(f"{service.name}: {assumed}", "  ", indent=4)
     yield from _longest_gaps(evidence.run)
-    yield from _stalls(evidence.run)
+    yield from _stalls(evidence.run, datacenter)
     if losses := str(QuorumLosses.of(evidence.run.events, evidence.run.lasted_s)):
         yield from paragraph(losses, "  ", indent=4)
     yield from _restarts(evidence.run)
     planned = {each.name: each for each in evidence.experiment.faults}
     for fault in evidence.run.faults:
         yield from paragraph(_fault(fault, planned.get(fault.name)), "  ", indent=4)
-    for remark in untested(evidence):
+    for remark in untested(evidence, datacenter):
         yield from paragraph(remark, "  ")
     yield from _orders(evidence.run)
     if evidence.run.programs is not None:
@@ -110,12 +107,18 @@ def _longest_gaps(run: Run) -> Iterator[str]:
         yield from paragraph(text, "  ", indent=4)
 
 
-def _stalls(run: Run) -> Iterator[str]:
-    """Yield the first stall of a pool, and the first block: they silence VMs on healthy hosts."""
-    for kind, meaning in _WAITS_OF_POOLS.items():
-        if event := next((each for each in run.events if each.kind == kind), None):
-            text = f"at {format_seconds(event.at_s)}, {event.message}. {meaning}"
-            yield from paragraph(text, "  ", indent=4)
+def _stalls(run: Run, datacenter: Datacenter) -> Iterator[str]:
+    """Yield the first stall and block of each pool: they silence VMs on healthy hosts."""
+    for name, pool in datacenter.pools.items():
+        meanings = {
+            "datastore.stalled": f"A stall lasts {format_seconds(pool.stall_s)}",
+            "datastore.blocked": "A pool needs its quorum and its minimum of copies",
+        }
+        for kind, meaning in meanings.items() if pool.kind is not PoolKind.LOCAL else ():
+            events = (each for each in run.events if each.kind == kind)
+            if first := next((it for it in events if f" {name} " in it.message), None):
+                text = f"at {format_seconds(first.at_s)}, {first.message}. {meaning}"
+                yield from paragraph(f"{text}; see 'fusion docs pools'.", "  ", indent=4)
 
 
 def _restarts(run: Run) -> Iterator[str]:
@@ -182,9 +185,10 @@ def _finding(finding: Finding, widest: int) -> Iterator[str]:
 def _downtime(service: ServiceResult) -> str:
     least = "at least " if service.unknown else ""
     objective = f"{100 * service.objective:.10g} %"
-    objective += ", which is also the default" * (service.objective == USUAL_OBJECTIVE)
+    objective += ", which is also the default objective" * (service.objective == USUAL_OBJECTIVE)
     lost = f"{least}{format_seconds(service.lost_s)} ({budget_use(service)} at {objective})"
-    return f"down for {lost}, " if service.outages else ""
+    weighted = ", weighted by users" * any(each.share for each in service.outages)
+    return f"down for {lost}{weighted}, " if service.outages else ""
 
 
 def _fault(fault: ObservedFault, planned: PlannedFault | None) -> str:
@@ -201,6 +205,7 @@ def _fault(fault: ObservedFault, planned: PlannedFault | None) -> str:
     peers = f" (peers {names(fault.peers)})" if has_own_peers else ""
     links = spared_links(planned) if planned else ""
     what = f"{fault.kind} of {names(fault.targets)}{peers}{links}"
-    there = f"; VMs there: {names(fault.vms)}" if fault.vms else ""
+    has_vms = fault.vms and fault.kind != FaultKind.DISK_LOSS  # which strikes VMs of other hosts
+    there = f"; VMs there: {names(fault.vms)}" if has_vms else ""
     empty = f"; {fault.why_empty}" if fault.why_empty else ""
     return f"{fault.name}: {what} {period}{seen}{empty or there}{unhealed}"

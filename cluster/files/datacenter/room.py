@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 
 from cluster.runtime.policies import loading as policy
 from fusion.base.shared_reasons import SharedReason, grouped, sentences
-from fusion.policy.availability.lost_votes import more_votes, without_quorum
+from fusion.policy.availability.lost_votes import more_votes
+from fusion.policy.availability.quorum import least_hosts
 from fusion.policy.launch import Launch, place_launch
 from fusion.policy.one_rack import groups_in_one_rack
 from fusion.spec import Datacenter
@@ -54,16 +56,18 @@ def why_exposed(datacenter: Datacenter, launch: Launch) -> str:
 
 def why_outvoted(datacenter: Datacenter) -> str:
     """Return a sentence on the first rack whose loss ends a quorum in others; empty without one."""
-    racks: dict[str, set[str]] = {}
-    for host in datacenter.hosts if any(each.quorum for each in datacenter.clusters) else ():
-        racks.setdefault(host.rack, set()).add(host.name)
-    # The check of the file warns of a quorum that any one host takes.
-    for rack, lost in ((rack, hosts) for rack, hosts in racks.items() if len(hosts) > 1):
-        if clusters := without_quorum(datacenter, lost).keys() - without_quorum(datacenter, ()):
-            name = min(clusters)
+    quorums = {each.name: each.quorum for each in datacenter.clusters if each.quorum}
+    voters = [host for host in datacenter.hosts if host.cluster in quorums]
+    sizes = Counter(host.cluster for host in voters)
+    on = Counter(host.cluster for host in voters if host.start)
+    in_racks = Counter((host.cluster, host.rack) for host in voters if host.start)
+    for (name, rack), lost in in_racks.items():
+        # The check of the file warns of a quorum that any one host takes.
+        if 0 < on[name] - lost < least_hosts(quorums[name], sizes[name]) < on[name]:
+            advice = more_votes(datacenter, name, {it.name for it in voters if it.rack == rack})
             return (
                 f"without rack {rack}, cluster {name} has no quorum: its other hosts reset if they "
-                f"have VMs with HA, and nothing restarts; {more_votes(datacenter, name, lost)}"
+                f"have VMs with HA, and nothing restarts; {advice}"
             )
     return ""
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import count
 
@@ -163,10 +163,10 @@ class RunFaults:
         return bool(self._episodes)
 
     async def start(
-        self, planned: PlannedFault, host_of: Mapping[str, str], absent: Set[str], now_s: Elapsed
+        self, planned: PlannedFault, host_of: Mapping[str, str], now_s: Elapsed
     ) -> None:
         """Start ``planned`` on the targets that it selects. Without a target it is recorded as not
-        observed. The hosts ``absent`` are not up.
+        observed.
         """
         episode = _Episode(planned, (), (), now_s(), asyncio.Event())
         self._episodes[planned.name] = episode
@@ -179,11 +179,7 @@ class RunFaults:
             hosts = {parties.host_of.get(target, target) for target in fault.targets}
             there = (vm for vm, host in host_of.items() if host in hosts)
             episode.vms = tuple(vm for vm in there if vm not in parties.guest_clusters)
-            # Those of the same instant count too, although they are not injected yet.
-            others = [it.fault for it in self._episodes.values() if it.fault and it.ended_s is None]
-            episode.acts_after_s = acts_after_s(
-                fault, others, absent, datacenter, is_lasting=planned.to_the_end
-            )
+            episode.acts_after_s = acts_after_s(fault, datacenter, is_lasting=planned.to_the_end)
             if fault.kind.spec.stops_vms or not self._moves_volumes:
                 episode.why_empty = why_empty(fault, datacenter, set(host_of.values()))
             if isinstance(fault.parameters, LinkFault):

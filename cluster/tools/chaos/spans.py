@@ -7,7 +7,6 @@ from collections.abc import Iterable
 from cluster.rpc.v1 import common_pb2
 from cluster.tools.chaos.measurements import HostSample, VmSample
 from fusion.chaos.experiment.evidence import Span
-from fusion.hosts.states import HostState
 
 #: Limit of the evidence; an hour of random faults results in some hundreds.
 MOST_SPANS = 5_000
@@ -17,7 +16,6 @@ def _words(names: Iterable[tuple[str, int]], prefix: str) -> dict[int, str]:
     return {number: name.removeprefix(prefix).lower().replace("_", "-") for name, number in names}
 
 
-_UP = (HostState.NORMAL, HostState.MAINTENANCE)
 _HOST_STATES = _words(common_pb2.HostState.items(), "HOST_STATE_")
 _VM_STATES = _words(common_pb2.VmState.items(), "VM_STATE_") | {common_pb2.VM_STATE_RUNNING: ""}
 
@@ -43,10 +41,6 @@ class Spans:
     def present(self) -> dict[str, str]:
         """Return the last state of each host, and of each VM that does not run."""
         return {entity: state for entity, (state, _) in self._now.items()}
-
-    def absent_hosts(self) -> set[str]:
-        """Return the hosts that were not up at the last measurement."""
-        return {name for name, state in self._hosts.items() if state not in _UP}
 
     def until(self, to_s: float) -> tuple[Span, ...]:
         """Return all periods in the order of their beginning; current ones end at ``to_s``."""

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from fusion.availability.services.clients import OFTEN_S
+from fusion.base.names import format_names
 from fusion.chaos.experiment.evidence import ClientResult, ObservedFault, Run, TrafficResult
 from fusion.chaos.experiment.figures import FIGURES, FigureScope
 from fusion.chaos.experiment.formatting import format_seconds
 from fusion.chaos.experiment.missing_requests import parties_of
+from fusion.chaos.experiment.selection import NAMED
 from fusion.chaos.experiment.spec import Condition, Experiment
 
 #: Time after a request was due by which it has failed, or counts as overdue.
@@ -14,7 +16,7 @@ _OVERDUE_S = 3.0
 
 
 def explain_late_fault(experiment: Experiment, run: Run) -> str:
-    """Return a sentence on the first such fault that was planned; empty without one."""
+    """Return a sentence on the first such planned fault, or on running watchdogs; else empty."""
     planned = {fault.name for fault in experiment.faults}
     conditions = (*(each.condition for each in experiment.hypotheses), *experiment.expectations)
     for fault in run.faults:
@@ -25,6 +27,11 @@ def explain_late_fault(experiment: Experiment, run: Run) -> str:
                     f"The fault {fault.name} began too late: its effect can take "
                     f"{format_seconds(needs_s)} to show; lengthen the duration."
                 )
+    if run.pending_resets:
+        return (
+            f"The run ended before the watchdogs of {format_names(run.pending_resets, NAMED)} had "
+            "shown the effect of a lost quorum; lengthen the duration."
+        )
     return ""
 
 

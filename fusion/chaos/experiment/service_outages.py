@@ -129,7 +129,6 @@ def with_doubts(
             or splits.get(result.name, ""),
             missable_s=longest_s if longest_s > LONGEST_WAIT_S else 0.0,
             instant_takeovers=instant[result.name],
-            is_over_traffic=any(over for _, over in keys),
         )
 
     return tuple(map(doubted, results))

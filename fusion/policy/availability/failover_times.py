@@ -50,19 +50,13 @@ def isolation_delay_s(datacenter: Datacenter) -> float:
     """Return by how much the failover of an isolated host can be later than that of a dead one."""
     stopping = (it for it in datacenter.clusters if it.isolation_response is IsolationResponse.STOP)
     delay_s = max((each.isolation_delay_s or 0.0 for each in stopping), default=0.0)
-    return max(delay_s, _counting_s(datacenter))
+    return max(delay_s, counting_s(datacenter))
 
 
-def self_fencing_s(datacenter: Datacenter) -> float:
-    """Return the time within which a host that is cut off from the others has stopped its VMs, by
-    its watchdog or its isolation response; 0 if none does.
-    """
-    watchdogs_s = (it.quorum.watchdog_s for it in datacenter.clusters if it.quorum)
+def isolation_response_s(datacenter: Datacenter) -> float:
+    """Return the time within which an isolated host has stopped its VMs; 0 if none does."""
     stops = any(it.isolation_response is IsolationResponse.STOP for it in datacenter.clusters)
-    return max(
-        max(watchdogs_s, default=0.0) + _counting_s(datacenter),
-        datacenter.lease_s + isolation_delay_s(datacenter) if stops else 0.0,
-    )
+    return datacenter.lease_s + isolation_delay_s(datacenter) if stops else 0.0
 
 
 def storage_delay_s(datacenter: Datacenter) -> float:
@@ -99,7 +93,7 @@ def reset_s(datacenter: Datacenter) -> float:
     up_s = [
         watchdogs_s[it.cluster] + it.boot_s for it in datacenter.hosts if it.cluster in watchdogs_s
     ]
-    return max(up_s) + _counting_s(datacenter) + autostart_s(datacenter) if up_s else 0.0
+    return max(up_s) + counting_s(datacenter) + autostart_s(datacenter) if up_s else 0.0
 
 
 def autostart_s(datacenter: Datacenter) -> float:
@@ -107,7 +101,7 @@ def autostart_s(datacenter: Datacenter) -> float:
     return max((vm.spec.boot_s for vm in datacenter.vms if vm.spec.autostart), default=0.0)
 
 
-def _counting_s(datacenter: Datacenter) -> float:
+def counting_s(datacenter: Datacenter) -> float:
     """Return the time within which a host finds that it has lost, or regained, its quorum."""
     return 2 * datacenter.renewal_s if any(each.quorum for each in datacenter.clusters) else 0.0
 

@@ -20,6 +20,7 @@ from cluster.tools.chaos.file import Loaded, experiments, load
 from cluster.tools.chaos.seeds import SeedOutcome
 from cluster.tools.chaos.simulated_experiment import carry_out
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Verdict
+from tests.support.chaos_evidence import EMPTY
 from tests.support.cli_output import Fusion
 from tests.support.in_process_campaign import InProcessCampaign
 
@@ -228,7 +229,7 @@ def test_an_interrupted_run_ends_soon_and_says_so(folder: Path, presses_at: int)
     evidence = carry_out(load(written(folder)), interrupted=interrupted)
     assert evidence.verdict.judgement is Judgement.ABORTED
     assert evidence.verdict.why.startswith("It was interrupted")
-    assert len([line for line in lines_of(evidence) if "could not be measured" in line]) == 0
+    assert len([line for line in lines_of(evidence, EMPTY) if "could not be measured" in line]) == 0
 
 
 @pytest.mark.parametrize("option", ["--report", "--junit"])

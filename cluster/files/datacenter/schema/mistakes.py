@@ -163,7 +163,9 @@ def _example_of_storage(value: object) -> str:
     """Return the end of a sentence with an example of the kind of storage that ``value`` names."""
     if found := re.search("ceph|rbd|vsan", _SHORT.repr(value).lower()):
         pools = EXAMPLES["storage.pools"].replace("ceph", "vsan" if found[0] == "vsan" else "ceph")
-        return f"; write for example storage: {{pools: {pools}}}, with the disks of each host"
+        return (
+            f"; write for example storage: {{pools: {pools}}} (disks is the raw space of each host)"
+        )
     return f"{_example(('storage',), EXAMPLES)} (a SAN or NAS is an array, and in no rack)"
 
 

@@ -102,7 +102,7 @@ def _longest(steps: Sequence[Step], details: Callable[[Step], str]) -> str:
     longest = nlargest(MOST_PERIODS, steps, key=_length_s)
     named = [each for each in steps if each in longest and _length_s(each) >= least_s]
     more = len(steps) - len(named)
-    others = [f"and {format_count(more, 'shorter period')}"] if more else []
+    others = [f"and {format_count(more, 'more period')}, none longer"] if more else []
     return ", ".join([*(_when(each) + details(each) for each in named), *others])
 
 

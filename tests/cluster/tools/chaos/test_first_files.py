@@ -412,7 +412,7 @@ def test_the_report_says_which_service_is_behind_a_key_figure(tmp_path):
     changes = fault(at="2s", targets={"host_of": "db-1"}) | {"duration": "20s"}
     file = written(tmp_path, {"services": services}, **changes)
     output = fusion("chaos", "run", file, "--report", str(tmp_path))[1]
-    assert re.findall(r"at ([\d.]+) %, which is also the default", output) == ["99.95"]
+    assert re.findall(r"at ([\d.]+) %, which is also the default objective", output) == ["99.95"]
     page = (tmp_path / "report.html").read_text(encoding="utf-8")
     assert "Service downtime (records)" in page
     assert "Error budget used (strict)" in page
@@ -451,7 +451,7 @@ def said_by(tmp_path, datacenter=None, **changes):
 
 def test_the_fault_for_the_arrays_of_a_rack_can_be_pasted(tmp_path):
     faults = [{"kind": "host_crash", "at": "2s", "targets": {"rack": "room-a"}}]
-    added = re.search(r"add the fault (.*}}),", said_by(tmp_path, faults=faults, duration="9s"))
+    added = re.search(r"add the fault ({.*?})", said_by(tmp_path, faults=faults, duration="9s"))
     output = said_by(tmp_path, faults=[*faults, yaml.safe_load(added[1])], duration="9s")
     assert "array_crash of san-1 from 2s" in output
     assert "in no rack" not in output
@@ -463,7 +463,7 @@ def test_more_time_is_not_the_advice_for_a_failover_without_storage(lasts, is_sa
     faults = [crash, {"kind": "array_crash", "at": "2s", "targets": "san-1"} | lasts]
     output = said_by(tmp_path, faults=faults, duration="23s")
     assert "not restarted by HA" in output
-    assert ("waits until array_crash-2 is healed" in output) == is_said
+    assert ("no VM with a disk on san-1 restarts" in output) == is_said
 
 
 @pytest.mark.parametrize(
@@ -491,7 +491,21 @@ def test_no_lost_data_says_nothing_about_a_new_leader(target, is_said, tmp_path)
 def test_the_summary_names_the_stall_of_a_pool(tmp_path):
     pool = {"storage": {"pools": [{"name": "tank", "like": "ceph", "hosts": "*", "disks": "1TiB"}]}}
     output = said_by(tmp_path, pool, duration="12s", **fault(at="2s", targets="esx-3"))
-    assert "datastore tank is stalled" in output
+    assert re.search("datastore tank is stalled.* A stall lasts 25s", output)
+
+
+@pytest.mark.parametrize(
+    ("storage", "said"),
+    [
+        ({"standby": True}, ["{kind: array_node_crash, at: 2s, lasts: 3s, targets: san-1-a}"]),
+        ({"pools": [{"name": "tank", "like": "ceph", "hosts": "*", "disks": "1TiB"}]}, []),
+    ],
+)
+def test_the_fault_for_a_rack_fits_the_storage(storage, said, tmp_path):
+    changes = fault(at="2s", lasts="3s", targets={"rack": "room-a"}) | {"duration": "6s"}
+    output = said_by(tmp_path, {"storage": storage}, **changes)
+    assert "host_crash of esx-1" in output
+    assert re.findall("add the fault ({.*?})", output) == said
 
 
 def in_rooms(first, second):
@@ -525,8 +539,8 @@ def test_the_summary_says_what_the_other_hosts_did(targets, said, tmp_path):
 @pytest.mark.parametrize(
     ("racks", "per_rack", "domain", "said"),
     [
-        ("abc", 2, "host", ["write domain: rack in the pool to keep them apart"]),
-        ("ab", 2, "host", ["keeping them apart (domain: rack) needs 3 racks"]),
+        ("abc", 2, "host", ["give it domain: rack"]),
+        ("ab", 2, "host", ["its copies and its quorum need 3 racks, and domain: rack"]),
         ("abc", 2, "rack", []),
         ("abc", 1, "host", []),
         ("a", 3, "host", []),
@@ -539,4 +553,4 @@ def test_validate_names_a_pool_that_one_rack_can_block(racks, per_rack, domain, 
     written(tmp_path, {"hosts": hosts, "storage": {"pools": [pool]}})
     output = fusion("validate", str(tmp_path / EXPERIMENT["datacenter"]), "--json")[1]
     notes = json.loads(output)["notes"]
-    assert [it.partition("; ")[2] for it in notes if "block without it" in it] == said
+    assert [it.partition("; ")[2] for it in notes if "pool tank blocks" in it] == said

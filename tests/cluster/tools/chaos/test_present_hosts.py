@@ -133,10 +133,8 @@ OF_MANAGEMENT = {"kind": "partition", "targets": "h3", "planes": "management"}
         ({"kind": "slow_host", "targets": "h3", "percent": 9}, {}, 4),
         ({"kind": "host_crash", "targets": "h3"}, {"storage": POOL}, 8),
         ({"kind": "disk_loss", "targets": "h3"}, {"storage": POOL}, 8),
-        ({"kind": "host_crash", "targets": ["h2", "h3"]}, {"platform": "proxmox"}, 74),
         ({"kind": "host_crash", "targets": "h3"}, {"platform": "proxmox"}, 4),
         ({"kind": "array_node_crash", "targets": "san-1-b"}, {"storage": {"standby": True}}, 13),
-        (OF_MANAGEMENT, {"platform": "proxmox"}, 74),
         (OF_MANAGEMENT | {"peers": "vrm"}, {"platform": "proxmox"}, 4),
         (OF_MANAGEMENT, {"clusters": [{"name": "c", "isolation_response": "stop"}]}, 13),
     ],
@@ -164,7 +162,11 @@ OF_ARBITER = {"kind": "partition", "targets": "h1", "peers": "arbiter", "at": "1
         ([crash("h2")], {}, 0),
         ([crash("h2")], {"hosts": ONE_OFF}, 3),
         ([crash("h2")], {"orders": [{"at": "1s", "power_off": "h3"}]}, 3),
-        ([OF_MANAGEMENT | {"at": "9s", "lasts": "20s"}, crash("h2")], {}, 3),
+        ([crash("h2")], {"orders": [{"at": "28s", "power_off": "h3"}]}, 3),
+        ([OF_MANAGEMENT | {"at": "9s"}, crash("h2")], {}, 3),
+        ([OF_MANAGEMENT | {"targets": "h1", "at": "25s"}], {}, 3),
+        ([OF_MANAGEMENT | {"targets": "h1", "peers": "h2"}], {}, 0),
+        ([crash("h3", "24s", kind="reboot"), crash("h2", "25s")], {}, 3),
         ([crash("h3", "2s"), crash("h2", lasts="5s")], {}, 3),
         ([crash("h3", "2s", lasts="1s"), crash("h2")], {}, 3),
         ([crash("h3", "2s"), crash("h2", lasts="1s", kind="host_hang")], {}, 0),
@@ -176,6 +178,12 @@ OF_ARBITER = {"kind": "partition", "targets": "h1", "peers": "arbiter", "at": "1
 def test_the_last_vote_of_a_majority_needs_the_time_of_the_watchdog(faults, more, code, tmp_path):
     more = {"hosts": [HOSTS[0] | {"count": 3}], "platform": "proxmox"} | more
     assert run(tmp_path, faults, **more)[0] == code
+
+
+@pytest.mark.parametrize(("duration", "code"), [("58s", 3), ("63s", 3), ("70s", 0)])
+def test_a_reset_needs_the_time_to_show(duration, code, tmp_path):
+    more = {"hosts": [HOSTS[0] | {"count": 3}], "platform": "proxmox"}
+    assert run(tmp_path, [crash(["h2", "h3"], "2s")], duration=duration, **more)[0] == code
 
 
 @pytest.mark.parametrize(("duration", "code"), [("36s", 0), ("30s", 3)])

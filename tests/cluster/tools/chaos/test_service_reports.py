@@ -10,7 +10,7 @@ from cluster.cli.chaos.summary import lines_of
 from cluster.tools.chaos.report.page import page
 from cluster.tools.chaos.report.service_lanes import periods
 from fusion.availability.services.outages import Step
-from tests.support.chaos_evidence import passed, with_services
+from tests.support.chaos_evidence import EMPTY, passed, with_services
 
 WHEN = (
     "from 23s to 26s for 25 % of the users (it needs any <b>web</b>-*), "
@@ -35,9 +35,15 @@ def test_a_short_period_has_its_duration_and_a_single_vm_only_its_name() -> None
     [
         (
             (2, 4, 3, 50),
-            ["from 1m to 1m4s", "from 2m to 2m3s", "from 3m to 3m50s", "and 1 shorter period"],
+            [
+                "from 1m to 1m4s",
+                "from 2m to 2m3s",
+                "from 3m to 3m50s",
+                "and 1 more period",
+                "none longer",
+            ],
         ),
-        ((50, 0.04), ["from 0s to 50s", "and 1 shorter period"]),
+        ((50, 0.04), ["from 0s to 50s", "and 1 more period", "none longer"]),
         ((50, 0.06), ["from 0s to 50s", "at 1m for 60ms"]),
     ],
 )
@@ -59,7 +65,8 @@ def test_a_page_shows_services_and_names_stay_text() -> None:
 
 
 def test_a_terminal_shows_those_that_were_down_or_are_unknown() -> None:
-    words = " ".join(" ".join(lines_of(with_services())).split())
-    assert f"shop: down for 15.8s (0.61 % of its 30-day error budget at 99.9 %), {WHEN}" in words
+    words = " ".join(" ".join(lines_of(with_services(), EMPTY)).split())
+    lost = "15.8s (0.61 % of its 30-day error budget at 99.9 %), weighted by users"
+    assert f"shop: down for {lost}, {WHEN}" in words
     assert "search: for a time, probe sent no requests" in words
     assert "login" not in words
