@@ -1,8 +1,11 @@
 """Quorum and watchdog with real processes."""
 
+import json
+
 import pytest
 
 from cluster import Datacenter
+from tests.released.interfaces import fusion
 from tests.support import shared_ray, spread
 from tests.support.live_launch import becomes
 from tests.support.machines import ray_machines
@@ -46,6 +49,20 @@ def test_the_survivor_of_two_hosts_resets(packed):
             assert between(50, 70, resets(dc, at_s)) == ["h2"]
             assert (starts(dc), running(dc)) == ({}, [])
         wait_for_all(dc)
+
+
+def test_an_experiment_that_ends_before_a_reset_is_inconclusive(tmp_path):
+    experiment = {
+        "question": "Does the VRM stay up?",
+        "datacenter": "dc.yaml",
+        "duration": "20s",
+        "faults": [{"kind": "host_crash", "at": "2s", "targets": "h1"}],
+        "hypotheses": ["vrm_up = 1"],
+    }
+    (tmp_path / "dc.yaml").write_text(json.dumps(estate("proxmox", 2)))
+    (file := tmp_path / "x.yaml").write_text(json.dumps(experiment))
+    code, output = fusion("chaos", "run", str(file), "--world", "live", "--speed", "4", "--json")
+    assert (code, json.loads(output)["run"]["pending_resets"]) == (3, ["h2"])
 
 
 @pytest.mark.nightly

@@ -185,7 +185,7 @@ def _finding(finding: Finding, widest: int) -> Iterator[str]:
 def _downtime(service: ServiceResult) -> str:
     least = "at least " if service.unknown else ""
     objective = f"{100 * service.objective:.10g} %"
-    objective += ", which is also the default objective" * (service.objective == USUAL_OBJECTIVE)
+    objective += ", the objective unless another is set" * (service.objective == USUAL_OBJECTIVE)
     lost = f"{least}{format_seconds(service.lost_s)} ({budget_use(service)} at {objective})"
     weighted = ", weighted by users" * any(each.share for each in service.outages)
     return f"down for {lost}{weighted}, " if service.outages else ""

@@ -18,7 +18,10 @@ _NO_TRAFFIC = (
 )
 _DRAWN = "The seed chose the targets. If others match too, --seeds 1..20 tries them."
 _OTHERS = "Other {} were not tried; 'fusion chaos survey DATACENTER-FILE' tries each."
-_MIRRORED = " For an array that is mirrored between rooms, see 'fusion docs stretched'."
+_MIRRORED = (
+    " An array that is mirrored between rooms has standby: true; see "
+    "'fusion docs array-pairs#stretched-clusters'."
+)
 _NO_REPLICATION = (
     "Lost data is measured on the disks of each VM. Replication between VMs is not modelled, so "
     "a real new leader may lack the last writes."
@@ -43,7 +46,7 @@ def untested(evidence: Evidence, datacenter: Datacenter) -> Iterator[str]:
     struck = {name for each in run.faults if each.kind in _SURVEYED for name in each.targets}
     if any(each.count or each.share for each in selectors):
         yield _DRAWN
-    elif evidence.verdict.judgement is Judgement.PASS and hosts & struck and hosts - struck:
+    if evidence.verdict.judgement is Judgement.PASS and hosts & struck and hosts - struck:
         yield _OTHERS.format("racks" if any(each.targets.rack for each in faults) else "hosts")
     asks_for_data = any(it.figure in _OF_DATA for it in evidence.experiment.expectations)
     if asks_for_data and run.programs is None and any(it.leaders[1:] for it in run.services):

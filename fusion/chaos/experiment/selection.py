@@ -282,7 +282,8 @@ def _suggest_target(pattern: str, wanted: Sequence[PartyRole], parties: Parties)
             kinds = ", ".join(kind for kind in FaultKind if role in kind.spec.targets)
             return f"{there}; the {_either([role])} {pattern} can be the target of {kinds}"
     if pattern.lower() in ("random", "any", "one"):
-        return f"{there}; a file selects one at random by {{count: 1}}"
+        each = "'fusion chaos survey DATACENTER-FILE' tries the failure of each"
+        return f"{there}; {each}, and an experiment draws a single one by {{count: 1}}"
     return there
 
 

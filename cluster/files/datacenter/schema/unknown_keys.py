@@ -159,6 +159,8 @@ _ADVICE = {
         "start: false leaves a host off; to keep it for failovers, give its cluster "
         "admission: {policy: spare-hosts, hosts: [NAME]}",
     ),
+    ".rules": "rules for placement belong to a cluster, such as clusters: [{name: production, "
+    'rules: [{name: spread, kind: keep-apart, vms: "db-*"}]}]; others to a security group',
     "vms.pool": "for storage, write volumes: [{size: 40GiB, datastore: NAME}]",
     ".hypothesis": "write a sentence as question, and conditions as a list in hypotheses",
     "clusters.rules.restricted": "write strength: must for true, and strength: should for false",

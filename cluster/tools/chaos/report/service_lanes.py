@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
+from dataclasses import replace
 from heapq import nlargest
 
 from cluster.files.reports.charts.elements import Markup
@@ -56,10 +57,8 @@ def periods(result: ServiceResult) -> str:
     """Return the periods in words, with the group that was missing in each, and new leaders."""
     leaders = [f"{it.vm} from {format_seconds(it.from_s)}" for it in result.leaders if it.from_s]
     parts = {
-        "": _longest(
-            result.outages, lambda it: f"{_whom(it)} (it needs {format_group(it.reason)})"
-        ),
-        "degraded ": _longest(result.degraded, lambda it: f" (it wants {format_group(it.reason)})"),
+        "": _longest(result.outages, "needs"),
+        "degraded ": _longest(result.degraded, "wants"),
         "led by ": _listed(leaders),
     }
     found = (words + text for words, text in parts.items() if text)
@@ -96,14 +95,34 @@ def _whom(step: Step) -> str:
     return f" for {format_share(1.0 - step.share)} of the users" if step.share else ""
 
 
-def _longest(steps: Sequence[Step], details: Callable[[Step], str]) -> str:
-    """Return the longest of ``steps`` in their order, and the number of the others."""
-    least_s = _LEAST_SHARE * max(map(_length_s, steps), default=0.0)
-    longest = nlargest(MOST_PERIODS, steps, key=_length_s)
-    named = [each for each in steps if each in longest and _length_s(each) >= least_s]
-    more = len(steps) - len(named)
+def _longest(steps: Sequence[Step], verb: str) -> str:
+    """Return the longest periods in their order, and the number of the others."""
+    joined = _joined(steps)
+    least_s = _LEAST_SHARE * max(map(_length_s, joined), default=0.0)
+    longest = nlargest(MOST_PERIODS, joined, key=_length_s)
+    named = [
+        f"{_when(step)}{_whom(step) * (verb == 'needs')} (it {verb} {' and '.join(groups)})"
+        for step, groups in joined.items()
+        if step in longest and _length_s(step) >= least_s
+    ]
+    more = len(joined) - len(named)
     others = [f"and {format_count(more, 'more period')}, none longer"] if more else []
-    return ", ".join([*(_when(each) + details(each) for each in named), *others])
+    return ", ".join([*named, *others])
+
+
+def _joined(steps: Sequence[Step]) -> dict[Step, list[str]]:
+    """Return the periods with the groups that were missing. Steps that differ only in these are
+    one period, or a single outage would read as several.
+    """
+    found: dict[Step, list[str]] = {}
+    for step in steps:
+        last, group = next(reversed(found), None), format_group(step.reason)
+        if last is not None and (last.to_s, last.share) == (step.from_s, step.share):
+            groups = found.pop(last)
+            found[replace(last, to_s=step.to_s)] = [*dict.fromkeys([*groups, group])]
+        else:
+            found[step] = [group]
+    return found
 
 
 def _length_s(step: Step) -> float:

@@ -89,6 +89,7 @@ def fault(**keys):
         ({"expectations": ["vm_downtime_s <= 3m"]}, "write rto_s for the time until HA"),
         ({"expectations": ["duplicate_vms == 0"]}, "violations == 0 says that no VM runs twice"),
         (fault(targets={"random": 1}), "did you mean count?"),
+        (fault(targets="any"), "tries the failure of each"),
         (fault(kind="meteor"), "'fusion docs faults' explains them"),
         (fault(kind="reboot", targets="san-1"), "the array san-1 can be the target of array_crash"),
         (fault(kind="guest_crash", targets="esx-1"), "esx-1 can be the target of host_crash, "),
@@ -193,12 +194,12 @@ def needs(**group):
         (with_vms(auto_scale={"min": 2}), "the number of VMs does not follow the load"),
         (with_vms(shares=2), "it belongs in vms[].cpu.shares ("),
         (needs(any="db-*", min=1), "at_least? (Number of the VMs in 'of' that must answer)"),
-        ({"rules": []}, "such as [{name: spread, kind: keep-apart, vms: "),
         (with_vms(restart_priority="disabled"), "write ha: false in place of this key"),
         (with_vms(restart_priority="urgent"), "write high, medium or low"),
         ({"clusters": [{"name": "c", "host_failures": 1}]}, "{policy: slots, tolerated_hosts: 1}"),
         (with_vms(load="90%"), "such as {kind: constant, percent: 40})"),
         ({"storage": [{"type": "vSAN"}]}, "like: vsan"),
+        ({"rules": []}, "clusters: [{name: production, rules: [{name: spread"),
         ({"failures_to_tolerate": 1}, "the admission of a cluster"),
         ({"failures_rates": {}}, "did you mean failure_rates?"),
         (with_vms(topology_spread="zone"), "strength: should"),
@@ -412,7 +413,7 @@ def test_the_report_says_which_service_is_behind_a_key_figure(tmp_path):
     changes = fault(at="2s", targets={"host_of": "db-1"}) | {"duration": "20s"}
     file = written(tmp_path, {"services": services}, **changes)
     output = fusion("chaos", "run", file, "--report", str(tmp_path))[1]
-    assert re.findall(r"at ([\d.]+) %, which is also the default objective", output) == ["99.95"]
+    assert re.findall(r"at ([\d.]+) %, the objective unless another is set", output) == ["99.95"]
     page = (tmp_path / "report.html").read_text(encoding="utf-8")
     assert "Service downtime (records)" in page
     assert "Error budget used (strict)" in page

@@ -53,6 +53,12 @@ def test_the_longest_periods_are_named(lengths_s, said) -> None:
     assert text.replace(" (it needs db)", "").split(", ") == said
 
 
+def test_an_outage_stays_one_period_while_its_cause_changes() -> None:
+    steps = (Step(10, 12, 0, "any db"), Step(12, 30, 0, "any app"), Step(30, 50, 0, "any db"))
+    text = periods(replace(with_services().run.services[1], outages=steps))
+    assert text == "from 10s to 50s (it needs db and app)"
+
+
 def test_a_page_shows_services_and_names_stay_text() -> None:
     markup = page(with_services())
     assert "1 other answered all the time" in markup
