@@ -16,7 +16,7 @@ from fusion.units import format_count
 
 #: Groups in one rack that a note names after the first.
 _MOST_NAMED = 3
-#: VMs that the example of a rule lists.
+#: VMs of a group that it lists.
 _MOST_LISTED = 8
 
 
@@ -38,19 +38,18 @@ def why_exposed(datacenter: Datacenter, launch: Launch) -> str:
     found = list(groups_in_one_rack(datacenter, launch))
     if not found:
         return ""
-    (vms, rack), *others = found
+    (group, vms, rack), *others = found
     parts = [f"{_named(vms)} are {'both' if len(vms) == 2 else 'all'} in rack {rack}"]
-    parts += [f"{_named(vms)} in rack {rack}" for vms, rack in others[:_MOST_NAMED]]
+    parts += [f"{_named(vms)} in rack {rack}" for _, vms, rack in others[:_MOST_NAMED]]
     if more := len(others[_MOST_NAMED:]):
         parts.append(f"{format_count(more, 'more group')} in a single rack")
     listed = f"{', '.join(parts[:-1])}, and {parts[-1]}" if others else parts[0]
     cluster = next(vm.spec.cluster for vm in datacenter.vms if vm.spec.name == vms[0])
-    members = f"[{', '.join(vms)}]" if len(vms) <= _MOST_LISTED else "PATTERN"
-    rule = f"{{name: spread, kind: keep-apart, vms: {members}, across: racks}}"
+    members = f"[{', '.join(group)}]" if len(group) <= _MOST_LISTED else "PATTERN"
+    rule = f"{{name: spread, kind: keep-apart, vms: {members}, across: racks, strength: should}}"
     return (
         f"{listed}; to survive the loss of a rack, give each group a rule such as "
-        f"clusters: [{{name: {cluster}, rules: [{rule}]}}]; "
-        "'strength: should' in it lets them restart in a rack that remains"
+        f"clusters: [{{name: {cluster}, rules: [{rule}]}}]"
     )
 
 
@@ -67,13 +66,16 @@ def why_outvoted(datacenter: Datacenter) -> str:
             advice = more_votes(datacenter, name, {it.name for it in voters if it.rack == rack})
             return (
                 f"without rack {rack}, cluster {name} has no quorum: its other hosts reset if they "
-                f"have VMs with HA, and nothing restarts; {advice}"
+                f"have VMs with HA, and nothing restarts; {advice}; no rack may end up with half "
+                f"of the votes, and quorum is a key in clusters: [{{name: {name}}}]"
             )
     return ""
 
 
 def _named(vms: Sequence[str]) -> str:
-    return f"{vms[0]} {'and' if len(vms) == 2 else 'to'} {vms[-1]}"
+    if len(vms) > _MOST_LISTED:
+        return f"{len(vms):,} VMs from {vms[0]} to {vms[-1]}"
+    return f"{', '.join(vms[:-1])} and {vms[-1]}"
 
 
 def why_unprotected(launch: Launch) -> str:

@@ -143,7 +143,7 @@ def test_groups_that_one_rack_would_take_down_are_named(
     vms = "vms: [{name: 'web-{}', count: 3, vcpus: 1, mhz: 2000, memory: 1GiB}]\n"
     file = tmp_path / "dc.yaml"
     for rule, notes in (
-        ("", ["web-1 to web-3 are all in rack a"]),
+        ("", ["web-1, web-2 and web-3 are all in rack a"]),
         ("{name: r, kind: keep-apart, vms: 'web-*', strength: should, across: racks}", []),
     ):
         cluster = f"clusters: [{{name: c, placement: pack, rules: [{rule}]}}]\n"

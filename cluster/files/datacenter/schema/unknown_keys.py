@@ -161,6 +161,11 @@ _ADVICE = {
     ),
     ".rules": "rules for placement belong to a cluster, such as clusters: [{name: production, "
     'rules: [{name: spread, kind: keep-apart, vms: "db-*"}]}]; others to a security group',
+    **dict.fromkeys(
+        (f"faults.targets.{key}" for key in ("between", "from", "to", "source", "destination")),
+        "targets are one side of a cut, and peers the other, such as targets: {rack: room-a}, "
+        "peers: {rack: room-b}; without peers, the targets also lose storage, clients and the VRM",
+    ),
     "vms.pool": "for storage, write volumes: [{size: 40GiB, datastore: NAME}]",
     ".hypothesis": "write a sentence as question, and conditions as a list in hypotheses",
     "clusters.rules.restricted": "write strength: must for true, and strength: should for false",

@@ -90,6 +90,7 @@ def fault(**keys):
         ({"expectations": ["duplicate_vms == 0"]}, "violations == 0 says that no VM runs twice"),
         (fault(targets={"random": 1}), "did you mean count?"),
         (fault(targets="any"), "tries the failure of each"),
+        (fault(kind="partition", targets={"between": ["a", "b"]}), "peers: {rack: room-b}"),
         (fault(kind="meteor"), "'fusion docs faults' explains them"),
         (fault(kind="reboot", targets="san-1"), "the array san-1 can be the target of array_crash"),
         (fault(kind="guest_crash", targets="esx-1"), "esx-1 can be the target of host_crash, "),
@@ -555,3 +556,25 @@ def test_validate_names_a_pool_that_one_rack_can_block(racks, per_rack, domain, 
     output = fusion("validate", str(tmp_path / EXPERIMENT["datacenter"]), "--json")[1]
     notes = json.loads(output)["notes"]
     assert [it.partition("; ")[2] for it in notes if "pool tank blocks" in it] == said
+
+
+@pytest.mark.parametrize(
+    ("racks", "hosts", "kind", "is_said"),
+    [
+        ("abc", "aab", "majority", True),
+        ("abc", "abc", "majority", False),
+        ("abc", "aab", "any", False),
+        ("abc", "aaa", "any", True),
+        ("abc", "aab", "all", False),
+        ("ab", "aab", "majority", False),
+    ],
+)
+def test_validate_names_a_group_that_one_rack_takes_down(racks, hosts, kind, is_said, tmp_path):
+    host, vm = DATACENTER["hosts"][0] | {"count": 1}, DATACENTER["vms"][0] | {"count": 1}
+    changes = {
+        "hosts": [host | {"name": rack, "rack": rack} for rack in racks],
+        "vms": [vm | {"name": f"db-{at}", "initial_host": it} for at, it in enumerate(hosts)],
+    }
+    written(tmp_path, changes | needs(**{kind: "db-*"}))
+    output = fusion("validate", str(tmp_path / EXPERIMENT["datacenter"]), "--json")[1]
+    assert any("vms: [db-0, db-1, db-2]" in it for it in json.loads(output)["notes"]) == is_said
