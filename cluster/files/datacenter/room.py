@@ -46,7 +46,8 @@ def why_exposed(datacenter: Datacenter, launch: Launch) -> str:
     listed = f"{', '.join(parts[:-1])}, and {parts[-1]}" if others else parts[0]
     cluster = next(vm.spec.cluster for vm in datacenter.vms if vm.spec.name == vms[0])
     members = f"[{', '.join(group)}]" if len(group) <= _MOST_LISTED else "PATTERN"
-    rule = f"{{name: spread, kind: keep-apart, vms: {members}, across: racks, strength: should}}"
+    name = f"spread-{group[0].rstrip('-_.0123456789')}".rstrip("-")
+    rule = f"{{name: {name}, kind: keep-apart, vms: {members}, across: racks, strength: should}}"
     return (
         f"{listed}; to survive the loss of a rack, give each group a rule such as "
         f"clusters: [{{name: {cluster}, rules: [{rule}]}}]"

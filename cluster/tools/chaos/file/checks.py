@@ -321,10 +321,12 @@ class _Conditions:
             return ""
         fit = ", ".join(figure.name for figure in FIGURES.values() if figure.kind is kind)
         if kind is FigureKind.GAUGE:
-            return f" has a value at the end only; write it as an expectation, or one of {fit}"
+            return (
+                f" has a value at the end only; write it as an expectation. Hypotheses take {fit}"
+            )
         return (
             " is measured repeatedly during the run; write it as a hypothesis, in hypotheses: "
-            f"[{{that: CONDITION, when: continuous}}] (or when: end), or one of {fit}"
+            f"[{{that: CONDITION, when: continuous}}] (or when: end). Expectations take {fit}"
         )
 
     def _of_pattern(self, condition: Condition) -> str:

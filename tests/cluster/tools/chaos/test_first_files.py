@@ -578,3 +578,12 @@ def test_validate_names_a_group_that_one_rack_takes_down(racks, hosts, kind, is_
     written(tmp_path, changes | needs(**{kind: "db-*"}))
     output = fusion("validate", str(tmp_path / EXPERIMENT["datacenter"]), "--json")[1]
     assert any("vms: [db-0, db-1, db-2]" in it for it in json.loads(output)["notes"]) == is_said
+
+
+@pytest.mark.parametrize(("lasts", "is_said"), [({}, True), ({"lasts": "12s"}, False)])
+def test_the_summary_says_why_a_vm_without_storage_stays(lasts, is_said, tmp_path):
+    cut = fault(kind="partition", at="2s", targets={"host_of": "db-1"}, planes="storage", **lasts)
+    cluster = {"clusters": [{"name": "c", "storage_fault": "wait"}]}
+    output = said_by(tmp_path, cluster, duration="22s", **cut)
+    assert "partition of" in output
+    assert ("db-1 (it is frozen until its storage is back" in output) == is_said
