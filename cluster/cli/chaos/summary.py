@@ -187,7 +187,9 @@ def _downtime(service: ServiceResult) -> str:
     objective = f"{100 * service.objective:.10g} %"
     objective += ", the objective unless another is set" * (service.objective == USUAL_OBJECTIVE)
     lost = f"{least}{format_seconds(service.lost_s)} ({budget_use(service)} at {objective})"
-    weighted = ", weighted by users" * any(each.share for each in service.outages)
+    in_full_s = sum(each.to_s - each.from_s for each in service.outages)
+    is_partial = format_seconds(in_full_s) != format_seconds(service.lost_s)
+    weighted = ", with partial outages counted in part" * is_partial
     return f"down for {lost}{weighted}, " if service.outages else ""
 
 

@@ -17,7 +17,7 @@ _NO_TRAFFIC = (
     "'traffic' to the datacenter file, and name it as 'over' in the needs of the service."
 )
 _DRAWN = "The seed chose the targets. If others match too, --seeds 1..20 tries them."
-_OTHERS = "Other {} were not tried; 'fusion chaos survey DATACENTER-FILE' tries each."
+_OTHERS = "Other {} were not tried; 'fusion chaos survey DATACENTER-FILE' tries each, and pairs."
 _MIRRORED = (
     " An array that is mirrored between rooms has standby: true; see "
     "'fusion docs array-pairs#stretched-clusters'."

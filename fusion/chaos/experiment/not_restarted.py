@@ -15,8 +15,8 @@ _LEFT_DOWN = re.compile(rf"VM i-\d+ \((?P<vm>.+?)\) .*{STAYS_DOWN}")
 _FROZEN = re.compile(r"VM i-\d+ \((?P<vm>.+?)\) .* because its lease")
 
 _WAITS_FOR_STORAGE = (
-    "it is frozen until its storage is back; with storage_fault: restart in its cluster, it moves "
-    "if another host reaches that storage"
+    "frozen until the storage is back; storage_fault: restart in the cluster helps only if another "
+    "host still reaches it"
 )
 
 
@@ -45,7 +45,7 @@ def _reasons(run: Run) -> Iterator[tuple[str, str]]:
 
 def why_not_restarted(run: Run) -> dict[str, str]:
     """Return these VMs, each with the reason."""
-    too_early = f"its failover has not ended; {run.advice_on_time}"
+    too_early = f"the failover has not ended; {run.advice_on_time}"
     found = {each.vm: too_early for each in run.lost_vms if each.down_s is not None}
     silent = {each.vm for each in run.clients if run.ends_in_gap(each)}
     for left in (_LEFT_DOWN.match(event.message) for event in run.events):

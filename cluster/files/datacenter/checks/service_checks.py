@@ -17,6 +17,12 @@ from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.files.datacenter.schema.service_schema import Group
 from fusion.availability.services.spec import in_order
 
+#: Groups that are probably meant if their key stands beside that of another.
+_EXAMPLES = {
+    "majority": "{majority: db-*, takeover: 10s} for a majority that elects a leader",
+    "at_least": "{at_least: 2, of: web-*}",
+}
+
 
 def check_services(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistakes) -> None:
     """Add all violations to ``mistakes``."""
@@ -54,7 +60,7 @@ def _check_group(
     kinds = group.kinds
     if len(kinds) != 1:
         found = f"{' and '.join(kinds)} exclude each other" if kinds else "missing"
-        example = "{at_least: 2, of: web-*}" if "at_least" in kinds else "any: web-*"
+        example = next((it for kind, it in _EXAMPLES.items() if kind in kinds), "any: web-*")
         mistakes.add(place, f"{found}; write for example {example}")
         return
     [kind] = kinds

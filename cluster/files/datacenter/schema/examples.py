@@ -16,6 +16,7 @@ EXAMPLES: Mapping[str, str] = {
     "services": "[{name: shop, needs: [{any: web-*}]}]",
     "services.name": "shop",
     "needs": "[{any: web-*}] for VMs, or [{service: NAME}]",
+    **dict.fromkeys(("any", "all", "majority", "primary", "of"), '"db-*"'),
     "objective": "99.95%",
     "networks.mirrors": "[{name: copies, sources: [web-01], to: 99}]",
     "mirrors.name": "copies",

@@ -238,7 +238,9 @@ def _not_text(value: object, example: str) -> str:
         return f"is a list; write one value, and another entry for each further one{example}"
     if isinstance(value, dict) and any(value.values()):  # text in braces has only keys
         return f"is a mapping{example or '; write a single name or word'}"
-    return f"is not text; put it in quotes{example.replace('; write', ', or write')}"
+    if example:  # a number is more often misplaced than a name
+        return f"is not text{example}, or put it in quotes if it is meant as text"
+    return "is not text; put it in quotes"
 
 
 def _example(path: Path, examples: Mapping[str, str]) -> str:

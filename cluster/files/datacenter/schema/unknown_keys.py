@@ -62,7 +62,6 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
     "size": ("capacity", "copies"),
     "min_size": ("minimum",),
     **dict.fromkeys(("failover", "failover_time", "switchover"), ("takeover",)),
-    "quorum": ("majority",),
     **dict.fromkeys(("scope", "across", "failure_domain", "domain"), ("across", "domain")),
     "vms": ("names",),
     **dict.fromkeys(("interval", "period"), ("every",)),
@@ -165,6 +164,11 @@ _ADVICE = {
         (f"faults.targets.{key}" for key in ("between", "from", "to", "source", "destination")),
         "targets are one side of a cut, and peers the other, such as targets: {rack: room-a}, "
         "peers: {rack: room-b}; without peers, the targets also lose storage, clients and the VRM",
+    ),
+    **dict.fromkeys(
+        ("services.needs.quorum", "services.wants.quorum"),
+        "write the group as {majority: db-*}, with the VMs and no number; with a takeover, it also "
+        "has a leader, so it needs no primary",
     ),
     "vms.pool": "for storage, write volumes: [{size: 40GiB, datastore: NAME}]",
     ".hypothesis": "write a sentence as question, and conditions as a list in hypotheses",

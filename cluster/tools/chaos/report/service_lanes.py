@@ -28,7 +28,7 @@ _EXPLAINED = {
 
 #: Limit of the periods that a sentence lists.
 MOST_PERIODS = 3
-#: Share of the longest period below which a sentence only counts one.
+#: Share of the longest period below which one is lost in the rounding of a sentence.
 _LEAST_SHARE = 0.001
 
 
@@ -99,11 +99,12 @@ def _longest(steps: Sequence[Step], verb: str) -> str:
     """Return the longest periods in their order, and the number of the others."""
     joined = _joined(steps)
     least_s = _LEAST_SHARE * max(map(_length_s, joined), default=0.0)
+    joined = {step: groups for step, groups in joined.items() if _length_s(step) >= least_s}
     longest = nlargest(MOST_PERIODS, joined, key=_length_s)
     named = [
         f"{_when(step)}{_whom(step) * (verb == 'needs')} (it {verb} {' and '.join(groups)})"
         for step, groups in joined.items()
-        if step in longest and _length_s(step) >= least_s
+        if step in longest
     ]
     more = len(joined) - len(named)
     others = [f"and {format_count(more, 'more period')}, none longer"] if more else []

@@ -168,7 +168,9 @@ def needs(**group):
         (needs(primary="db-*", failover="15s"), "did you mean takeover?"),
         ({"hosts": {"pve1": {"cores": 8}}}, "write a list, with the name in each entry"),
         ({"hosts": [{"name": "h", "standby": True}]}, "policy: spare-hosts"),
-        (needs(quorum="db-*"), "did you mean majority?"),
+        (needs(quorum="db-*"), "write the group as {majority: db-*}"),
+        (needs(majority=2), '2 is not text; write for example majority: "db-*"'),
+        (needs(majority="db-*", primary="db-*"), "a majority that elects a leader"),
         (needs(vms="db-*"), "any, all, majority or primary, or {at_least: 2, of: web-*}"),
         ({"storage": {"arrays": [{"name": "san", "rack": "a"}]}}, "add the fault array_crash"),
         ({"storage": {"arrays": [{"name": "san", "mirror": "b"}]}}, "with standby: true"),
@@ -403,7 +405,7 @@ def test_a_failover_does_not_get_the_reason_of_an_earlier_one(tmp_path):
         {"kind": "host_crash", "at": "91s", "targets": {"host_of": "db-1"}},
     ]
     output = fusion("chaos", "run", written(tmp_path, faults=crashes, duration="97s"))[1]
-    assert "db-1, db-2 (its failover has not ended; lengthen the duration" in output
+    assert "db-1, db-2 (the failover has not ended; lengthen the duration" in output
 
 
 def test_the_report_says_which_service_is_behind_a_key_figure(tmp_path):
@@ -586,4 +588,4 @@ def test_the_summary_says_why_a_vm_without_storage_stays(lasts, is_said, tmp_pat
     cluster = {"clusters": [{"name": "c", "storage_fault": "wait"}]}
     output = said_by(tmp_path, cluster, duration="22s", **cut)
     assert "partition of" in output
-    assert ("db-1 (it is frozen until its storage is back" in output) == is_said
+    assert ("db-1 (frozen until the storage is back" in output) == is_said

@@ -43,7 +43,7 @@ def test_a_short_period_has_its_duration_and_a_single_vm_only_its_name() -> None
                 "none longer",
             ],
         ),
-        ((50, 0.04), ["from 0s to 50s", "and 1 more period", "none longer"]),
+        ((50, 0.04), ["from 0s to 50s"]),
         ((50, 0.06), ["from 0s to 50s", "at 1m for 60ms"]),
     ],
 )
@@ -72,7 +72,9 @@ def test_a_page_shows_services_and_names_stay_text() -> None:
 
 def test_a_terminal_shows_those_that_were_down_or_are_unknown() -> None:
     words = " ".join(" ".join(lines_of(with_services(), EMPTY)).split())
-    lost = "15.8s (0.61 % of its 30-day error budget at 99.9 %), weighted by users"
+    lost = (
+        "15.8s (0.61 % of its 30-day error budget at 99.9 %), with partial outages counted in part"
+    )
     assert f"shop: down for {lost}, {WHEN}" in words
     assert "search: for a time, probe sent no requests" in words
     assert "login" not in words
