@@ -111,7 +111,7 @@ def _stalls(run: Run, datacenter: Datacenter) -> Iterator[str]:
     """Yield the first stall and block of each pool: they silence VMs on healthy hosts."""
     for name, pool in datacenter.pools.items():
         meanings = {
-            "datastore.stalled": f"A stall lasts {format_seconds(pool.stall_s)}",
+            "datastore.stalled": f"The stall silences its VMs for {format_seconds(pool.stall_s)}",
             "datastore.blocked": "A pool needs its quorum and its minimum of copies",
         }
         for kind, meaning in meanings.items() if pool.kind is not PoolKind.LOCAL else ():

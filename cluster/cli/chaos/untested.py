@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence, Set
 
+from fusion.availability.services.spec import GroupKind, ServiceGroup
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Run
 from fusion.chaos.experiment.spec import PlannedFault
 from fusion.chaos.faults.drawing import GATEWAY
@@ -51,6 +52,18 @@ def untested(evidence: Evidence, datacenter: Datacenter) -> Iterator[str]:
     asks_for_data = any(it.figure in _OF_DATA for it in evidence.experiment.expectations)
     if asks_for_data and run.programs is None and any(it.leaders[1:] for it in run.services):
         yield _NO_REPLICATION
+    yield from _led_by_minorities(groups, run)
+
+
+def _led_by_minorities(groups: Sequence[ServiceGroup], run: Run) -> Iterator[str]:
+    """Yield a remark on each primary of more than a pair, if half of its members were silent."""
+    silent = {client.vm for client in run.clients if client.gaps}
+    for group in dict.fromkeys(each for each in groups if each.kind is GroupKind.PRIMARY):
+        if 2 < len(group.vms) <= 2 * len(silent.intersection(group.vms)):
+            yield (
+                f"Any one member of {group} is assumed to lead alone. If it needs the votes of a "
+                "majority, as in MongoDB or etcd, write majority in place of primary."
+            )
 
 
 def _spared_arrays(faults: Sequence[PlannedFault], datacenter: Datacenter) -> Iterator[str]:

@@ -495,7 +495,7 @@ def test_no_lost_data_says_nothing_about_a_new_leader(target, is_said, tmp_path)
 def test_the_summary_names_the_stall_of_a_pool(tmp_path):
     pool = {"storage": {"pools": [{"name": "tank", "like": "ceph", "hosts": "*", "disks": "1TiB"}]}}
     output = said_by(tmp_path, pool, duration="12s", **fault(at="2s", targets="esx-3"))
-    assert re.search("datastore tank is stalled.* A stall lasts 25s", output)
+    assert re.search("datastore tank is stalled.* silences its VMs for 25s", output)
 
 
 @pytest.mark.parametrize(
@@ -589,3 +589,14 @@ def test_the_summary_says_why_a_vm_without_storage_stays(lasts, is_said, tmp_pat
     output = said_by(tmp_path, cluster, duration="22s", **cut)
     assert "partition of" in output
     assert ("db-1 (frozen until the storage is back" in output) == is_said
+
+
+@pytest.mark.parametrize(
+    ("members", "lost", "is_said"), [(3, 2, True), (3, 1, False), (2, 1, False)]
+)
+def test_the_summary_says_that_a_primary_needs_no_majority(members, lost, is_said, tmp_path):
+    vms = {"vms": [DATACENTER["vms"][0] | {"count": members}]}
+    crash = fault(kind="guest_crash", at="2s", targets=["db-1", "db-2"][:lost])
+    output = said_by(tmp_path, vms, duration="10s", **crash)
+    assert "guest_crash of db-1" in output
+    assert ("write majority in place of primary" in output) == is_said
