@@ -246,7 +246,8 @@ def choices(prometheus: PrometheusApi, dashboard: Dashboard, since_s: float) -> 
 
     Like Grafana, query each variable with the values of those before it.
     """
-    found = [{**STEPS, "__range": f"{time.time() - since_s:.0f}s"}]
+    # The range ends at each query, so it must not slide past the beginning while they are sent.
+    found = [{**STEPS, "__range": f"{time.time() - since_s + 120:.0f}s"}]
     for variable in dashboard.variables:
         options = labels(prometheus, variable, found[0])
         assert options, variable.query
