@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from functools import cache
+from collections import Counter
+from collections.abc import Iterator, Mapping
 
 from fusion.spec import Datacenter
 from fusion.storage.pool_notes import pool_notes
-from fusion.storage.pool_spec import MONITORS, PoolKind
+from fusion.storage.pool_spec import MONITORS, PoolSpec
 
 
 def storage_notes(datacenter: Datacenter) -> Iterator[str]:
@@ -24,30 +24,24 @@ def storage_notes(datacenter: Datacenter) -> Iterator[str]:
             yield now
         elif later := pool.trouble(pool.worst(1)):
             yield f"if a host dies, {later}"
-    yield from _blocked_by_racks(datacenter)
-
-
-def _blocked_by_racks(datacenter: Datacenter) -> Iterator[str]:
-    """Yield a note on each pool that spans racks, and blocks without one of them."""
-    from fusion.studies.pool_losses import PoolLosses
-
     rack_of = {host.name: host.rack for host in datacenter.hosts}
-    losses = cache(lambda: PoolLosses(datacenter, (vm.spec for vm in datacenter.vms)))
-    for name, pool in datacenter.pools.items():
-        racks: dict[str, list[str]] = {}
-        for host in pool.hosts if pool.kind is not PoolKind.LOCAL else ():
-            racks.setdefault(rack_of[host], []).append(host)
-        blocking = (
-            rack
-            for rack, hosts in racks.items()
-            if 1 < len(hosts) < len(pool.hosts)
-            and any(it.pool == name and it.blocked_vms for it in losses().of(hosts)[1])
-        )
-        if (rack := next(blocking, None)) is not None:
-            least = max(pool.least_domains, MONITORS)
-            fix = f"its copies and its quorum need {least} racks, and domain: rack"
-            if len(racks) >= least:
-                fix = (
-                    "put its monitors in different racks" if pool.racks else "give it domain: rack"
-                )
-            yield f"without rack {rack}, pool {name} blocks VMs; {fix}"
+    for name, spec in datacenter.pools.items():
+        if found := _blocking_rack(spec, rack_of):
+            yield f"without rack {found[0]}, pool {name} can block VMs; {found[1]}"
+
+
+def _blocking_rack(pool: PoolSpec, rack_of: Mapping[str, str]) -> tuple[str, str] | None:
+    """Return a rack whose loss can block a pool that survives that of a host, and the remedy."""
+    hosts = Counter(rack_of[host] for host in pool.hosts)
+    monitors = Counter(rack_of[host] for host in pool.monitors)
+    spare = pool.copies - pool.minimum if pool.striped else pool.copies - 1
+    least = max(pool.least_domains, MONITORS)
+    lack = f"its copies and its quorum need {least} racks, and domain: rack" * (len(hosts) < least)
+    if len(hosts) == 1 or spare < 1:
+        return None
+    for rack, number in hosts.items():
+        if not pool.racks and number > spare:
+            return rack, lack or "give it domain: rack"
+        if monitors[rack] > 1 and 2 * monitors[rack] >= len(pool.monitors):
+            return rack, lack or "put its monitors in different racks"
+    return None

@@ -62,7 +62,8 @@ def test_an_experiment_that_ends_before_a_reset_is_inconclusive(tmp_path):
     (tmp_path / "dc.yaml").write_text(json.dumps(estate("proxmox", 2)))
     (file := tmp_path / "x.yaml").write_text(json.dumps(experiment))
     code, output = fusion("chaos", "run", str(file), "--world", "live", "--speed", "4", "--json")
-    assert (code, json.loads(output)["run"]["pending_resets"]) == (3, ["h2"])
+    effects = json.loads(output)["run"]["quorum_effects"]
+    assert (code, [each["targets"] for each in effects]) == (3, [["h2"]])
 
 
 @pytest.mark.nightly

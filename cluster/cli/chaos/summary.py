@@ -207,7 +207,7 @@ def _fault(fault: ObservedFault, planned: PlannedFault | None) -> str:
     peers = f" (peers {names(fault.peers)})" if has_own_peers else ""
     links = spared_links(planned) if planned else ""
     what = f"{fault.kind} of {names(fault.targets)}{peers}{links}"
-    has_vms = fault.vms and fault.kind != FaultKind.DISK_LOSS  # which strikes VMs of other hosts
+    has_vms = fault.vms and fault.kind != FaultKind.DISK_LOSS  # it also strikes VMs elsewhere
     there = f"; VMs there: {names(fault.vms)}" if has_vms else ""
     empty = f"; {fault.why_empty}" if fault.why_empty else ""
     return f"{fault.name}: {what} {period}{seen}{empty or there}{unhealed}"

@@ -69,19 +69,18 @@ def _led_by_minorities(groups: Sequence[ServiceGroup], run: Run) -> Iterator[str
 def _spared_arrays(faults: Sequence[PlannedFault], datacenter: Datacenter) -> Iterator[str]:
     """Yield a remark if a rack fails without an array, which a real room may well contain."""
     arrays = [each for each in datacenter.arrays if not each.on_hosts]
-    with_arrays_s = {each.at_s for each in faults if each.kind.startswith("array")}
-    of_racks = (each for each in faults if each.targets.rack and each.kind in _OF_ROOMS)
-    loss = next((each for each in of_racks if each.at_s not in with_arrays_s), None)
-    if loss is None or not arrays:
+    loss = next((each for each in faults if each.targets.rack and each.kind in _OF_ROOMS), None)
+    if loss is None or not arrays or any(each.kind.startswith("array") for each in faults):
         return
-    kind, target, mirrored = FaultKind.ARRAY_CRASH, arrays[0].name, _MIRRORED
+    kind, target, more = FaultKind.ARRAY_CRASH, arrays[0].name, _MIRRORED
     if arrays[0].standby:
-        kind, target, mirrored = FaultKind.ARRAY_NODE_CRASH, arrays[0].nodes[0], ""
+        kind, target = FaultKind.ARRAY_NODE_CRASH, arrays[0].nodes[0]
+        more = f" Its other node is {arrays[0].nodes[1]}."
     lasts = "" if loss.to_the_end else f", lasts: {format_duration(loss.lasts_s)}"
     yield (
         f"Storage arrays are in no rack, so all stayed up. If {target} stands in "
         f"{loss.targets.rack}, add the fault "
-        f"{{kind: {kind}, at: {format_duration(loss.at_s)}{lasts}, targets: {target}}}.{mirrored}"
+        f"{{kind: {kind}, at: {format_duration(loss.at_s)}{lasts}, targets: {target}}}.{more}"
     )
 
 

@@ -67,8 +67,8 @@ def why_outvoted(datacenter: Datacenter) -> str:
             advice = more_votes(datacenter, name, {it.name for it in voters if it.rack == rack})
             return (
                 f"without rack {rack}, cluster {name} has no quorum: its other hosts reset if they "
-                f"have VMs with HA, and nothing restarts; {advice}; no rack may end up with half "
-                f"of the votes, and quorum is a key in clusters: [{{name: {name}}}]"
+                f"have VMs with HA, and nothing restarts; {advice} in its entry of clusters. "
+                "Each rack has to have fewer than half of the votes"
             )
     return ""
 

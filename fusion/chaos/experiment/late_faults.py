@@ -16,23 +16,29 @@ _OVERDUE_S = 3.0
 
 
 def explain_late_fault(experiment: Experiment, run: Run) -> str:
-    """Return a sentence on the first such planned fault, or on running watchdogs; else empty."""
+    """Return a sentence on the first such planned fault, or on a lost quorum; else empty."""
     planned = {fault.name for fault in experiment.faults}
     conditions = (*(each.condition for each in experiment.hypotheses), *experiment.expectations)
+
+    def needs_s(fault: ObservedFault) -> float:
+        return max((_needs_s(each, fault, run) for each in conditions), default=0.0)
+
+    def is_late(fault: ObservedFault) -> bool:
+        return not run.looks or fault.began_s + needs_s(fault) > run.lasted_s
+
     for fault in run.faults:
-        if fault.shows_after_s and fault.name in planned:
-            needs_s = max((_needs_s(each, fault, run) for each in conditions), default=0.0)
-            if not run.looks or fault.began_s + needs_s > run.lasted_s:
-                return (
-                    f"The fault {fault.name} began too late: its effect can take "
-                    f"{format_seconds(needs_s)} to show; lengthen the duration."
-                )
-    if run.pending_resets:
+        if fault.shows_after_s and fault.name in planned and is_late(fault):
+            return (
+                f"The fault {fault.name} began too late: its effect can take "
+                f"{format_seconds(needs_s(fault))} to show; lengthen the duration."
+            )
+    late = [each for each in run.quorum_effects if is_late(each)]
+    if hosts := [host for each in late for host in each.targets]:
         return (
-            f"The run ended before the watchdogs of {format_names(run.pending_resets, NAMED)} had "
-            "shown the effect of a lost quorum; lengthen the duration."
+            f"{format_names(hosts, NAMED)} lost the quorum, and the run ended before a reset or "
+            "its effect could show; lengthen the duration."
         )
-    return ""
+    return "The watchdogs could not be read, so a host may have lost its quorum." if late else ""
 
 
 def _needs_s(condition: Condition, fault: ObservedFault, run: Run) -> float:

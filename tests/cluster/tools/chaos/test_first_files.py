@@ -541,23 +541,27 @@ def test_the_summary_says_what_the_other_hosts_did(targets, said, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("racks", "per_rack", "domain", "said"),
+    ("racks", "per_rack", "keys", "said"),
     [
-        ("abc", 2, "host", ["give it domain: rack"]),
-        ("ab", 2, "host", ["its copies and its quorum need 3 racks, and domain: rack"]),
-        ("abc", 2, "rack", []),
-        ("abc", 1, "host", []),
-        ("a", 3, "host", []),
+        ("abc", 2, {}, ["give it domain: rack"]),
+        ("ab", 2, {}, ["its copies and its quorum need 3 racks, and domain: rack"]),
+        ("abc", 2, {"domain": "rack"}, []),
+        ("abc", 2, {"domain": "rack", "copies": 2, "minimum": 2}, []),
+        ("abc", 2, {"like": "vsan"}, ["give it domain: rack"]),
+        ("abc", 2, {"like": "fusionstorage"}, ["put its monitors in different racks"]),
+        ("abc", 2, {"like": "fusionstorage", "monitors": ["a-1", "b-1", "c-1"]}, []),
+        ("abc", 1, {}, []),
+        ("a", 3, {}, []),
     ],
 )
-def test_validate_names_a_pool_that_one_rack_can_block(racks, per_rack, domain, said, tmp_path):
+def test_validate_names_a_pool_that_one_rack_can_block(racks, per_rack, keys, said, tmp_path):
     host = DATACENTER["hosts"][0] | {"count": per_rack}
     hosts = [host | {"name": f"{rack}-{{}}", "rack": rack} for rack in racks]
-    pool = {"name": "tank", "like": "ceph", "hosts": "*", "disks": "1TiB", "domain": domain}
+    pool = {"name": "tank", "like": "ceph", "hosts": "*", "disks": "1TiB"} | keys
     written(tmp_path, {"hosts": hosts, "storage": {"pools": [pool]}})
     output = fusion("validate", str(tmp_path / EXPERIMENT["datacenter"]), "--json")[1]
     notes = json.loads(output)["notes"]
-    assert [it.partition("; ")[2] for it in notes if "pool tank blocks" in it] == said
+    assert [it.partition("; ")[2] for it in notes if "pool tank can block" in it] == said
 
 
 @pytest.mark.parametrize(

@@ -186,6 +186,20 @@ def test_a_reset_needs_the_time_to_show(duration, code, tmp_path):
     assert run(tmp_path, [crash(["h2", "h3"], "2s")], duration=duration, **more)[0] == code
 
 
+@pytest.mark.parametrize(("duration", "code"), [("72s", 3), ("100s", 1)])
+def test_a_rare_client_needs_its_next_request_after_a_reset(duration, code, tmp_path):
+    more = {"hosts": [HOSTS[0] | {"count": 3}], "vms": VMS[:1], "platform": "proxmox"}
+    more["clients"] = [{"vms": "db-1", "every": "30s"}]
+    faults = [crash(["h2", "h3"], "2s")]
+    assert run(tmp_path, faults, "errors <= 0", duration, "expectations", **more)[0] == code
+
+
+@pytest.mark.parametrize(("at", "code"), [("25.5s", 3), ("2s", 0)])
+def test_a_host_that_stays_on_without_its_quorum_has_to_be_missed(at, code, tmp_path):
+    more = {"hosts": [HOSTS[0] | {"count": 3}], "vms": [VMS[0] | {"ha": False}]}
+    assert run(tmp_path, [crash(["h2", "h3"], at)], platform="proxmox", **more)[0] == code
+
+
 @pytest.mark.parametrize(("duration", "code"), [("36s", 0), ("30s", 3)])
 def test_rare_traffic_needs_its_next_request_after_the_lease(duration, code, tmp_path):
     cut = {"kind": "partition", "at": "2s", "targets": "h3", "planes": "storage"}
