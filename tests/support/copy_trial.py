@@ -91,7 +91,7 @@ def run_copy_trial(
         before, record = trial.copies, lyon.copies.log.group(GROUP)
         while trial.copies == before or not record.HasField("incoming"):
             copier.keep_copying()
-            paris.wait(0.1)
+            paris.wait(0.002)  # a small copy is on its way for milliseconds only
             assert paris.world.loop.now_s < began_s + BUSY_UNTIL_S + 2 * CALM_S
         _take_over(paris, lyon, trial)
     return trial
