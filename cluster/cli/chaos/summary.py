@@ -116,7 +116,8 @@ def _stalls(run: Run, datacenter: Datacenter) -> Iterator[str]:
         }
         for kind, meaning in meanings.items() if pool.kind is not PoolKind.LOCAL else ():
             events = (each for each in run.events if each.kind == kind)
-            if first := next((it for it in events if f" {name} " in it.message), None):
+            own = (each for each in events if each.message.startswith(f"datastore {name} "))
+            if first := next(own, None):
                 text = f"at {format_seconds(first.at_s)}, {first.message}. {meaning}"
                 yield from paragraph(f"{text}; see 'fusion docs pools'.", "  ", indent=4)
 
