@@ -28,6 +28,11 @@ PROMETHEUS_OPERATOR = {"monitoring.coreos.com/v1": ["ServiceMonitor", "Prometheu
 _OPENAPI = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf"
 
 
+class _Server(ThreadingHTTPServer):
+    # Helm applies many objects at once, and the usual backlog of 5 can reset its connections.
+    request_queue_size = 128
+
+
 @contextmanager
 def api_server(
     operators: dict[str, list[str]] | None = None,
@@ -36,7 +41,7 @@ def api_server(
 ) -> Iterator[str]:
     """Serve the built-in kinds, those of ``operators``, and the objects ``held``; yield the URL."""
     documents = _documents({**BUILT_IN, **(operators or {})}, held, version)
-    server = ThreadingHTTPServer(("127.0.0.1", 0), _handler(documents))
+    server = _Server(("127.0.0.1", 0), _handler(documents))
     thread = threading.Thread(target=server.serve_forever, args=(0.01,))
     thread.start()
     try:
