@@ -36,7 +36,8 @@ async def quorum_effects(
         log = await watchdogs.ReadWatchdogs(PowerListRequest(), timeout=_ANSWER_S)
     except grpc.aio.AioRpcError:
         # A lost site has no watchdogs that could reset a host.
-        return () if any(it.kind == FaultKind.SITE_LOSS for it in run.faults) else (coming,)
+        losses = (it for it in run.faults if it.kind == FaultKind.SITE_LOSS and it.to_the_end)
+        return () if any(datacenter.name in it.targets for it in losses) else (coming,)
     seem_up = {
         span.entity for span in run.states if span.state == HostState.NORMAL and span.to_s >= end_s
     }
