@@ -34,7 +34,7 @@ def _blocking_rack(pool: PoolSpec, rack_of: Mapping[str, str]) -> tuple[str, str
     """Return a rack whose loss can block a pool that survives that of a host, and the remedy."""
     hosts = Counter(rack_of[host] for host in pool.hosts)
     monitors = Counter(rack_of[host] for host in pool.monitors)
-    spare = pool.copies - pool.minimum if pool.striped else pool.copies - 1
+    spare = pool.copies - pool.minimum
     least = max(pool.least_domains, MONITORS)
     lack = f"its copies and its quorum need {least} racks, and domain: rack" * (len(hosts) < least)
     if len(hosts) == 1 or spare < 1:

@@ -531,6 +531,20 @@ def test_validate_names_a_rack_that_takes_the_quorum(hosts, arbiter, is_said, tm
 
 
 @pytest.mark.parametrize(
+    ("is_off", "end"),
+    [(False, "{arbiter: true} in its entry of clusters"), (True, "off-1 back into the cluster")],
+)
+def test_the_advice_on_votes_names_the_entry_only_for_its_key(is_off, end, tmp_path):
+    datacenter = in_rooms(2, 2)
+    off = datacenter["hosts"][1] | {"name": "off-{}", "count": 1, "start": False}
+    datacenter["hosts"] += [off] * is_off
+    written(tmp_path, datacenter)
+    output = fusion("validate", str(tmp_path / EXPERIMENT["datacenter"]), "--json")[1]
+    [note] = [it for it in json.loads(output)["notes"] if it.startswith("without rack room-a, cl")]
+    assert f"{end}. " in note
+
+
+@pytest.mark.parametrize(
     ("targets", "said"),
     [({"rack": "room-a"}, "their quorum"), ({"host_of": "db-1"}, "restarted by HA: db-1")],
     ids=["rack", "host"],
@@ -548,6 +562,9 @@ def test_the_summary_says_what_the_other_hosts_did(targets, said, tmp_path):
         ("abc", 2, {"domain": "rack"}, []),
         ("abc", 2, {"domain": "rack", "copies": 2, "minimum": 2}, []),
         ("abc", 2, {"like": "vsan"}, ["give it domain: rack"]),
+        ("abc", 2, {"like": "vsan", "minimum": 2}, []),
+        ("abcde", 2, {"like": "vsan", "copies": 3}, []),
+        ("abcde", 2, {"like": "vsan", "copies": 3, "minimum": 2}, ["give it domain: rack"]),
         ("abc", 2, {"like": "fusionstorage"}, ["put its monitors in different racks"]),
         ("abc", 2, {"like": "fusionstorage", "monitors": ["a-1", "b-1", "c-1"]}, []),
         ("abc", 1, {}, []),
