@@ -2,8 +2,10 @@
 
 import json
 
+import grpc
 import pytest
 
+from cluster.tools.chaos import quorum_effects
 from tests.released.interfaces import fusion
 
 HOSTS = [{"name": "h{}", "count": 2, "cores": 8, "memory": "32GiB"}]
@@ -16,14 +18,19 @@ CRASH = {"kind": "host_crash", "at": "3s", "lasts": "8s", "targets": "h1"}
 CUT = {"kind": "partition", "at": "3s", "lasts": "8s", "targets": "san-1"}
 
 
-def run(folder, faults, condition="vrm_up = 1", duration="30s", key="hypotheses", **datacenter):
+def result(folder, faults, condition="vrm_up = 1", duration="30s", key="hypotheses", **datacenter):
     orders = datacenter.pop("orders", [])
     (folder / "dc.yaml").write_text(json.dumps({"hosts": HOSTS, "vms": VMS} | datacenter))
     experiment = {"question": "Q?", "datacenter": "dc.yaml", "duration": duration, "faults": faults}
     (folder / "x.yaml").write_text(json.dumps(experiment | {key: [condition], "orders": orders}))
     code, output = fusion("chaos", "run", str(folder / "x.yaml"), "--json")
     assert code != 2, output
-    return code, json.loads(output)["run"]["faults"][-1]["targets"]
+    return code, json.loads(output)["run"]
+
+
+def run(*arguments, **keys):
+    code, found = result(*arguments, **keys)
+    return code, found["faults"][-1]["targets"]
 
 
 def crash_host_of(name):
@@ -178,6 +185,27 @@ OF_ARBITER = {"kind": "partition", "targets": "h1", "peers": "arbiter", "at": "1
 def test_the_last_vote_of_a_majority_needs_the_time_of_the_watchdog(faults, more, code, tmp_path):
     more = {"hosts": [HOSTS[0] | {"count": 3}], "platform": "proxmox"} | more
     assert run(tmp_path, faults, **more)[0] == code
+
+
+class SilentWatchdogs:
+    def __init__(self, channel):
+        self.ReadWatchdogs = self.refuse
+
+    async def refuse(self, request, timeout):
+        empty = grpc.aio.Metadata()
+        raise grpc.aio.AioRpcError(grpc.StatusCode.UNAVAILABLE, empty, empty)
+
+
+@pytest.mark.parametrize(
+    ("loss", "effects"),
+    [({"targets": "paris"}, 0), ({"targets": "paris", "lasts": "5s"}, 1), ({"targets": "lyon"}, 1)],
+)
+def test_only_a_site_that_stays_lost_needs_no_watchdogs(loss, effects, tmp_path, monkeypatch):
+    monkeypatch.setattr(quorum_effects, "WatchdogsStub", SilentWatchdogs)
+    sites = {"datacenter": "paris", "second_site": {"name": "lyon"}, "platform": "proxmox"}
+    hosts = [HOSTS[0] | {"count": 3}]
+    found = result(tmp_path, [{"kind": "site_loss", "at": "2s"} | loss], hosts=hosts, **sites)[1]
+    assert len(found["quorum_effects"]) == effects
 
 
 @pytest.mark.parametrize(("duration", "code"), [("58s", 3), ("63s", 3), ("70s", 0)])
