@@ -12,6 +12,7 @@ from itertools import pairwise
 from typing import NamedTuple
 from unittest import mock
 
+from cluster.roles.agent.networks.host_switches import HostSwitches
 from cluster.runtime.parties import GATEWAY
 from cluster.simulated.invariants.pools import unserved_vms
 from cluster.simulated.invariants.scene import Scene
@@ -45,12 +46,13 @@ class Truth:
 
     def __init__(self, world: SimulatedWorld) -> None:
         self.world = world
-        #: Ports and partitions are read at each heartbeat, so their instants can be this late.
+        #: Partitions are read at each heartbeat, so their instants can be this late.
         self.error_s = world.datacenter.heartbeat_interval_s
         #: Beginning of a world that continues a saved state; nothing is known of earlier times.
         self.resumed_s = world.loop.now_s if world.resumed else -math.inf
         self._changes = [(-math.inf, Guests())]
         self._by_site: dict[Scene, Guests] = {}
+        self._followed: set[HostSwitches] = set()
 
     @property
     def now(self) -> Guests:
@@ -66,11 +68,19 @@ class Truth:
         return {vm for _, guests in self._changes for vm in guests.running}
 
     def read(self, scene: Scene) -> None:
+        self._follow_ports(scene)
         self._by_site[scene] = _guests_of(scene)
         by_field = zip(*self._by_site.values(), strict=True)
         guests = Guests(*(frozenset().union(*names) for names in by_field))
         if guests != self.now:
             self._changes.append((self.world.loop.now_s, guests))
+
+    def _follow_ports(self, scene: Scene) -> None:
+        """A port can be open for less than a heartbeat, and let one answer through."""
+        for switches in {it.agent.switches for it in scene.processes() if it.agent}:
+            if switches not in self._followed:
+                self._followed.add(switches)
+                switches.changed.follow(lambda: self.world.loop.call_soon(self.read, scene))
 
     def refresh(self) -> None:
         """Read ports and partitions now, for a comparison with a view of this instant."""
