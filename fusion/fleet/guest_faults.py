@@ -82,6 +82,10 @@ class FleetGuestFaults:
             if faulty.detected
         ]
 
+    def detected_s(self, host: str, number: int) -> float:
+        """Return when ``host`` detected a fault that is among the ``remaining`` ones."""
+        return self._domains.faulty[self._domains.host_row(host), number].detected_s
+
     def hogging(self) -> list[tuple[str, int, float]]:
         """Return host, number and added write rate of the guests that a fault makes hog memory."""
         names, vms = self._domains.names, self._domains.vms
@@ -117,5 +121,5 @@ class FleetGuestFaults:
             booting = domains.state_after(row, VmAction.CRASHED)
             boot_s = float(domains.vms.boot_s[row])
             return domains.begin_phase(row, booting, Guest.BOOTING, boot_s)
-        domains.faulty[host_row, number] = FaultyGuest(fault, detected=True)
+        domains.faulty[host_row, number] = FaultyGuest(fault, True, detected_s=domains.now_s)
         return domains.set_phase(row, domains.state_of(row), Guest.WORKING, math.inf)

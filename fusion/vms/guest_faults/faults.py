@@ -42,6 +42,8 @@ class FaultyGuest:
     detected: bool
     #: Time for which a hanging guest has yet to execute until its host detects that.
     undetected_s: float = HANG_DETECTED_S
+    #: Instant at which its host has detected the fault.
+    detected_s: float = 0.0
 
 
 @dataclass(frozen=True, slots=True)

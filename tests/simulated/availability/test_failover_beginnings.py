@@ -51,3 +51,25 @@ def test_a_failover_begins_with_the_last_answer(loss: str, limits: str) -> None:
     # It may begin a little early, but later only by the interval of the client.
     early_s = 3.0 if loss == "no-storage" else 2.0  # the last renewal dates a loss of storage
     assert -early_s <= failover.last_seen_s - failover.last_answer_s <= 0.6
+
+
+@pytest.mark.parametrize("kind", ["guest_crash", "guest_hang"])
+@pytest.mark.parametrize(
+    ("absence", "target", "options"),
+    [("partition", "h1", {"peers": "vrm"}), ("vrm_crash", "vrm", {}), ("vrm_hang", "vrm", {})],
+    ids=["cut", "vrm-crash", "vrm-hang"],
+)
+def test_a_late_report_does_not_shorten_the_failover_of_a_guest(kind, absence, target, options):
+    with Datacenter.simulate(source("default", "ram")) as dc:
+        dc.run(5.3)
+        dc.fault(absence, target, duration=60, **options)
+        returns_s = dc.now + 60
+        dc.run(10)
+        dc.fault(kind, "a")
+        faulted_s = dc.now
+        dc.run(90)
+        (failover,) = dc.failovers
+
+    assert failover.cause == "guest-fault"
+    assert failover.detected_s >= returns_s - 1.0
+    assert failover.last_seen_s == pytest.approx(faulted_s, abs=1.0)

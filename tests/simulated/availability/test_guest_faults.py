@@ -51,7 +51,7 @@ def break_guest(there: Site, name: str) -> None:
 
 
 def keeps_hung_vms() -> AbstractContextManager[None]:
-    return replaced(FaultyGuests, "respond", lambda _: lambda guests, vm: None)
+    return replaced(FaultyGuests, "respond", lambda _: lambda guests, vm, age_s: None)
 
 
 def boots_no_guest() -> AbstractContextManager[None]:

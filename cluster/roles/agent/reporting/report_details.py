@@ -43,7 +43,7 @@ _FrozenVm: TypeAlias = tuple[int, registry_pb2.HoldCause.ValueType]
 
 
 #: Number of a VM, and the fault of its guest.
-_FaultyVm: TypeAlias = tuple[int, common_pb2.GuestFault.ValueType]
+_FaultyVm: TypeAlias = tuple[str, int, common_pb2.GuestFault.ValueType]
 
 
 class _Details(NamedTuple):
@@ -112,14 +112,17 @@ class ReportDetails:
             self._last_details, request.since = details, request.sequence
         del request.notices[:], request.storage_less[:], request.missed_array[:]
         del request.vms.held_vm[:], request.vms.held_cause[:]
-        del request.vms.faulty_vm[:], request.vms.guest_fault[:]
+        del request.vms.faulty_vm[:], request.vms.guest_fault[:], request.vms.detected_for_s[:]
         request.notices.extend(notices)
         request.storage_less.extend(host for host, _ in missed)
         request.missed_array.extend(array for _, array in missed)
         request.vms.held_vm.extend(vm for vm, _ in details.held)
         request.vms.held_cause.extend(cause for _, cause in details.held)
-        request.vms.faulty_vm.extend(vm for vm, _ in faulty)
-        request.vms.guest_fault.extend(fault for _, fault in faulty)
+        for host, vm, fault in faulty:
+            request.vms.faulty_vm.append(vm)
+            request.vms.guest_fault.append(fault)
+            detected_s = self._guest_faults.detected_s(host, vm)
+            request.vms.detected_for_s.append(self._clock.now() - detected_s)
         request.vms.hogging_vm[:], request.vms.hog_bytes_s[:] = hogs, hogs.values()
         return last
 
@@ -139,4 +142,4 @@ class ReportDetails:
     def _faulty_vms(self, hosts: Collection[str]) -> list[_FaultyVm]:
         """Return the VMs of ``hosts`` whose guests hang or have crashed, and stay so."""
         remaining = self._guest_faults.remaining()
-        return [(vm, _GUEST_FAULTS[fault]) for host, vm, fault in remaining if host in hosts]
+        return [(host, vm, _GUEST_FAULTS[fault]) for host, vm, fault in remaining if host in hosts]

@@ -22,13 +22,14 @@ class HostNotices:
     """Stores notices as events, and updates frozen VMs, faulty guests and hosts without storage.
 
     ``missed_arrays`` is called for each host whose access to storage may have changed, with the
-    arrays that it does not reach, and ``faulty`` for each VM whose guest hangs or has crashed.
+    arrays that it does not reach, and ``faulty`` for each VM whose guest hangs or has crashed, with
+    the time since its host detected that.
     """
 
     core: Core
     _: KW_ONLY
     missed_arrays: Callable[[Host, Sequence[str]], None]
-    faulty: Callable[[Vm], None]
+    faulty: Callable[[Vm, float], None]
 
     def __post_init__(self) -> None:
         # State of the last reports, for comparison; empty for nearly all hosts.
@@ -96,6 +97,7 @@ class HostNotices:
 
     def _update_faulty(self, hosts: Sequence[Host | None], rows: registry_pb2.VmRows) -> None:
         fault_of = dict(zip(rows.faulty_vm, rows.guest_fault, strict=False))
+        age_of = dict(zip(rows.faulty_vm, rows.detected_for_s, strict=False))
         for number in [*self._faulty, *fault_of]:
             vm = self.core.inventory.vms.get(number)
             if vm is None:
@@ -104,7 +106,7 @@ class HostNotices:
                 vm.guest_fault = fault_of.get(number, common_pb2.GUEST_FAULT_UNSPECIFIED)
                 if vm.guest_fault:
                     self._faulty[number] = None
-                    self.faulty(vm)
+                    self.faulty(vm, age_of.get(number, 0.0))
                 else:
                     self._faulty.pop(number, None)
 
