@@ -32,9 +32,10 @@ class EventFollower:
         for kind in self._alarms:
             core.events.follow_kind(kind, self.apply)
         core.hooks.vm_resumed.follow(self._clear_restarted)
+        core.hooks.vm_taken_over.follow(self._clear_restarted)
 
     def _clear_restarted(self, vm: Vm) -> None:
-        """Clear the alarms that end with a restart; a resume has no event for each VM."""
+        """Clear the alarms that end with a restart, for starts that have no event here."""
         for alarm in self._alarms[_RESTARTED]:
             self._log.clear(alarm.name, vm.id)
 

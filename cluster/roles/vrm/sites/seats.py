@@ -147,6 +147,9 @@ class SeatExchange:
                 self._begin_serving(group, seat, by_force=by_force)
             self.log.sit(group, seat)
             self._report(group)
+            for vm in self.log.vms(group) if seat.role is SiteRole.FOLLOWING else ():
+                if vm.name not in group.settings.stopped:
+                    self.core.hooks.vm_taken_over(vm)
         self.hurry()
 
     def _end_serving(self, group: SiteGroup) -> None:
