@@ -42,7 +42,7 @@ def cause_number(causes: FreezeCause) -> registry_pb2.HoldCause.ValueType:
 _FrozenVm: TypeAlias = tuple[int, registry_pb2.HoldCause.ValueType]
 
 
-#: Number of a VM, and the fault of its guest.
+#: Host and number of a VM, and the fault of its guest.
 _FaultyVm: TypeAlias = tuple[str, int, common_pb2.GuestFault.ValueType]
 
 
