@@ -65,10 +65,9 @@ def why_outvoted(datacenter: Datacenter) -> str:
         # The check of the file warns of a quorum that any one host takes.
         if 0 < on[name] - lost < least_hosts(quorums[name], sizes[name]) < on[name]:
             advice = more_votes(datacenter, name, {it.name for it in voters if it.rack == rack})
-            where = " in its entry of clusters" if "quorum:" in advice else ""
             return (
                 f"without rack {rack}, cluster {name} has no quorum: its other hosts reset if they "
-                f"have VMs with HA, and nothing restarts; {advice}{where}. "
+                f"have VMs with HA, and nothing restarts; {advice}. "
                 "Each rack has to have fewer than half of the votes"
             )
     return ""

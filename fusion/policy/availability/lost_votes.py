@@ -104,7 +104,7 @@ def _advice(
         how = ("another host" if new == 1 else f"{new} more hosts") + where
         if not arbiter:
             fewer = f"{new - 1} of them and " if new > 1 else ""
-            how += f", or {fewer}quorum: {{arbiter: true}}"
+            how += f", or {fewer}quorum: {{arbiter: true}} in the cluster's entry"
         steps.append(f"add {how}" if returning else how)
     count = returning + new
     return f"add {'a vote' if count == 1 else f'{count} votes'}: {', and '.join(steps)}"

@@ -532,7 +532,7 @@ def test_validate_names_a_rack_that_takes_the_quorum(hosts, arbiter, is_said, tm
 
 @pytest.mark.parametrize(
     ("is_off", "end"),
-    [(False, "{arbiter: true} in its entry of clusters"), (True, "off-1 back into the cluster")],
+    [(False, "{arbiter: true} in the cluster's entry"), (True, "off-1 back into the cluster")],
 )
 def test_the_advice_on_votes_names_the_entry_only_for_its_key(is_off, end, tmp_path):
     datacenter = in_rooms(2, 2)

@@ -12,7 +12,7 @@ from cluster.files.datacenter import load
 from fusion.policy.availability.lost_votes import more_votes
 from tests.support.platform_estates import estate
 
-ARBITER = "quorum: {arbiter: true}"
+ARBITER = "quorum: {arbiter: true} in the cluster's entry"
 
 
 @pytest.mark.parametrize(
