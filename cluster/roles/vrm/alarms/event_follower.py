@@ -35,7 +35,10 @@ class EventFollower:
         core.hooks.vm_taken_over.follow(self._clear_restarted)
 
     def _clear_restarted(self, vm: Vm) -> None:
-        """Clear the alarms that end with a restart, for starts that have no event here."""
+        """Clear the alarms of a loss after a resume or a takeover by the other site.
+
+        Neither has an event here for each VM.
+        """
         for alarm in self._alarms[_RESTARTED]:
             self._log.clear(alarm.name, vm.id)
 

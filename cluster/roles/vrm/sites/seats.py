@@ -147,7 +147,8 @@ class SeatExchange:
                 self._begin_serving(group, seat, by_force=by_force)
             self.log.sit(group, seat)
             self._report(group)
-            for vm in self.log.vms(group) if seat.role is SiteRole.FOLLOWING else ():
+            is_there = seat.role in (SiteRole.FOLLOWING, SiteRole.OVERTAKEN)
+            for vm in self.log.vms(group) if is_there else ():
                 if vm.name not in group.settings.stopped:
                     self.core.hooks.vm_taken_over(vm)
         self.hurry()
