@@ -46,7 +46,8 @@ class FleetGuestFaults:
         """
         domains = self._domains
         row = self._working_row(host, number, GuestFault.HANG)
-        domains.faulty[domains.host_row(host), number] = FaultyGuest(GuestFault.HANG, False)
+        hung = FaultyGuest(GuestFault.HANG, detected=False, since_s=domains.now_s)
+        domains.faulty[domains.host_row(host), number] = hung
         return domains.set_phase(row, domains.state_of(row), Guest.WORKING, math.inf)
 
     def detect(self) -> None:
@@ -82,9 +83,10 @@ class FleetGuestFaults:
             if faulty.detected
         ]
 
-    def detected_s(self, host: str, number: int) -> float:
-        """Return when ``host`` detected a fault that is among the ``remaining`` ones."""
-        return self._domains.faulty[self._domains.host_row(host), number].detected_s
+    def faulty_for_s(self, host: str, number: int, now_s: float) -> float:
+        """Return for how long a guest has not worked at ``now_s``; 0 without a fault."""
+        faulty = self._domains.faulty.get((self._domains.host_row(host), number))
+        return 0.0 if faulty is None else now_s - faulty.since_s
 
     def hogging(self) -> list[tuple[str, int, float]]:
         """Return host, number and added write rate of the guests that a fault makes hog memory."""
@@ -121,5 +123,7 @@ class FleetGuestFaults:
             booting = domains.state_after(row, VmAction.CRASHED)
             boot_s = float(domains.vms.boot_s[row])
             return domains.begin_phase(row, booting, Guest.BOOTING, boot_s)
-        domains.faulty[host_row, number] = FaultyGuest(fault, True, detected_s=domains.now_s)
+        before = domains.faulty.get((host_row, number))
+        since_s = domains.now_s if before is None else before.since_s
+        domains.faulty[host_row, number] = FaultyGuest(fault, detected=True, since_s=since_s)
         return domains.set_phase(row, domains.state_of(row), Guest.WORKING, math.inf)

@@ -130,12 +130,20 @@ class FleetMigrations:
             domains.mark_changed(host_row)
 
     def arrive(
-        self, host: str, number: int, spec: VmSpec, seed: int, counters: VmCounters
+        self,
+        host: str,
+        number: int,
+        spec: VmSpec,
+        seed: int,
+        counters: VmCounters,
+        *,
+        faulty_for_s: float = 0.0,
     ) -> VmState:
         """Let a VM continue on ``host`` as it ran at the source; it uses the room kept for it.
 
         Its guest does not boot, unless it was booting, but has a new boot number here (see
         ``guest``). If no room is kept, the VM is admitted like a started one, or ``Refused``.
+        ``faulty_for_s`` is the age of the fault in ``counters``.
         """
         domains = self._domains
         host_row = domains.host_row(host)
@@ -151,8 +159,8 @@ class FleetMigrations:
             return domains.begin_phase(row, crashed, Guest.BOOTING, counters.booting_s)
         domains.begin_boot(row)
         if counters.fault:
-            fault = GuestFault(counters.fault)
-            domains.faulty[host_row, number] = FaultyGuest(fault, detected=False)
+            fault, since_s = GuestFault(counters.fault), domains.now_s - faulty_for_s
+            domains.faulty[host_row, number] = FaultyGuest(fault, detected=False, since_s=since_s)
         return domains.begin_phase(row, VmState.RUNNING, Guest.WORKING, math.inf)
 
     # At both hosts

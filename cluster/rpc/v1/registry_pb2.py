@@ -25,37 +25,37 @@ _sym_db = _symbol_database.Default()
 from cluster.rpc.v1 import common_pb2 as cluster_dot_rpc_dot_v1_dot_common__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1d\x63luster/rpc/v1/registry.proto\x12\tfusion.v1\x1a\x1b\x63luster/rpc/v1/common.proto\"\x82\x01\n\x06Notice\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x11\n\tvm_number\x18\x02 \x01(\r\x12\x0c\n\x04kind\x18\x03 \x01(\t\x12\x0f\n\x07message\x18\x04 \x01(\t\x12\x0e\n\x06severe\x18\x05 \x01(\x08\x12\x18\n\x0bhost_time_s\x18\x06 \x01(\x01H\x00\x88\x01\x01\x42\x0e\n\x0c_host_time_s\"\xce\x02\n\x06VmRows\x12\x11\n\tvm_number\x18\x01 \x03(\r\x12\x10\n\x08host_row\x18\x02 \x03(\r\x12!\n\x05state\x18\x03 \x03(\x0e\x32\x12.fusion.v1.VmState\x12\x0f\n\x07\x66igures\x18\x04 \x01(\x0c\x12\x0f\n\x07held_vm\x18\x07 \x03(\r\x12(\n\nheld_cause\x18\x08 \x03(\x0e\x32\x14.fusion.v1.HoldCause\x12\r\n\x05\x65poch\x18\t \x03(\x04\x12\x15\n\rrunning_for_s\x18\n \x03(\x01\x12\x11\n\tfaulty_vm\x18\x1e \x03(\r\x12*\n\x0bguest_fault\x18\x1f \x03(\x0e\x32\x15.fusion.v1.GuestFault\x12\x16\n\x0e\x64\x65tected_for_s\x18\" \x03(\x01\x12\x12\n\nhogging_vm\x18  \x03(\r\x12\x13\n\x0bhog_bytes_s\x18! \x03(\x01J\x04\x08\x05\x10\x06J\x04\x08\x06\x10\x07\"\xe6\x01\n\x0fRegisterRequest\x12.\n\x05hosts\x18\x01 \x03(\x0b\x32\x1f.fusion.v1.RegisterRequest.Host\x12\x0f\n\x07\x61\x64\x64ress\x18\x02 \x01(\t\x12\x13\n\x0bmetrics_url\x18\x03 \x01(\t\x12\x0b\n\x03pid\x18\x04 \x01(\r\x12\x1e\n\x03vms\x18\x05 \x01(\x0b\x32\x11.fusion.v1.VmRows\x12\x10\n\x08sequence\x18\x06 \x01(\x04\x1a>\n\x04Host\x12!\n\x04spec\x18\x01 \x01(\x0b\x32\x13.fusion.v1.HostSpec\x12\x13\n\x0bincarnation\x18\x02 \x01(\x04\"p\n\rRegisterReply\x12\x16\n\x0evrm_generation\x18\x01 \x01(\x04\x12\x1c\n\x14heartbeat_interval_s\x18\x02 \x01(\x01\x12\x0f\n\x07session\x18\x03 \x01(\x04\x12\x18\n\x10network_revision\x18\x04 \x01(\x04\"\xfc\x02\n\rReportRequest\x12\x0c\n\x04host\x18\x01 \x03(\t\x12\x13\n\x0bincarnation\x18\x02 \x03(\x04\x12\x0f\n\x07\x66igures\x18\x03 \x01(\x0c\x12\x19\n\x11memory_used_bytes\x18\x05 \x03(\x04\x12\x1e\n\x03vms\x18\x06 \x01(\x0b\x32\x11.fusion.v1.VmRows\x12\x0f\n\x07session\x18\x07 \x03(\x04\x12\x10\n\x08sequence\x18\x08 \x01(\x04\x12\x14\n\x0cstorage_less\x18\t \x03(\t\x12\x14\n\x0cmissed_array\x18\x0f \x03(\t\x12\"\n\x07notices\x18\n \x03(\x0b\x32\x11.fusion.v1.Notice\x12\r\n\x05since\x18\x0b \x01(\x04\x12\x15\n\rfigures_since\x18\x0c \x01(\x04\x12\"\n\x05ports\x18\r \x01(\x0b\x32\x13.fusion.v1.PortRows\x12\"\n\x05\x64isks\x18\x0e \x01(\x0b\x32\x13.fusion.v1.DiskRows\x12\x15\n\rvolume_digest\x18\x14 \x03(\x06J\x04\x08\x04\x10\x05\"y\n\x08\x44iskRows\x12\x0f\n\x07process\x18\x01 \x01(\t\x12\x11\n\tvm_number\x18\x02 \x03(\r\x12\x0f\n\x07\x66igures\x18\x03 \x01(\x0c\x12)\n\x06\x61rrays\x18\x04 \x03(\x0b\x32\x19.fusion.v1.ArrayCondition\x12\r\n\x05index\x18\x05 \x03(\r\"H\n\x0e\x41rrayCondition\x12\r\n\x05\x61rray\x18\x01 \x01(\t\x12\x12\n\noverloaded\x18\x02 \x01(\x08\x12\x13\n\x0bnearly_full\x18\x03 \x03(\t\"u\n\x08PortRows\x12\x11\n\tvm_number\x18\x01 \x03(\r\x12\x0c\n\x04vnic\x18\x02 \x03(\r\x12\x10\n\x08\x63ounters\x18\x03 \x01(\x0c\x12&\n\x07uplinks\x18\x04 \x01(\x0b\x32\x15.fusion.v1.UplinkRows\x12\x0e\n\x06steady\x18\x05 \x03(\x08\"6\n\nUplinkRows\x12\x0c\n\x04host\x18\x01 \x03(\t\x12\x0b\n\x03nic\x18\x02 \x03(\t\x12\r\n\x05loads\x18\x03 \x01(\x0c\"U\n\x0bReportReply\x12\x16\n\x0evrm_generation\x18\x01 \x01(\x04\x12\x14\n\x0cunregistered\x18\x02 \x03(\t\x12\x18\n\x10network_revision\x18\x03 \x01(\x04*j\n\tHoldCause\x12\x1a\n\x16HOLD_CAUSE_UNSPECIFIED\x10\x00\x12\x14\n\x10HOLD_CAUSE_LEASE\x10\x01\x12\x14\n\x10HOLD_CAUSE_SPACE\x10\x02\x12\x15\n\x11HOLD_CAUSE_MEMORY\x10\x03\x32\x88\x01\n\x08Registry\x12@\n\x08Register\x12\x1a.fusion.v1.RegisterRequest\x1a\x18.fusion.v1.RegisterReply\x12:\n\x06Report\x12\x18.fusion.v1.ReportRequest\x1a\x16.fusion.v1.ReportReplyb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1d\x63luster/rpc/v1/registry.proto\x12\tfusion.v1\x1a\x1b\x63luster/rpc/v1/common.proto\"\x82\x01\n\x06Notice\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x11\n\tvm_number\x18\x02 \x01(\r\x12\x0c\n\x04kind\x18\x03 \x01(\t\x12\x0f\n\x07message\x18\x04 \x01(\t\x12\x0e\n\x06severe\x18\x05 \x01(\x08\x12\x18\n\x0bhost_time_s\x18\x06 \x01(\x01H\x00\x88\x01\x01\x42\x0e\n\x0c_host_time_s\"\xcc\x02\n\x06VmRows\x12\x11\n\tvm_number\x18\x01 \x03(\r\x12\x10\n\x08host_row\x18\x02 \x03(\r\x12!\n\x05state\x18\x03 \x03(\x0e\x32\x12.fusion.v1.VmState\x12\x0f\n\x07\x66igures\x18\x04 \x01(\x0c\x12\x0f\n\x07held_vm\x18\x07 \x03(\r\x12(\n\nheld_cause\x18\x08 \x03(\x0e\x32\x14.fusion.v1.HoldCause\x12\r\n\x05\x65poch\x18\t \x03(\x04\x12\x15\n\rrunning_for_s\x18\n \x03(\x01\x12\x11\n\tfaulty_vm\x18\x1e \x03(\r\x12*\n\x0bguest_fault\x18\x1f \x03(\x0e\x32\x15.fusion.v1.GuestFault\x12\x14\n\x0c\x66\x61ulty_for_s\x18\" \x03(\x01\x12\x12\n\nhogging_vm\x18  \x03(\r\x12\x13\n\x0bhog_bytes_s\x18! \x03(\x01J\x04\x08\x05\x10\x06J\x04\x08\x06\x10\x07\"\xe6\x01\n\x0fRegisterRequest\x12.\n\x05hosts\x18\x01 \x03(\x0b\x32\x1f.fusion.v1.RegisterRequest.Host\x12\x0f\n\x07\x61\x64\x64ress\x18\x02 \x01(\t\x12\x13\n\x0bmetrics_url\x18\x03 \x01(\t\x12\x0b\n\x03pid\x18\x04 \x01(\r\x12\x1e\n\x03vms\x18\x05 \x01(\x0b\x32\x11.fusion.v1.VmRows\x12\x10\n\x08sequence\x18\x06 \x01(\x04\x1a>\n\x04Host\x12!\n\x04spec\x18\x01 \x01(\x0b\x32\x13.fusion.v1.HostSpec\x12\x13\n\x0bincarnation\x18\x02 \x01(\x04\"p\n\rRegisterReply\x12\x16\n\x0evrm_generation\x18\x01 \x01(\x04\x12\x1c\n\x14heartbeat_interval_s\x18\x02 \x01(\x01\x12\x0f\n\x07session\x18\x03 \x01(\x04\x12\x18\n\x10network_revision\x18\x04 \x01(\x04\"\xfc\x02\n\rReportRequest\x12\x0c\n\x04host\x18\x01 \x03(\t\x12\x13\n\x0bincarnation\x18\x02 \x03(\x04\x12\x0f\n\x07\x66igures\x18\x03 \x01(\x0c\x12\x19\n\x11memory_used_bytes\x18\x05 \x03(\x04\x12\x1e\n\x03vms\x18\x06 \x01(\x0b\x32\x11.fusion.v1.VmRows\x12\x0f\n\x07session\x18\x07 \x03(\x04\x12\x10\n\x08sequence\x18\x08 \x01(\x04\x12\x14\n\x0cstorage_less\x18\t \x03(\t\x12\x14\n\x0cmissed_array\x18\x0f \x03(\t\x12\"\n\x07notices\x18\n \x03(\x0b\x32\x11.fusion.v1.Notice\x12\r\n\x05since\x18\x0b \x01(\x04\x12\x15\n\rfigures_since\x18\x0c \x01(\x04\x12\"\n\x05ports\x18\r \x01(\x0b\x32\x13.fusion.v1.PortRows\x12\"\n\x05\x64isks\x18\x0e \x01(\x0b\x32\x13.fusion.v1.DiskRows\x12\x15\n\rvolume_digest\x18\x14 \x03(\x06J\x04\x08\x04\x10\x05\"y\n\x08\x44iskRows\x12\x0f\n\x07process\x18\x01 \x01(\t\x12\x11\n\tvm_number\x18\x02 \x03(\r\x12\x0f\n\x07\x66igures\x18\x03 \x01(\x0c\x12)\n\x06\x61rrays\x18\x04 \x03(\x0b\x32\x19.fusion.v1.ArrayCondition\x12\r\n\x05index\x18\x05 \x03(\r\"H\n\x0e\x41rrayCondition\x12\r\n\x05\x61rray\x18\x01 \x01(\t\x12\x12\n\noverloaded\x18\x02 \x01(\x08\x12\x13\n\x0bnearly_full\x18\x03 \x03(\t\"u\n\x08PortRows\x12\x11\n\tvm_number\x18\x01 \x03(\r\x12\x0c\n\x04vnic\x18\x02 \x03(\r\x12\x10\n\x08\x63ounters\x18\x03 \x01(\x0c\x12&\n\x07uplinks\x18\x04 \x01(\x0b\x32\x15.fusion.v1.UplinkRows\x12\x0e\n\x06steady\x18\x05 \x03(\x08\"6\n\nUplinkRows\x12\x0c\n\x04host\x18\x01 \x03(\t\x12\x0b\n\x03nic\x18\x02 \x03(\t\x12\r\n\x05loads\x18\x03 \x01(\x0c\"U\n\x0bReportReply\x12\x16\n\x0evrm_generation\x18\x01 \x01(\x04\x12\x14\n\x0cunregistered\x18\x02 \x03(\t\x12\x18\n\x10network_revision\x18\x03 \x01(\x04*j\n\tHoldCause\x12\x1a\n\x16HOLD_CAUSE_UNSPECIFIED\x10\x00\x12\x14\n\x10HOLD_CAUSE_LEASE\x10\x01\x12\x14\n\x10HOLD_CAUSE_SPACE\x10\x02\x12\x15\n\x11HOLD_CAUSE_MEMORY\x10\x03\x32\x88\x01\n\x08Registry\x12@\n\x08Register\x12\x1a.fusion.v1.RegisterRequest\x1a\x18.fusion.v1.RegisterReply\x12:\n\x06Report\x12\x18.fusion.v1.ReportRequest\x1a\x16.fusion.v1.ReportReplyb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'cluster.rpc.v1.registry_pb2', _globals)
 if not _descriptor._USE_C_DESCRIPTORS:
   DESCRIPTOR._loaded_options = None
-  _globals['_HOLDCAUSE']._serialized_start=1732
-  _globals['_HOLDCAUSE']._serialized_end=1838
+  _globals['_HOLDCAUSE']._serialized_start=1730
+  _globals['_HOLDCAUSE']._serialized_end=1836
   _globals['_NOTICE']._serialized_start=74
   _globals['_NOTICE']._serialized_end=204
   _globals['_VMROWS']._serialized_start=207
-  _globals['_VMROWS']._serialized_end=541
-  _globals['_REGISTERREQUEST']._serialized_start=544
-  _globals['_REGISTERREQUEST']._serialized_end=774
-  _globals['_REGISTERREQUEST_HOST']._serialized_start=712
-  _globals['_REGISTERREQUEST_HOST']._serialized_end=774
-  _globals['_REGISTERREPLY']._serialized_start=776
-  _globals['_REGISTERREPLY']._serialized_end=888
-  _globals['_REPORTREQUEST']._serialized_start=891
-  _globals['_REPORTREQUEST']._serialized_end=1271
-  _globals['_DISKROWS']._serialized_start=1273
-  _globals['_DISKROWS']._serialized_end=1394
-  _globals['_ARRAYCONDITION']._serialized_start=1396
-  _globals['_ARRAYCONDITION']._serialized_end=1468
-  _globals['_PORTROWS']._serialized_start=1470
-  _globals['_PORTROWS']._serialized_end=1587
-  _globals['_UPLINKROWS']._serialized_start=1589
-  _globals['_UPLINKROWS']._serialized_end=1643
-  _globals['_REPORTREPLY']._serialized_start=1645
-  _globals['_REPORTREPLY']._serialized_end=1730
-  _globals['_REGISTRY']._serialized_start=1841
-  _globals['_REGISTRY']._serialized_end=1977
+  _globals['_VMROWS']._serialized_end=539
+  _globals['_REGISTERREQUEST']._serialized_start=542
+  _globals['_REGISTERREQUEST']._serialized_end=772
+  _globals['_REGISTERREQUEST_HOST']._serialized_start=710
+  _globals['_REGISTERREQUEST_HOST']._serialized_end=772
+  _globals['_REGISTERREPLY']._serialized_start=774
+  _globals['_REGISTERREPLY']._serialized_end=886
+  _globals['_REPORTREQUEST']._serialized_start=889
+  _globals['_REPORTREQUEST']._serialized_end=1269
+  _globals['_DISKROWS']._serialized_start=1271
+  _globals['_DISKROWS']._serialized_end=1392
+  _globals['_ARRAYCONDITION']._serialized_start=1394
+  _globals['_ARRAYCONDITION']._serialized_end=1466
+  _globals['_PORTROWS']._serialized_start=1468
+  _globals['_PORTROWS']._serialized_end=1585
+  _globals['_UPLINKROWS']._serialized_start=1587
+  _globals['_UPLINKROWS']._serialized_end=1641
+  _globals['_REPORTREPLY']._serialized_start=1643
+  _globals['_REPORTREPLY']._serialized_end=1728
+  _globals['_REGISTRY']._serialized_start=1839
+  _globals['_REGISTRY']._serialized_end=1975
 # @@protoc_insertion_point(module_scope)

@@ -40,10 +40,10 @@ class FaultyGuest:
 
     fault: GuestFault
     detected: bool
+    #: Instant since which it does not work; of a guest that hung and then crashed, the earlier one.
+    since_s: float
     #: Time for which a hanging guest has yet to execute until its host detects that.
     undetected_s: float = HANG_DETECTED_S
-    #: Instant at which its host has detected the fault.
-    detected_s: float = 0.0
 
 
 @dataclass(frozen=True, slots=True)

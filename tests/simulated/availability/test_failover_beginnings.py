@@ -73,3 +73,25 @@ def test_a_late_report_does_not_shorten_the_failover_of_a_guest(kind, absence, t
     assert failover.cause == "guest-fault"
     assert failover.detected_s >= returns_s - 1.0
     assert failover.last_seen_s == pytest.approx(faulted_s, abs=1.0)
+
+
+@pytest.mark.parametrize("then", ["crash", "migration", "pause"])
+def test_the_failover_of_a_guest_counts_from_its_hang_whatever_follows(then):
+    with Datacenter.simulate(source("default", "ram")) as dc:
+        dc.run(5.3)
+        dc.fault("guest_hang", "a")
+        faulted_s = dc.now
+        dc.run(20)
+        if then == "crash":
+            dc.fault("guest_crash", "a")
+        elif then == "migration":
+            dc.vms["a"].migrate("h2")
+        else:
+            dc.vms["a"].pause()
+            dc.run(40)
+            dc.vms["a"].resume()
+        dc.run(50)
+        (failover,) = dc.failovers
+
+    assert failover.cause == "guest-fault"
+    assert failover.last_seen_s == pytest.approx(faulted_s, abs=1.0)

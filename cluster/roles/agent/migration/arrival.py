@@ -26,7 +26,7 @@ class Arrival:
     checkpoint.
 
     ``activation_s`` is the time to activate its devices, ``memory_origin`` that of a linked clone
-    which shares pages with others.
+    which shares pages with others. ``faulty_for_s`` is the age of a fault of a migrating guest.
     """
 
     host: str
@@ -40,6 +40,7 @@ class Arrival:
     activation_s: float = HANDOVER_S
     memory_origin: MemoryOrigin | None = None
     beginning: Beginning = Beginning.ARRIVAL
+    faulty_for_s: float = 0.0
 
 
 async def resume(arrival: Arrival, until_s: float, context: MigrationContext) -> None:
@@ -58,7 +59,9 @@ async def resume(arrival: Arrival, until_s: float, context: MigrationContext) ->
     copy = VmCopy(host, vm, spec.name, arrival.wanted.epoch, spec.volumes, until_s=leases_s)
     copy.beginning = arrival.beginning
     with context.host_group.change() as fleet:
-        fleet.migrations.arrive(host, vm, spec, arrival.seed, arrival.guest.counters)
+        fleet.migrations.arrive(
+            host, vm, spec, arrival.seed, arrival.guest.counters, faulty_for_s=arrival.faulty_for_s
+        )
         ram = arrival.ram.resumed(spec.memory, spec.memory_bytes)
         fleet.memories.keep(host, vm, ram, fleet.now_s)
         if arrival.memory_origin is not None:

@@ -177,6 +177,7 @@ class OutgoingMigration:
         with context.host_group.change() as fleet:
             counters = fleet.migrations.counters_of(request.host, request.vm)
             origin = fleet.memories.origin(request.host, request.vm)
+            faulty_for_s = fleet.guest_faults.faulty_for_s(request.host, request.vm, fleet.now_s)
         guest = GuestState(
             counters, context.ledgers.transfer.export_ledger(request.host, request.vm)
         )
@@ -185,6 +186,7 @@ class OutgoingMigration:
             guest=guest.packed(),
             ports=context.switches.export(request.vm),
             memory_origin=origin_to_message(origin),
+            faulty_for_s=faulty_for_s,
         )
 
     def _throttle(self, share: float) -> None:

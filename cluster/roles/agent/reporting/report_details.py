@@ -112,7 +112,7 @@ class ReportDetails:
             self._last_details, request.since = details, request.sequence
         del request.notices[:], request.storage_less[:], request.missed_array[:]
         del request.vms.held_vm[:], request.vms.held_cause[:]
-        del request.vms.faulty_vm[:], request.vms.guest_fault[:], request.vms.detected_for_s[:]
+        del request.vms.faulty_vm[:], request.vms.guest_fault[:], request.vms.faulty_for_s[:]
         request.notices.extend(notices)
         request.storage_less.extend(host for host, _ in missed)
         request.missed_array.extend(array for _, array in missed)
@@ -121,8 +121,8 @@ class ReportDetails:
         for host, vm, fault in faulty:
             request.vms.faulty_vm.append(vm)
             request.vms.guest_fault.append(fault)
-            detected_s = self._guest_faults.detected_s(host, vm)
-            request.vms.detected_for_s.append(self._clock.now() - detected_s)
+            age_s = self._guest_faults.faulty_for_s(host, vm, self._clock.now())
+            request.vms.faulty_for_s.append(age_s)
         request.vms.hogging_vm[:], request.vms.hog_bytes_s[:] = hogs, hogs.values()
         return last
 

@@ -23,7 +23,7 @@ class HostNotices:
 
     ``missed_arrays`` is called for each host whose access to storage may have changed, with the
     arrays that it does not reach, and ``faulty`` for each VM whose guest hangs or has crashed, with
-    the time since its host detected that.
+    the age of that fault.
     """
 
     core: Core
@@ -97,7 +97,7 @@ class HostNotices:
 
     def _update_faulty(self, hosts: Sequence[Host | None], rows: registry_pb2.VmRows) -> None:
         fault_of = dict(zip(rows.faulty_vm, rows.guest_fault, strict=False))
-        age_of = dict(zip(rows.faulty_vm, rows.detected_for_s, strict=False))
+        age_of = dict(zip(rows.faulty_vm, rows.faulty_for_s, strict=False))
         for number in [*self._faulty, *fault_of]:
             vm = self.core.inventory.vms.get(number)
             if vm is None:

@@ -50,7 +50,7 @@ class Failover(VmRecord):
     from_host: Host
     to_host: Host | None
     cause: Cause
-    last_seen_s: float  # the last sign of life of the host: a report, a renewal, or its power
+    last_seen_s: float  # last sign of life of the guest or its host: a report, a renewal, power
     detected_s: float
     fenced_s: float = NOT_YET  # every array has answered, and every lease has ended
     queued_s: float = NOT_YET  # its turn came

@@ -34,19 +34,18 @@ class FaultyGuests:
     def __post_init__(self) -> None:
         self._responding: set[Vm] = set()
 
-    def respond(self, vm: Vm, detected_for_s: float) -> None:
+    def respond(self, vm: Vm, faulty_for_s: float) -> None:
         """Stop or restart ``vm``, whose guest does not work, if that is its configured response."""
         if vm not in self._responding and _faulty_on(vm) is not None:
             self._responding.add(vm)
-            self.core.spawn(self._respond(vm, detected_for_s))
+            self.core.spawn(self._respond(vm, faulty_for_s))
 
-    async def _respond(self, vm: Vm, detected_for_s: float) -> None:
+    async def _respond(self, vm: Vm, faulty_for_s: float) -> None:
         """Respond as soon as other operations allow it, unless the guest works again."""
         hangs = vm.guest_fault == common_pb2.GUEST_FAULT_HANG
-        # The report is up to a heartbeat late, and later if the host did not reach the VRM.
-        late_s = max(detected_for_s, self.core.interval_s)
-        unnoticed_s = late_s + (HANG_DETECTED_S if hangs else 0.0)
-        worked_s = max(self.core.clock.now() - unnoticed_s, 0.0)
+        # A report can be a heartbeat late, and that of an older host has no age.
+        least_s = self.core.interval_s + (HANG_DETECTED_S if hangs else 0.0)
+        worked_s = max(self.core.clock.now() - max(faulty_for_s, least_s), 0.0)
         while (host := _faulty_on(vm)) is not None:
             if vm.operation is None and not (vm.recovering or vm.failing_over):
                 with suppress(Refused):  # it migrates, for example
