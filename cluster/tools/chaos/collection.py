@@ -81,6 +81,7 @@ async def collect_run(
     lost = observer.lost.without_failover(failovers or (), faults, observer.vrm_zero_s)
     if failovers is not None:
         resumed_s = observer.lost.resumed_after_s(failovers, observer.vrm_zero_s)
+        failovers = observer.lost.backdated(failovers, faults, events or (), observer.vrm_zero_s)
         outcomes.update(failover_outcomes(failovers, lost, resumed_s))
     if migrations is not None:
         outcomes.update(migration_outcomes(migrations))

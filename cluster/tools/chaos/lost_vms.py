@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
+from copy import deepcopy
 
 from cluster.rpc.v1 import vrm_pb2
 from cluster.tools.chaos.measurements import STALE_INTERVALS, HostSample, VmSample, lost_vms
@@ -13,6 +14,8 @@ from fusion.spec import Datacenter
 from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFaultResponse
 
 _OF_GUESTS = (FaultKind.GUEST_CRASH, FaultKind.GUEST_HANG)
+#: Tasks after whose success a guest no longer has its fault.
+_MENDING = ("vm.reboot", "vm.stop", "vm.start", "vm.snapshot-restore")
 _STOPPING = frozenset(kind for kind in FaultKind if kind.spec.stops_vms)
 
 
@@ -20,6 +23,20 @@ def unnoticed_s(kind: str, datacenter: Datacenter) -> float:
     """Return the time for which the VRM may not notice that a fault has stopped a VM."""
     stale_s = STALE_INTERVALS * datacenter.heartbeat_interval_s
     return stale_s + HANG_DETECTED_S * (kind == FaultKind.GUEST_HANG)
+
+
+def _was_mended(failover: vrm_pb2.Failover, at_s: float, events: Sequence[vrm_pb2.Event]) -> bool:
+    """Return whether a guest worked again between its fault ``at_s`` and ``failover``."""
+    last_s = {
+        it.kind: it.time_s
+        for it in events
+        if it.vm == failover.vm
+        and it.severity == vrm_pb2.SEVERITY_INFO
+        and it.time_s < began_s(failover)
+    }
+    # The fault was reported without a failover, so the new settings have another response.
+    is_booted_by_host = last_s.keys() >= {"vm.reconfigure", "vm.guest-fault"}
+    return is_booted_by_host or any(last_s.get(kind, at_s) > at_s for kind in _MENDING)
 
 
 class LostVms:
@@ -72,6 +89,27 @@ class LostVms:
             ),
             default=0.0,
         )
+
+    def backdated(
+        self,
+        failovers: Sequence[vrm_pb2.Failover],
+        faults: Sequence[ObservedFault],
+        events: Sequence[vrm_pb2.Event],
+        zero_s: float,
+    ) -> list[vrm_pb2.Failover]:
+        """Return the failovers; those of guests that had hung or crashed begin at that fault.
+
+        The VRM never learns of such a fault if the host dies before it can report it.
+        """
+        dated = [deepcopy(each) for each in failovers]
+        for fault in (each for each in faults if each.kind in _OF_GUESTS and each.observed):
+            at_s = zero_s + fault.began_s
+            for vm in self._monitored.intersection(fault.targets).difference(fault.missed):
+                later = (it for it in dated if it.vm_name == vm and not 0 <= it.ended_s <= at_s)
+                first = min(later, key=began_s, default=None)
+                if first is not None and not _was_mended(first, at_s, events):
+                    first.last_seen_s = min(began_s(first), at_s)
+        return dated
 
     def without_failover(
         self,

@@ -132,7 +132,7 @@ FIGURES: dict[str, Figure] = {
         Figure(
             "rto_s", FigureKind.OUTCOME, "s", "the longest failover that ended with its VM running"
         ),
-        Figure("detection_s", FigureKind.OUTCOME, "s", "the longest time to detect a host failure"),
+        Figure("detection_s", FigureKind.OUTCOME, "s", "the longest time to detect a VM's failure"),
         Figure("failovers", FigureKind.OUTCOME, "failovers", "VMs restarted after a failure"),
         Figure(
             "given_up",

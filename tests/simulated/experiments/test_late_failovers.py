@@ -21,7 +21,13 @@ NO_STORAGE = "{kind: partition, targets: h1, planes: storage, at: 2s, lasts: %ds
 
 
 def run(
-    folder: Path, *lines: str, faults: str, expect: str, lasts_s: int = 20, db: str = "boot: 2s"
+    folder: Path,
+    *lines: str,
+    faults: str,
+    expect: str,
+    lasts_s: int = 20,
+    db: str = "boot: 2s",
+    orders: str = "",
 ) -> Evidence:
     datacenter = [
         "datacenter: lab",
@@ -32,7 +38,7 @@ def run(
     (folder / "dc.yaml").write_text("\n".join(datacenter), encoding="utf-8")
     (folder / "case.yaml").write_text(
         f"{{question: 'Well?', datacenter: dc.yaml, settle: 3s, duration: {lasts_s}s, "
-        f"faults: [{faults}], expectations: [{expect}]}}",
+        f"faults: [{faults}], orders: [{orders}], expectations: [{expect}]}}",
         encoding="utf-8",
     )
     return carry_out(load(str(folder / "case.yaml")))
@@ -120,3 +126,39 @@ def test_the_wait_for_a_launch_grows_with_the_boots(
     monkeypatch.setattr(runner, "READY_S", 10.0)
     evidence = run(tmp_path, faults=CRASH, expect="given_up <= 1", db="boot: 30s")
     assert judgements(evidence) == [PASS]
+
+
+CUT = "{kind: partition, targets: h1, peers: vrm, at: 2s, lasts: 60s}, "
+GUEST = "{kind: guest_%s, targets: db, at: 10s}, "
+LATE_CRASH = "{kind: host_crash, targets: h1, at: 35s}"
+
+
+@pytest.mark.parametrize(
+    ("faults", "response", "order", "began_s"),
+    [
+        (CUT + GUEST % "crash", "failover", "", 10),
+        (GUEST % "hang", "failover", "", 10),
+        (GUEST % "hang", "failover", "{at: 15s, do: vm reboot db}", 35),
+        (GUEST % "crash", "failover", "{at: 2s, do: vm set db --on-guest-fault restart}", 35),
+        (CUT + GUEST % "crash", "restart", "", 35),
+    ],
+    ids=["unreported", "undetected", "rebooted", "other-response", "booted-by-its-host"],
+)
+def test_a_failover_counts_from_a_fault_of_the_guest_that_lasted_until_its_host_died(
+    tmp_path, faults, response, order, began_s
+):
+    db = f"boot: 2s, on_guest_fault: {response}"
+    faults += LATE_CRASH
+    evidence = run(
+        tmp_path, CLIENT, faults=faults, expect="rto_s <= 20s", lasts_s=70, db=db, orders=order
+    )
+    (failover,) = evidence.run.recoveries
+    assert failover.began_s == pytest.approx(began_s, abs=1.5)
+    assert judgements(evidence) == [FAIL if began_s == 10 else PASS]
+
+
+def test_a_fault_of_a_guest_counts_only_for_its_first_failover(tmp_path):
+    faults = GUEST % "crash" + "{kind: host_crash, targets: {host_of: db}, at: 35s}"
+    db = "boot: 2s, on_guest_fault: failover"
+    evidence = run(tmp_path, CLIENT, faults=faults, expect="rto_s <= 20s", lasts_s=70, db=db)
+    assert sorted(it.began_s for it in evidence.run.recoveries) == pytest.approx([10, 35], abs=1.5)
