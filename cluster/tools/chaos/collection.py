@@ -29,6 +29,7 @@ from cluster.tools.chaos.outcomes import (
 )
 from cluster.tools.chaos.retries import retry_until_answered
 from cluster.tools.chaos.sites import recovery_outcomes
+from cluster.tools.chaos.unreported_faults import UnreportedFaults
 from cluster.tools.chaos.vm_traffic import traffic_outcomes
 from fusion.chaos.experiment.classes import (
     all_classes,
@@ -81,7 +82,10 @@ async def collect_run(
     lost = observer.lost.without_failover(failovers or (), faults, observer.vrm_zero_s)
     if failovers is not None:
         resumed_s = observer.lost.resumed_after_s(failovers, observer.vrm_zero_s)
-        failovers = observer.lost.backdated(failovers, faults, events or (), observer.vrm_zero_s)
+        unreported = UnreportedFaults(
+            faults, clients, events or (), observer.lost.monitored, observer.vrm_zero_s
+        )
+        failovers = [*unreported.backdated(failovers)]
         outcomes.update(failover_outcomes(failovers, lost, resumed_s))
     if migrations is not None:
         outcomes.update(migration_outcomes(migrations))

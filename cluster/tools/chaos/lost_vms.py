@@ -3,19 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from copy import deepcopy
 
 from cluster.rpc.v1 import vrm_pb2
 from cluster.tools.chaos.measurements import STALE_INTERVALS, HostSample, VmSample, lost_vms
 from cluster.tools.chaos.outcomes import began_s
 from fusion.chaos.experiment.evidence import LostVm, ObservedFault
-from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.kinds import GUEST_BREAKDOWNS, FaultKind
 from fusion.spec import Datacenter
 from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFaultResponse
 
-_OF_GUESTS = (FaultKind.GUEST_CRASH, FaultKind.GUEST_HANG)
-#: Tasks after whose success a guest no longer has its fault.
-_MENDING = ("vm.reboot", "vm.stop", "vm.start", "vm.snapshot-restore")
 _STOPPING = frozenset(kind for kind in FaultKind if kind.spec.stops_vms)
 
 
@@ -23,20 +19,6 @@ def unnoticed_s(kind: str, datacenter: Datacenter) -> float:
     """Return the time for which the VRM may not notice that a fault has stopped a VM."""
     stale_s = STALE_INTERVALS * datacenter.heartbeat_interval_s
     return stale_s + HANG_DETECTED_S * (kind == FaultKind.GUEST_HANG)
-
-
-def _was_mended(failover: vrm_pb2.Failover, at_s: float, events: Sequence[vrm_pb2.Event]) -> bool:
-    """Return whether a guest worked again between its fault ``at_s`` and ``failover``."""
-    last_s = {
-        it.kind: it.time_s
-        for it in events
-        if it.vm == failover.vm
-        and it.severity == vrm_pb2.SEVERITY_INFO
-        and it.time_s < began_s(failover)
-    }
-    # The fault was reported without a failover, so the new settings have another response.
-    is_booted_by_host = last_s.keys() >= {"vm.reconfigure", "vm.guest-fault"}
-    return is_booted_by_host or any(last_s.get(kind, at_s) > at_s for kind in _MENDING)
 
 
 class LostVms:
@@ -49,7 +31,7 @@ class LostVms:
         specs = [it.spec for it in datacenter.vms if it.spec.ha and it.spec.cluster in clusters]
         self._with_ha = {vm.name for vm in specs}
         #: VMs that HA also restarts after a crash or a hang of their guest.
-        self._monitored = {
+        self.monitored = {
             vm.name for vm in specs if vm.on_guest_fault is GuestFaultResponse.FAILOVER
         }
         self._down_s: dict[str, float] = {}  # first measurement of each outage
@@ -90,27 +72,6 @@ class LostVms:
             default=0.0,
         )
 
-    def backdated(
-        self,
-        failovers: Sequence[vrm_pb2.Failover],
-        faults: Sequence[ObservedFault],
-        events: Sequence[vrm_pb2.Event],
-        zero_s: float,
-    ) -> list[vrm_pb2.Failover]:
-        """Return the failovers; those of guests that had hung or crashed begin at that fault.
-
-        The VRM never learns of such a fault if the host dies before it can report it.
-        """
-        dated = [deepcopy(each) for each in failovers]
-        for fault in (each for each in faults if each.kind in _OF_GUESTS and each.observed):
-            at_s = zero_s + fault.began_s
-            for vm in self._monitored.intersection(fault.targets).difference(fault.missed):
-                later = (it for it in dated if it.vm_name == vm and not 0 <= it.ended_s <= at_s)
-                first = min(later, key=began_s, default=None)
-                if first is not None and not _was_mended(first, at_s, events):
-                    first.last_seen_s = min(began_s(first), at_s)
-        return dated
-
     def without_failover(
         self,
         failovers: Sequence[vrm_pb2.Failover],
@@ -132,7 +93,7 @@ class LostVms:
     ) -> Iterator[str]:
         """Yield the VMs that faults have stopped too late for the last answer of the VRM."""
         for fault in faults:
-            ours = self._monitored if fault.kind in _OF_GUESTS else self._with_ha
+            ours = self.monitored if fault.kind in GUEST_BREAKDOWNS else self._with_ha
             hidden_s = unnoticed_s(fault.kind, self._datacenter)
             if fault.kind in _STOPPING and fault.began_s > self._seen_s - hidden_s:
                 since_s = zero_s + fault.began_s - self._stale_s

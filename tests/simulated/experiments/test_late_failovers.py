@@ -128,37 +128,52 @@ def test_the_wait_for_a_launch_grows_with_the_boots(
     assert judgements(evidence) == [PASS]
 
 
-CUT = "{kind: partition, targets: h1, peers: vrm, at: 2s, lasts: 60s}, "
+CUT = "{kind: partition, targets: h1, peers: vrm, at: %ss}, "
 GUEST = "{kind: guest_%s, targets: db, at: 10s}, "
 LATE_CRASH = "{kind: host_crash, targets: h1, at: 35s}"
 
 
+@pytest.mark.parametrize("client", [CLIENT, ""], ids=["client", "no-client"])
 @pytest.mark.parametrize(
     ("faults", "response", "order", "began_s"),
     [
-        (CUT + GUEST % "crash", "failover", "", 10),
+        (CUT % 2 + GUEST % "crash", "failover", "", 10),
         (GUEST % "hang", "failover", "", 10),
         (GUEST % "hang", "failover", "{at: 15s, do: vm reboot db}", 35),
-        (GUEST % "crash", "failover", "{at: 2s, do: vm set db --on-guest-fault restart}", 35),
-        (CUT + GUEST % "crash", "restart", "", 35),
+        (GUEST % "hang" + CUT % 15.5, "failover", "{at: 15s, do: vm reboot db}", 35),
+        (
+            CUT % 2 + GUEST % "crash",
+            "failover",
+            "{at: 1s, do: vm set db --on-guest-fault restart}",
+            35,
+        ),
+        (CUT % 2 + GUEST % "crash", "restart", "", 35),
     ],
-    ids=["unreported", "undetected", "rebooted", "other-response", "booted-by-its-host"],
+    ids=["unreported", "undetected", "rebooted", "reboot-unreported", "changed", "booted-by-host"],
 )
 def test_a_failover_counts_from_a_fault_of_the_guest_that_lasted_until_its_host_died(
-    tmp_path, faults, response, order, began_s
+    tmp_path, *, faults, response, order, began_s, client
 ):
     db = f"boot: 2s, on_guest_fault: {response}"
     faults += LATE_CRASH
     evidence = run(
-        tmp_path, CLIENT, faults=faults, expect="rto_s <= 20s", lasts_s=70, db=db, orders=order
+        tmp_path, client, faults=faults, expect="rto_s <= 20s", lasts_s=70, db=db, orders=order
     )
     (failover,) = evidence.run.recoveries
     assert failover.began_s == pytest.approx(began_s, abs=1.5)
     assert judgements(evidence) == [FAIL if began_s == 10 else PASS]
 
 
-def test_a_fault_of_a_guest_counts_only_for_its_first_failover(tmp_path):
+def test_clients_show_that_a_hang_lasted_whatever_the_response(tmp_path):
+    faults = GUEST % "hang" + LATE_CRASH
+    evidence = run(tmp_path, CLIENT, faults=faults, expect="rto_s <= 20s", lasts_s=70)
+    assert evidence.run.recoveries[0].began_s == pytest.approx(10, abs=1.5)
+    assert judgements(evidence) == [FAIL]
+
+
+@pytest.mark.parametrize("client", [CLIENT, ""], ids=["client", "no-client"])
+def test_a_fault_of_a_guest_counts_only_for_its_first_failover(tmp_path, client):
     faults = GUEST % "crash" + "{kind: host_crash, targets: {host_of: db}, at: 35s}"
     db = "boot: 2s, on_guest_fault: failover"
-    evidence = run(tmp_path, CLIENT, faults=faults, expect="rto_s <= 20s", lasts_s=70, db=db)
+    evidence = run(tmp_path, client, faults=faults, expect="rto_s <= 20s", lasts_s=70, db=db)
     assert sorted(it.began_s for it in evidence.run.recoveries) == pytest.approx([10, 35], abs=1.5)
