@@ -184,13 +184,15 @@ class Result:
         if outages_last and run.looks:
             found = {it: _continued(found[it], run.lasted_s, case.end_s) for it in found}
         quorum = QuorumLosses.of(run.events, case.repair_s)
+        # Whether a failover after the end is read depends on a race with the repair.
+        begun = (each for each in run.recoveries if each.began_s <= run.lasted_s)
         return Result(
             case,
             {
                 name: Harm.of(outage, case, resets=bool(quorum.reset))
                 for name, outage in found.items()
             },
-            tuple(_as_at_end(each, run.lasted_s) for each in run.recoveries),
+            tuple(_as_at_end(each, run.lasted_s) for each in begun),
             _silent(run, case.repair_s - 1.5),
             dict(_waits(run)),
             run.outcomes.get("lost_durable_entries", 0.0),

@@ -30,3 +30,11 @@ def test_a_host_that_takes_a_vm_after_the_end_does_not_count(read, is_kept):
     case = Case.of(Failure(Part("host", "h1"), "dies", FaultKind.HOST_CRASH, Selector()), 60.0)
     [found] = Result.of(case, run).recoveries
     assert (found.to_host, found.phases, found.outcome) == (read if is_kept else WAITING)
+
+
+@pytest.mark.parametrize(("began_s", "count"), [(30.0, 1), (30.1, 0)])
+def test_a_failover_that_begins_after_the_end_does_not_count(began_s, count):
+    failover = ObservedFailover("web", "h1", "", "halted", began_s, WAITED, UNDER_WAY)
+    run = Run((Measurement(30.0, {}),), {}, recoveries=(failover,))
+    case = Case.of(Failure(Part("host", "h1"), "dies", FaultKind.HOST_CRASH, Selector()), 60.0)
+    assert len(Result.of(case, run).recoveries) == count
