@@ -36,6 +36,8 @@ class VmCopies:
         self.revised: dict[str, float] = {}
         #: Called when a copy gets another epoch or gate, which no view shows.
         self.changed = Event[[]]()
+        #: Called for a copy that was frozen, and runs again.
+        self.resumed = Event[[VmCopy]]()
         self.waiting = WaitingVolumes()
 
     def add(self, copy: VmCopy) -> None:
@@ -163,6 +165,7 @@ class VmCopies:
                         self._notices.add_about_vm(
                             "vm.resumed", copy, f"runs again, because {why}", severe=False
                         )
+                        self.resumed(copy)
                 elif copy.causes == FreezeCause.HAND_OVER:
                     self._end_alarm(copy, why)
                 if cause is FreezeCause.HAND_OVER:

@@ -59,6 +59,7 @@ def build(
         background=background,
     )
     memories.added.follow(writer.start)
+    copies.resumed.follow(writer.resume)
     requests = LedgerRequests(
         host_group=host_group,
         copies=copies,

@@ -119,7 +119,7 @@ class LedgerMemories:
         return state if boot == memory.boot and state is not VmState.STOPPED else None
 
     def wake_writers(self, memories: Iterable[LedgerMemory | None]) -> None:
-        """Wake the writers of memories that are no longer used, so that they end."""
+        """Wake the writers of memories; those of memories that are no longer used then end."""
         for memory in memories:
             if memory is not None:
                 memory.changed.set()

@@ -16,7 +16,7 @@ from cluster.roles.agent.vms.ledgers.memories import ANSWERING, LedgerMemories
 from cluster.roles.agent.vms.ledgers.memory import LedgerMemory
 from cluster.roles.agent.vms.ledgers.refusals import ArrayRefusals
 from cluster.roles.agent.vms.vm_copies import VmCopies
-from cluster.roles.agent.vms.vm_copy import FreezeCause
+from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
 from cluster.rpc.errors import TOO_LATE
 from cluster.rpc.v1 import storage_pb2
 from cluster.runtime.clock import Clock
@@ -79,6 +79,10 @@ class LedgerWriter:
         """Start the task that writes a new ledger."""
         keep_written = partial(self._keep_written, memory)
         self.background.keep_running("writing a ledger", keep_written, host=memory.copy.host)
+
+    def resume(self, copy: VmCopy) -> None:
+        """Have a guest that was frozen write at once what is overdue, since clients wait for it."""
+        self.memories.wake_writers(self.memories.of_guest(copy.host, copy.vm))
 
     def write_by(self, memory: LedgerMemory, due_s: float) -> None:
         """Have the pending entries written at ``due_s`` at the latest."""
