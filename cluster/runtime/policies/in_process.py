@@ -32,6 +32,9 @@ class DirectPolicies:
     references.
     """
 
+    #: Whether plans are empty, unless VMs wait for room.
+    holds_vms = False
+
     def __init__(
         self,
         placement: Mapping[str, PlacementPolicy] | None = None,
@@ -130,6 +133,8 @@ class DirectPolicies:
 
     def plan_now(self, cluster: ClusterSpec, state: ClusterState) -> Plan:
         """Return the plan of ``plan``."""
+        if self.holds_vms and not state.waiting:
+            return Plan()
         found = plan(state, self.planner, self.agents.get(cluster.name))
         if cluster.name in self.agents and not found.failed:
             self._count(cluster.name, found.failure)

@@ -27,6 +27,7 @@ class WorldPolicies:
         self._sources = policy.all_sources(datacenter)
         self._replaced: dict[str, str] = {}  # by cluster: a packaged policy, or a reference
         self._chosen: tuple[ChosenHost, ...] = ()
+        self._holds_vms = False
         #: Times that agents failed to decide, by reason.
         self.failures = Counter[str]()
         self.present = self.renew()  # reports mistakes before anything starts
@@ -36,6 +37,7 @@ class WorldPolicies:
         with self._loading():
             self.use(DirectPolicies.of(self._datacenter, self._sources))
         self.present.failures = self.failures
+        self.present.holds_vms = self._holds_vms
         self._add_choices()
         return self.present
 
@@ -44,6 +46,10 @@ class WorldPolicies:
         for cluster, name in self._replaced.items():
             self._replace(policies, cluster, name)
         self.present = policies
+
+    def hold_vms(self, *, holds: bool) -> None:
+        """Keep balancing and power management from moving VMs, or let them again."""
+        self._holds_vms = self.present.holds_vms = holds
 
     def replace(self, cluster: str, name: str) -> None:
         """Place VMs of ``cluster`` by a built-in policy, or by a custom one by its reference."""

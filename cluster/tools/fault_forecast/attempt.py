@@ -102,7 +102,9 @@ class Attempt:
     def _launched(self) -> Iterator[SettledDatacenter]:
         datacenter = with_paused_pools(self._given[0])
         experiment = Experiment(NAME, "", datacenter.name, 0.0, (), settle_s=SETTLE_S)
-        with settled_datacenter(Loaded(datacenter.name, experiment, datacenter)) as settled:
+        # Otherwise DRS could move VMs to or from the targets before the fault begins.
+        loaded = Loaded(datacenter.name, experiment, datacenter)
+        with settled_datacenter(loaded, holds_vms=True) as settled:
             yield settled
 
     def _simulate(self, phase: float, settled: SettledDatacenter) -> Effects:
@@ -149,7 +151,9 @@ class Attempt:
         def finished(looks: Sequence[Measurement]) -> bool:
             """Return whether nothing will happen any more."""
             nonlocal restarting_s
-            storage.follow(looks[-1].at_s if looks else 0.0)
+            now_s = looks[-1].at_s if looks else 0.0
+            storage.follow(now_s)
+            settled.world.policies.hold_vms(holds=now_s < course.began_s)
             if settled.restarts() or storage.pools.stalls():
                 restarting_s = looks[-1].at_s
             # The figures of clients leave out those of services.
