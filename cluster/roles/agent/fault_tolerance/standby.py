@@ -41,7 +41,7 @@ class Standby:
     """One pair at its standby.
 
     Its copy is the last checkpoint that it acknowledged. It outlives the call of the primary, until
-    that releases it, or the home array has decided.
+    that releases it. Once the standby has requested the VM, only the home array decides.
     """
 
     def __init__(self, begin: pb.Begin, context: MigrationContext) -> None:
@@ -173,7 +173,9 @@ class Standby:
                 self._course.requested = True
                 self.check()
             case "release":
-                self._drop("the pair has ended")
+                # A primary that has lost the VM to this standby ends the pair, too.
+                if not self._course.asked:
+                    self._drop("the pair has ended")
             case other:
                 raise InvalidInput(f"a pair went on with {other or 'nothing'}")
 
