@@ -318,6 +318,8 @@ class PairKeeper:
         match outcome_at(epoch, pair.epochs):
             case Outcome.STANDBY:
                 if await self._is_resuming(pair, standby):
+                    if lost or progress is not None:
+                        self._note_runs_nowhere(pair)
                     return False
                 self._end_taken_over(pair, standby)
             case Outcome.ANOTHER:
@@ -445,6 +447,15 @@ class PairKeeper:
             self.core.inventory.assignments.hand_over(vm, host, epoch)
         else:
             self.core.inventory.epochs.note_epoch(vm, epoch)
+
+    def _note_runs_nowhere(self, pair: Pair) -> None:
+        """Record that the primary has lost the VM, and that its standby has not resumed it yet.
+
+        That lasts as long as one of its arrays is silent, and no report of a host shows it.
+        """
+        self.core.pairs.set_phase(pair, CHANGING, self.core.clock.now())
+        if pair.vm.host is pair.primary and pair.vm.operation is None:
+            self.core.operations.observe(pair.vm, VmState.UNKNOWN)
 
     def _end(self, pair: Pair, *, taken_over: bool = False) -> None:
         pair.named = None  # the operator has chosen only the first standby

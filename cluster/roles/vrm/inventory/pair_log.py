@@ -78,9 +78,14 @@ class Pair:
 
     @property
     def undecided(self) -> bool:
-        """Return whether the primary is lost, and its standby may continue the VM."""
-        primary = self.primary
-        return primary is not None and primary.has_lost(self.primary_incarnation)
+        """Return whether the primary has lost the VM, and its standby may continue it."""
+        lost = self.primary is not None and self.primary.has_lost(self.primary_incarnation)
+        return lost or self.awaits_standby
+
+    @property
+    def awaits_standby(self) -> bool:
+        """Return whether the VM is not known to run, while its owner changes."""
+        return self.phase == agent_pb2.PAIR_PHASE_CHANGING and self.vm.state is VmState.UNKNOWN
 
     def decides(self, host: Host, state: VmState) -> bool:
         """Return whether a report of the VM on ``host`` hints at another owner.
