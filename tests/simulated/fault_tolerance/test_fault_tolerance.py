@@ -111,6 +111,20 @@ def test_a_vm_is_neither_running_nor_protected_while_its_standby_waits_for_an_ar
         assert site.lost() == 0
 
 
+def test_a_primary_reports_the_end_of_its_pair_while_the_array_is_down() -> None:
+    with protected() as site:
+        before, world = site.pair(), site.world
+        (primary,) = world.agent(before.primary).pairs.primaries()
+        world.kill_host(before.standby)
+        while primary.state.phase is not Phase.ALONE:
+            site.run_for(1e-4)
+        world.kill_array("san-1")
+        site.run_for(1.0)
+        assert site.events("vm.unprotected")
+        world.run(world.start_array("san-1"))
+        assert site.until_protected().primary == before.primary
+
+
 def test_the_last_host_gets_no_standby_while_it_is_silent() -> None:
     with protected(protected_datacenter(hosts=2)) as site:
         before = site.pair()

@@ -39,7 +39,9 @@ from fusion.vms.states import VmState
 PROTECTED = agent_pb2.PAIR_PHASE_PROTECTED
 CHANGING = agent_pb2.PAIR_PHASE_CHANGING
 WAITING = agent_pb2.PAIR_PHASE_UNSPECIFIED
-ENDED = (agent_pb2.PAIR_PHASE_ALONE, agent_pb2.PAIR_PHASE_LOST)
+ALONE = agent_pb2.PAIR_PHASE_ALONE
+LOST = agent_pb2.PAIR_PHASE_LOST
+ENDED = (ALONE, LOST)
 
 
 #: End of the reasons for which a VM has lost what it had acknowledged from its memory.
@@ -252,11 +254,27 @@ class PairKeeper:
             if unfit and progress is not None:
                 progress.reason = unfit
             pair.doubted = False
-            epoch = await self._owners.try_epoch(vm)
-            if epoch is None and await self._has_taken_over(pair, standby):
-                epoch = pair.epochs.taken
+            epoch = await self._present_epoch(pair, standby, progress)
             if epoch is None or not await self._decide(pair, epoch, progress):
+                # A pair that never began is lost without an epoch, and its VM runs on.
+                is_dropped = progress is not None and progress.phase == LOST and progress.epoch > 0
+                if is_dropped or primary.has_lost(pair.primary_incarnation):
+                    self._note_runs_nowhere(pair)
                 await self._pause()
+
+    async def _present_epoch(
+        self, pair: Pair, standby: Host, progress: agent_pb2.PairProgress | None
+    ) -> int | None:
+        """Return the epoch of the VM at its home array, ``None`` if nobody who knows it answers.
+
+        ``progress`` is that of the end at the primary, if it reported one.
+        """
+        if progress is not None and progress.phase == ALONE and progress.epoch >= pair.vm.epoch:
+            return progress.epoch
+        epoch = await self._owners.try_epoch(pair.vm)
+        if epoch is None and await self._has_taken_over(pair, standby):
+            return pair.epochs.taken
+        return epoch
 
     def _is_to_end(self, pair: Pair, primary: Host, standby: Host) -> bool:
         """Return whether ``pair`` is to end: it is not wanted any more, its VM is to migrate, or to
@@ -283,9 +301,7 @@ class PairKeeper:
         try:
             return await self.agents.client.follow_pair(host, pair)
         except NotFound:  # it never began
-            return agent_pb2.PairProgress(
-                phase=agent_pb2.PAIR_PHASE_LOST, reason="it did not begin"
-            )
+            return agent_pb2.PairProgress(phase=LOST, reason="it did not begin")
         except FusionError:
             return None
 
@@ -318,8 +334,6 @@ class PairKeeper:
         match outcome_at(epoch, pair.epochs):
             case Outcome.STANDBY:
                 if await self._is_resuming(pair, standby):
-                    if lost or progress is not None:
-                        self._note_runs_nowhere(pair)
                     return False
                 self._end_taken_over(pair, standby)
             case Outcome.ANOTHER:
@@ -364,7 +378,7 @@ class PairKeeper:
     async def _has_taken_over(self, pair: Pair, standby: Host) -> bool:
         """Return whether the standby has resumed the VM; the home array agreed before that."""
         progress = await self._progress(pair, standby)
-        return progress is not None and progress.phase == agent_pb2.PAIR_PHASE_ALONE
+        return progress is not None and progress.phase == ALONE
 
     async def _is_resuming(self, pair: Pair, standby: Host) -> bool:
         """Return whether the standby has yet to resume the VM, for an interval or longer."""
@@ -379,7 +393,7 @@ class PairKeeper:
         if standby.has_lost(pair.standby_incarnation):
             return True
         progress = await self._ask(pair, standby)
-        return progress is not None and progress.phase == agent_pb2.PAIR_PHASE_LOST
+        return progress is not None and progress.phase == LOST
 
     def _is_starved(self, pair: Pair, primary: Host, standby: Host) -> bool:
         """Return whether a VM is to be restarted, since neither of its hosts has its storage.
@@ -451,7 +465,7 @@ class PairKeeper:
     def _note_runs_nowhere(self, pair: Pair) -> None:
         """Record that the primary has lost the VM, and that its standby has not resumed it yet.
 
-        That lasts as long as one of its arrays is silent, and no report of a host shows it.
+        That lasts while one of its arrays is silent, and no report of a host shows it.
         """
         self.core.pairs.set_phase(pair, CHANGING, self.core.clock.now())
         if pair.vm.host is pair.primary and pair.vm.operation is None:
