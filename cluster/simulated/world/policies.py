@@ -37,7 +37,6 @@ class WorldPolicies:
         with self._loading():
             self.use(DirectPolicies.of(self._datacenter, self._sources))
         self.present.failures = self.failures
-        self.present.holds_vms = self._holds_vms
         self._add_choices()
         return self.present
 
@@ -45,6 +44,7 @@ class WorldPolicies:
         """Make ``policies`` the present ones, with the replacements since they were made."""
         for cluster, name in self._replaced.items():
             self._replace(policies, cluster, name)
+        policies.holds_vms = self._holds_vms
         self.present = policies
 
     def hold_vms(self, *, holds: bool) -> None:
