@@ -41,6 +41,7 @@ from fusion.chaos.experiment.evidence import (
     ClientResult,
     Measurement,
     ObservedFault,
+    OperatorRequest,
     Run,
     SiteRecovery,
 )
@@ -62,8 +63,10 @@ async def collect_run(
     experiment: Experiment,
     observer: Observer,
     clock: Clock,
+    *,
     looks: tuple[Measurement, ...],
     faults: tuple[ObservedFault, ...],
+    orders: tuple[OperatorRequest, ...],
 ) -> Run:
     """Return the evidence of the observed run, without data of parties that do not respond."""
     lasts_s = looks[-1].at_s if looks else 0.0
@@ -83,7 +86,12 @@ async def collect_run(
     if failovers is not None:
         resumed_s = observer.lost.resumed_after_s(failovers, observer.vrm_zero_s)
         unreported = UnreportedFaults(
-            faults, clients, events or (), observer.lost.monitored, observer.vrm_zero_s
+            datacenter=observer.datacenter,
+            faults=faults,
+            orders=orders,
+            requests=ClientRequests.joined(observer.requests),
+            vrm_zero_s=observer.vrm_zero_s,
+            gateway_zero_s=observer.gateway_zero_s,
         )
         failovers = [*unreported.backdated(failovers)]
         outcomes.update(failover_outcomes(failovers, lost, resumed_s))
@@ -103,6 +111,7 @@ async def collect_run(
         outcomes=outcomes,
         states=observer.spans.until(lasts_s),
         faults=faults,
+        orders=orders,
         recoveries=tuple(failover_of(each, zero_s) for each in failovers or ()),
         lost_vms=lost,
         migrations=tuple(

@@ -31,7 +31,7 @@ class LostVms:
         specs = [it.spec for it in datacenter.vms if it.spec.ha and it.spec.cluster in clusters]
         self._with_ha = {vm.name for vm in specs}
         #: VMs that HA also restarts after a crash or a hang of their guest.
-        self.monitored = {
+        self._monitored = {
             vm.name for vm in specs if vm.on_guest_fault is GuestFaultResponse.FAILOVER
         }
         self._down_s: dict[str, float] = {}  # first measurement of each outage
@@ -93,7 +93,7 @@ class LostVms:
     ) -> Iterator[str]:
         """Yield the VMs that faults have stopped too late for the last answer of the VRM."""
         for fault in faults:
-            ours = self.monitored if fault.kind in GUEST_BREAKDOWNS else self._with_ha
+            ours = self._monitored if fault.kind in GUEST_BREAKDOWNS else self._with_ha
             hidden_s = unnoticed_s(fault.kind, self._datacenter)
             if fault.kind in _STOPPING and fault.began_s > self._seen_s - hidden_s:
                 since_s = zero_s + fault.began_s - self._stale_s

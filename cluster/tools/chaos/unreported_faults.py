@@ -1,70 +1,104 @@
 """Failovers of VMs whose guests had hung or crashed before their hosts failed.
 
 The VRM counts them from the loss of the host, since the host had not reported the fault by then.
+Here a fault lasts until that loss, unless there is evidence that the guest worked again.
 """
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+import math
+import re
+from collections.abc import Iterator, Sequence
 from copy import deepcopy
 from dataclasses import dataclass
 
+import numpy as np
+
 from cluster.rpc.v1 import vrm_pb2
+from cluster.tools.chaos.client_results import SLACK_S
+from cluster.tools.chaos.measurements import ClientRequests
 from cluster.tools.chaos.outcomes import began_s
-from fusion.availability.services.clients import own_clients
-from fusion.chaos.experiment.evidence import ClientResult, ObservedFault
-from fusion.chaos.faults.kinds import GUEST_BREAKDOWNS
+from fusion.chaos.experiment.evidence import ObservedFault, OperatorRequest, OrderOutcome
+from fusion.chaos.experiment.spec import START
+from fusion.chaos.faults.kinds import GUEST_BREAKDOWNS, FaultKind
+from fusion.spec import Datacenter
+from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFaultResponse
 
-#: Tasks that can end the fault of a guest, or change the response to it, even if they fail.
-_MENDING = ("vm.reboot", "vm.stop", "vm.snapshot-restore", "vm.reconfigure")
+#: Orders after which a guest no longer has an earlier fault.
+_MENDING = (START, "vm start", "vm reboot", "vm stop", "vm snapshot restore")
+
+_NEW_RESPONSE = re.compile(r"--on-guest-fault[= ](\w+)")
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, kw_only=True)
 class UnreportedFaults:
-    """Evidence of a run that began at ``zero_s`` by the clock of the VRM.
+    """Evidence of a run, which began at the two given instants of the VRM and the gateway."""
 
-    The guests of the ``monitored`` VMs stay faulty until their failover.
-    """
-
+    datacenter: Datacenter
     faults: Sequence[ObservedFault]
-    clients: Sequence[ClientResult]
-    events: Sequence[vrm_pb2.Event]
-    monitored: Collection[str]
-    zero_s: float
+    orders: Sequence[OperatorRequest]
+    requests: ClientRequests
+    vrm_zero_s: float
+    gateway_zero_s: float
 
     def backdated(self, failovers: Sequence[vrm_pb2.Failover]) -> Iterator[vrm_pb2.Failover]:
         """Yield the failovers; each begins no later than a fault that its guest still had."""
-        ended_s: dict[str, float] = {}  # by VM, of its failover before
+        earlier: dict[str, list[vrm_pb2.Failover]] = {}  # by VM
         for failover in failovers:
-            vm, dated = failover.vm_name, deepcopy(failover)
-            before_s = ended_s.get(vm, self.zero_s)
-            for fault_s in self._lasting_s(failover, before_s - self.zero_s):
-                dated.last_seen_s = min(began_s(dated), max(self.zero_s + fault_s, before_s))
-            ended_s[vm] = max(failover.ended_s, failover.detected_s)
+            before, dated = earlier.setdefault(failover.vm_name, []), failover
+            lasting_s = [it.began_s for it in self.faults if self._lasts(it, failover, before)]
+            if lasting_s:
+                since_s = max([self.vrm_zero_s + min(lasting_s), *map(_ended_s, before)])
+                dated = deepcopy(failover)
+                dated.last_seen_s = min(began_s(failover), since_s)
+            before.append(failover)
             yield dated
 
-    def _lasting_s(self, failover: vrm_pb2.Failover, restarted_s: float) -> list[float]:
-        """Return the instants of the faults after which a guest did not work until ``failover``."""
-        vm, lost_s = failover.vm_name, began_s(failover) - self.zero_s
-        faults_s = [
-            it.began_s
-            for it in self.faults
-            if it.kind in GUEST_BREAKDOWNS and vm in it.targets and vm not in it.missed
-        ]
-        if not faults_s:
-            return []
-        clients = own_clients([it for it in self.clients if it.vm == vm])
-        if clients := [it for it in clients if it.requests and it.complete]:
-            worked_s = max(_silent_since_s(client, lost_s) for client in clients)
-        elif vm in self.monitored and not any(
-            event.vm == failover.vm and event.kind in _MENDING for event in self.events
-        ):
-            worked_s = restarted_s
-        else:
-            return []
-        return [at_s for at_s in faults_s if worked_s <= at_s < lost_s]
+    def _lasts(
+        self, fault: ObservedFault, failover: vrm_pb2.Failover, before: Sequence[vrm_pb2.Failover]
+    ) -> bool:
+        """Return whether ``fault`` kept a guest from working until the loss of ``failover``."""
+        vm, lost_s = failover.vm_name, began_s(failover) - self.vrm_zero_s
+        is_hit = fault.kind in GUEST_BREAKDOWNS and vm in fault.targets and vm not in fault.missed
+        if not is_hit or fault.began_s >= lost_s:
+            return False
+        rows = [row for row, client in enumerate(self.datacenter.clients) if client.vms == (vm,)]
+        requests = self.requests.rows(np.isin(self.requests.client, rows))
+        sent_s = requests.sent_s - self.gateway_zero_s
+        ended_s = requests.ended_s - self.gateway_zero_s
+        # An answer proves nothing if it came from the restarted VM, or was on its way.
+        answered = requests.answered & (ended_s < failover.detected_s - self.vrm_zero_s)
+        if (answered & (sent_s > fault.began_s + SLACK_S)).any():
+            return False
+        mended_s = min(self._mended_s(fault, vm, before), default=math.inf)
+        is_asked_in_vain = ~answered & (ended_s > mended_s) & (sent_s < lost_s - SLACK_S)
+        return mended_s >= lost_s or bool(is_asked_in_vain.any())
+
+    def _mended_s(
+        self, fault: ObservedFault, vm: str, before: Sequence[vrm_pb2.Failover]
+    ) -> Iterator[float]:
+        """Yield the instants at which a guest should work again after ``fault``."""
+        for failover in before:
+            if not 0 <= failover.started_s <= self.vrm_zero_s + fault.began_s:
+                ended_s = _ended_s(failover) - self.vrm_zero_s
+                if ended_s > fault.began_s:
+                    yield ended_s
+        spec = next((it.spec for it in self.datacenter.vms if it.spec.name == vm), None)
+        boot_s, response = (spec.boot_s, str(spec.on_guest_fault)) if spec else (0.0, "")
+        detected_s = fault.began_s + HANG_DETECTED_S * (fault.kind == FaultKind.GUEST_HANG)
+        for order in self.orders:
+            if order.vm != vm or order.outcome is not OrderOutcome.DONE:
+                continue
+            if order.action in _MENDING and order.at_s > fault.began_s:
+                yield order.at_s + boot_s
+            elif changed := _NEW_RESPONSE.search(order.arguments):
+                if order.at_s <= detected_s:
+                    response = changed[1]
+                elif changed[1] == GuestFaultResponse.RESTART:
+                    yield order.at_s + boot_s
+        if response == GuestFaultResponse.RESTART:
+            yield detected_s + boot_s
 
 
-def _silent_since_s(client: ClientResult, at_s: float) -> float:
-    """Return the last answer before the gap that ``client`` had at ``at_s``, or that instant."""
-    return next((from_s for from_s, to_s in client.gaps if from_s <= at_s <= to_s), at_s)
+def _ended_s(failover: vrm_pb2.Failover) -> float:
+    return max(failover.ended_s, failover.detected_s)

@@ -140,7 +140,12 @@ LATE_CRASH = "{kind: host_crash, targets: h1, at: 35s}"
         (CUT % 2 + GUEST % "crash", "failover", "", 10),
         (GUEST % "hang", "failover", "", 10),
         (GUEST % "hang", "failover", "{at: 15s, do: vm reboot db}", 35),
-        (GUEST % "hang" + CUT % 15.5, "failover", "{at: 15s, do: vm reboot db}", 35),
+        (GUEST % "hang", "failover", "{at: 1s, do: vm reboot db}", 10),
+        (GUEST % "hang", "failover", "{at: 60s, do: vm stop db}", 10),
+        (GUEST % "hang", "restart", "", 10),
+        (GUEST % "crash", "leave", "", 10),
+        (GUEST % "crash", "restart", "{at: 1s, do: vm set db --on-guest-fault leave}", 10),
+        (GUEST % "crash", "leave", "{at: 15s, do: vm set db --on-guest-fault restart}", 35),
         (
             CUT % 2 + GUEST % "crash",
             "failover",
@@ -149,7 +154,10 @@ LATE_CRASH = "{kind: host_crash, targets: h1, at: 35s}"
         ),
         (CUT % 2 + GUEST % "crash", "restart", "", 35),
     ],
-    ids=["unreported", "undetected", "rebooted", "reboot-unreported", "changed", "booted-by-host"],
+    ids=[
+        *("unreported", "undetected", "rebooted", "rebooted-before", "stopped-after"),
+        *("not-booted-yet", "left", "left-by-order", "booted-later", "changed", "booted-by-host"),
+    ],
 )
 def test_a_failover_counts_from_a_fault_of_the_guest_that_lasted_until_its_host_died(
     tmp_path, *, faults, response, order, began_s, client
@@ -164,10 +172,39 @@ def test_a_failover_counts_from_a_fault_of_the_guest_that_lasted_until_its_host_
     assert judgements(evidence) == [FAIL if began_s == 10 else PASS]
 
 
-def test_clients_show_that_a_hang_lasted_whatever_the_response(tmp_path):
-    faults = GUEST % "hang" + LATE_CRASH
-    evidence = run(tmp_path, CLIENT, faults=faults, expect="rto_s <= 20s", lasts_s=70)
+@pytest.mark.parametrize(("client", "began_s"), [(CLIENT, 35), ("", 10)], ids=["client", "none"])
+def test_only_clients_show_that_a_reboot_without_an_answer_took_place(tmp_path, client, began_s):
+    faults, order = GUEST % "hang" + CUT % 15.5 + LATE_CRASH, "{at: 15s, do: vm reboot db}"
+    evidence = run(tmp_path, client, faults=faults, expect="rto_s <= 20s", lasts_s=70, orders=order)
+    assert evidence.run.recoveries[0].began_s == pytest.approx(began_s, abs=1.5)
+
+
+SLOW = "{kind: slow_link, targets: h1, peers: gateway, latency: 100ms, at: 2s, lasts: 20s}, "
+
+
+@pytest.mark.parametrize(
+    ("client", "more"),
+    [
+        ("every: 60s", ""),
+        ("every: 1s, time_limit: 40s", ""),
+        ("every: 100ms", SLOW),
+        ("every: 1s", "{kind: gateway_crash, at: 55s, lasts: 8s}, "),
+    ],
+    ids=["rare", "patient", "answer-on-its-way", "gateway-down-later"],
+)
+def test_no_client_hides_that_a_hang_lasted(tmp_path, client, more):
+    clients, faults = f"clients: [{{vms: [db], {client}}}]", more + GUEST % "hang" + LATE_CRASH
+    evidence = run(tmp_path, clients, faults=faults, expect="rto_s <= 20s", lasts_s=70)
     assert evidence.run.recoveries[0].began_s == pytest.approx(10, abs=1.5)
+    assert judgements(evidence) == [FAIL]
+
+
+@pytest.mark.parametrize("client", [CLIENT, ""], ids=["client", "no-client"])
+def test_a_hang_during_the_boot_of_a_failover_counts_for_the_next_one(tmp_path, client):
+    faults = "{kind: host_crash, targets: h1, at: 2s}, {kind: guest_hang, targets: db, at: 19s}, "
+    faults += "{kind: host_crash, targets: {host_of: db}, at: 45s}"
+    db = "boot: 15s, on_guest_fault: failover"
+    evidence = run(tmp_path, client, faults=faults, expect="rto_s <= 30s", lasts_s=100, db=db)
     assert judgements(evidence) == [FAIL]
 
 
