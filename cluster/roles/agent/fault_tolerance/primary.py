@@ -371,6 +371,7 @@ class Primary:
         if reply.granted:
             until_s = sent_s + float(reply.lease_s)
             context.copies.reclaim(self.copy, change.to_epoch, home, until_s)
+            context.renewals.recheck()  # it may run again, and another array may be silent for long
             await self._open_volumes(WantedVm(copying.vm, change.to_epoch, copying.spec))
         self._course.decide(change, granted=reply.granted)
         self._gate.changing = False

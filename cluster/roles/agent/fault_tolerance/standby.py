@@ -173,7 +173,7 @@ class Standby:
                 self._course.requested = True
                 self.check()
             case "release":
-                # A primary that has lost the VM to this standby ends the pair, too.
+                # A primary that has lost the VM also sends this, so only the array can decide.
                 if not self._course.asked:
                     self._drop("the pair has ended")
             case other:
