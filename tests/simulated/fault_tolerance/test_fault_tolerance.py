@@ -18,7 +18,7 @@ from fusion.availability.fault_tolerance.primary import Phase
 from fusion.policy.balancing.settings import Automation, BalancingSettings, Rule, RuleKind
 from fusion.spec import GIB, ClusterSpec, Constant, Datacenter, Durability, StorageFault
 from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFaultResponse
-from fusion.vms.states import VmState, vm_number
+from fusion.vms.states import vm_number
 from tests.support.protected_datacenter import (
     PROTECTED,
     SETTINGS,
@@ -84,30 +84,6 @@ def test_a_standby_reports_its_takeover_while_the_array_is_down() -> None:
         site.world.run(site.world.start_array("san-1"))
         site.run_for(3.0)
         assert site.until_protected().primary == before.standby
-        assert site.lost() == 0
-
-
-@pytest.mark.parametrize("primary", ["returns", "is-dead"])
-def test_a_vm_is_neither_running_nor_protected_while_its_standby_waits_for_an_array(primary):
-    with protected(protected_datacenter(arrays=2)) as site:
-        before, world = site.pair(), site.world
-        (standby,) = world.agent(before.standby).pairs.standbys()
-        reconnect = site.disconnect(before.primary)
-        while standby.state.phase is Phase.PROTECTED:
-            site.run_for(1e-4)  # less than the home array takes to answer
-        world.wires.cut(before.standby, "san-2", Plane.STORAGE)
-        site.run_for(0.1)
-        if primary == "is-dead":
-            world.kill_host(before.primary)
-        reconnect()
-        site.run_for(30.0)
-        assert standby.state.phase is Phase.CHANGING
-        assert site.pair().phase == site.pair().changes[-1].phase == agent_pb2.PAIR_PHASE_CHANGING
-        assert [vm.state for vm in world.vrm_facts.vms()] == [VmState.UNKNOWN]
-        world.wires.mend(before.standby, "san-2", Plane.STORAGE)
-        site.run_for(3.0)
-        after = site.until_protected()
-        assert (after.primary, after.takeovers) == (before.standby, 1)
         assert site.lost() == 0
 
 

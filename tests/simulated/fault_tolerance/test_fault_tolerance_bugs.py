@@ -52,11 +52,14 @@ def keeps_the_first_checkpoint() -> AbstractContextManager[None]:
 
 
 def goes_on_unasked() -> AbstractContextManager[None]:
-    """A primary makes the VM its own without the home array."""
+    """A primary makes the VM its own without the home array, so that its standby gets it too."""
+    honest = primary.request_hand_over
 
     async def request_hand_over(
-        arrays: Any, home: str, request: storage_pb2.HandOverRequest, *, clock: Any, **_: Any
+        arrays: Any, home: str, request: storage_pb2.HandOverRequest, *, clock: Any, **more: Any
     ) -> tuple[storage_pb2.HandOverReply, float]:
+        if request.from_epoch == 1:  # the pair begins
+            return await honest(arrays, home, request, clock=clock, **more)
         epoch = request.to_epoch
         return storage_pb2.HandOverReply(granted=True, epoch=epoch, lease_s=9.0), clock.now()
 

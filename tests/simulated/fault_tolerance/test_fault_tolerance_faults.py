@@ -21,3 +21,15 @@ def test_nothing_is_wrong_with_pairs(strategy: StorageFault, seed: int, is_liste
     if is_listed:
         assert trial.shots > 2, "hardly anything was aimed at"
         assert trial.attempts > 500, "clients had no chance"
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize(
+    "found_by",
+    [1073, 1081, 1086],
+    ids=["dropped-while-the-array-is-down", "lease-ends-during-a-change", "request-unanswered"],
+)
+def test_rare_orders_of_faults(found_by: int) -> None:
+    datacenter = pair_datacenter(StorageFault.WAIT)
+    trial = run_trial(found_by, datacenter, plan=PLAN, gap_s=2.0, kinds=PAIRS, aimed=True)
+    assert not trial.found, "\n".join([trial.found, *trial.history])

@@ -240,7 +240,7 @@ class Reports:
     def _apply_vm(self, vm: Vm, host: Host, state: VmState) -> None:
         if vm.being_fenced or vm.awaits_resume or self.copies.is_stale(host, vm):
             return  # the copy is stale
-        if vm.pair is not None and vm.pair.decides(host, state):
+        if vm.pair is not None and vm.pair.decides(host, state, self._earlier_report_s(host)):
             return
         if vm.host is host:
             if not self.core.operations.has_unanswered_request(vm):

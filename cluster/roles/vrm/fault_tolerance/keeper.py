@@ -23,7 +23,7 @@ from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.fault_tolerance.placing import StandbyPlacing
 from cluster.roles.vrm.inventory.failover_log import Cause, Loss
-from cluster.roles.vrm.inventory.pair_log import Pair
+from cluster.roles.vrm.inventory.pair_log import Pair, PairHasBegun
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.roles.vrm.migration.standby_destinations import reason_to_wait
 from cluster.roles.vrm.tasks.events import Severity
@@ -33,6 +33,7 @@ from cluster.runtime.quiet import SkipConditions
 from fusion.availability.fault_tolerance.outcome import Outcome, outcome_at
 from fusion.availability.fault_tolerance.settings import pair_violations
 from fusion.errors import FusionError, NotFound, Refused
+from fusion.hosts.states import HostState
 from fusion.vms.rules import check
 from fusion.vms.states import VmState
 
@@ -179,8 +180,9 @@ class PairKeeper:
         settings = convert.pair_to_message(vm.spec.fault_tolerance)
         assert settings is not None
         try:
-            await self.agents.client.protect(vm.host, pair, settings)
-        except AgentUnavailable:
+            with pair.beginning:
+                await self.agents.client.protect(vm.host, pair, settings)
+        except (AgentUnavailable, PairHasBegun):
             pass  # it may have begun: the primary or the array shows that
         except FusionError as refusal:
             named = pair.named
@@ -256,10 +258,7 @@ class PairKeeper:
             pair.doubted = False
             epoch = await self._present_epoch(pair, standby, progress)
             if epoch is None or not await self._decide(pair, epoch, progress):
-                # A pair that never began is lost without an epoch, and its VM runs on.
-                is_dropped = progress is not None and progress.phase == LOST and progress.epoch > 0
-                if is_dropped or primary.has_lost(pair.primary_incarnation):
-                    self._note_runs_nowhere(pair)
+                self._note_if_down(pair, primary)
                 await self._pause()
 
     async def _present_epoch(
@@ -384,7 +383,10 @@ class PairKeeper:
         """Return whether the standby has yet to resume the VM, for an interval or longer."""
         progress = await self._progress(pair, standby)
         if progress is None:
-            return False
+            # If it became the owner while it waits, its next report would lack the VM.
+            may_wait = pair.down_s < math.inf or not self.resync.over
+            is_lost = standby.has_lost(pair.standby_incarnation)
+            return may_wait and not is_lost and standby.state is not HostState.ISOLATED
         pair.takeover = progress.takeover if progress.HasField("takeover") else None
         return progress.phase == CHANGING
 
@@ -462,14 +464,20 @@ class PairKeeper:
         else:
             self.core.inventory.epochs.note_epoch(vm, epoch)
 
-    def _note_runs_nowhere(self, pair: Pair) -> None:
-        """Record that the primary has lost the VM, and that its standby has not resumed it yet.
+    def _note_if_down(self, pair: Pair, primary: Host) -> None:
+        """Record it if the primary has lost the VM, while the outcome of the pair is open.
 
-        That lasts while one of its arrays is silent, and no report of a host shows it.
+        That lasts while one of its arrays is silent, and reports do not change the VM's state.
         """
-        self.core.pairs.set_phase(pair, CHANGING, self.core.clock.now())
-        if pair.vm.host is pair.primary and pair.vm.operation is None:
-            self.core.operations.observe(pair.vm, VmState.UNKNOWN)
+        down_s, now_s = pair.dropped_s, self.core.clock.now()
+        if primary.has_lost(pair.primary_incarnation):
+            loss = self._losses.get(pair)
+            down_s = min(down_s, loss.last_seen_s if loss and loss.last_seen_s >= 0 else now_s)
+        if down_s <= now_s:
+            pair.down_s = min(pair.down_s, down_s)
+            self.core.pairs.set_phase(pair, CHANGING, now_s)
+            if pair.vm.host is primary and pair.vm.operation is None:
+                self.core.operations.observe(pair.vm, VmState.UNKNOWN)
 
     def _end(self, pair: Pair, *, taken_over: bool = False) -> None:
         pair.named = None  # the operator has chosen only the first standby
@@ -486,7 +494,8 @@ class PairKeeper:
         seen_s = self.core.inventory.last_seen_s(host)
         loss = self._losses.pop(pair, None) or Loss(Cause.HALTED, seen_s)
         if pair.vm.host is host:
-            self.availability.fail_over(host, loss.cause, loss.last_seen_s, [pair.vm])
+            since_s = min(loss.last_seen_s, pair.down_s)
+            self.availability.fail_over(host, loss.cause, since_s, [pair.vm])
 
     def _report_unprotected(self, pair: Pair, reason: str) -> None:
         wanted = pair.vm.spec.fault_tolerance is not None and pair.vm.desired is Desired.RUNNING

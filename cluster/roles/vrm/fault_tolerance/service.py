@@ -77,9 +77,6 @@ class FaultToleranceService(pairs_pb2_grpc.FaultToleranceServicer):
 
 
 def _entry(pair: Pair) -> pb.Pair:
-    changes = [pb.PairChange(phase=each.phase, at_s=each.at_s) for each in pair.changes]
-    if pair.awaits_standby:  # a takeover is recorded only at its end, which may never come
-        changes.append(pb.PairChange(phase=pair.phase, at_s=pair.since_s))
     return pb.Pair(
         vm=pair.vm.id,
         vm_name=pair.vm.name,
@@ -91,5 +88,5 @@ def _entry(pair: Pair) -> pb.Pair:
         figures=pair.figures,
         since_s=pair.since_s,
         takeovers=pair.takeovers,
-        changes=changes,
+        changes=[pb.PairChange(phase=each.phase, at_s=each.at_s) for each in pair.history()],
     )

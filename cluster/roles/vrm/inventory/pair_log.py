@@ -14,7 +14,9 @@ from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.tasks.table import ColumnCodec, Table
 from cluster.rpc.v1 import agent_pb2
+from cluster.runtime.interruption import Interruption
 from fusion.availability.fault_tolerance.primary import Epochs
+from fusion.errors import FusionError
 from fusion.spec import VmSpec
 from fusion.vms.states import ON_HOST, VmState
 
@@ -26,6 +28,10 @@ _STORED = (
     *("vm", "number", "primary", "primary_incarnation", "standby", "standby_incarnation"),
     *("epochs", "epoch_lost", "takeovers", "under_way"),
 )
+
+
+class PairHasBegun(FusionError):
+    """A standby has the VM, although the primary has not answered the request for their pair."""
 
 
 class Change(NamedTuple):
@@ -62,6 +68,9 @@ class Pair:
     suspect: Host | None = None  # the same, while it may be dead
     planned: bool = False  # the VRM has requested the standby to take over
     doubted: bool = False  # a report hinted at another owner
+    dropped_s: float = math.inf  # last report of the primary with the VM, if a later one lacked it
+    down_s: float = math.inf  # since when the VM runs nowhere, if the outcome takes long
+    beginning: Interruption = field(default_factory=Interruption)  # of the request to the primary
     failed: dict[Host, None] = field(default_factory=dict)  # standbys since the last success
     phase: agent_pb2.PairPhase.ValueType = agent_pb2.PAIR_PHASE_UNSPECIFIED
     reason: str = ""  # why the VM is not protected
@@ -80,20 +89,48 @@ class Pair:
     def undecided(self) -> bool:
         """Return whether the primary has lost the VM, and its standby may continue it."""
         lost = self.primary is not None and self.primary.has_lost(self.primary_incarnation)
-        return lost or self.awaits_standby
+        return lost or (self.down_s < math.inf and self.vm.state is VmState.UNKNOWN)
 
-    @property
-    def awaits_standby(self) -> bool:
-        """Return whether the VM is not known to run, while its owner changes."""
-        return self.phase == agent_pb2.PAIR_PHASE_CHANGING and self.vm.state is VmState.UNKNOWN
+    def history(self) -> list[Change]:
+        """Return the ``changes``, and a takeover that is under way, since it may never end."""
+        changes = list(self.changes)
+        is_down = self.under_way and self.down_s < math.inf
+        if is_down and changes and changes[-1].phase == agent_pb2.PAIR_PHASE_PROTECTED:
+            changes.append(Change(agent_pb2.PAIR_PHASE_CHANGING, self._unprotected_s(math.inf)))
+        return changes
 
-    def decides(self, host: Host, state: VmState) -> bool:
+    def _unprotected_s(self, now_s: float) -> float:
+        """Return the end of the present protection, which is ``now_s`` unless the VM is down."""
+        return min(now_s, max(self.down_s, self.changes[-1].at_s)) if self.changes else now_s
+
+    def note_change(self, phase: agent_pb2.PairPhase.ValueType, now_s: float) -> None:
+        """Note whether the VM is protected. While it is not decided which host has it, it is."""
+        changes, unprotected = self.changes, agent_pb2.PAIR_PHASE_UNSPECIFIED
+        before = changes[-1].phase if changes else None
+        takeover, self.takeover = self.takeover, None
+        if phase == agent_pb2.PAIR_PHASE_CHANGING:
+            return
+        if takeover is not None:
+            until_s = now_s - takeover.ago_s
+            changes.append(Change(agent_pb2.PAIR_PHASE_CHANGING, until_s - takeover.lasted_s))
+            changes.append(Change(unprotected, until_s))
+        elif phase == agent_pb2.PAIR_PHASE_PROTECTED != before:
+            changes.append(Change(phase, now_s))
+        elif phase != agent_pb2.PAIR_PHASE_PROTECTED and before != unprotected:
+            changes.append(Change(unprotected, self._unprotected_s(now_s)))
+
+    def decides(self, host: Host, state: VmState, seen_s: float) -> bool:
         """Return whether a report of the VM on ``host`` hints at another owner.
 
-        Then the report is ignored, and the home array is asked.
+        Then the report is ignored, and the home array is asked. ``seen_s`` is the instant of the
+        report before.
         """
         arrived = host is self.standby and state in ON_HOST
         gone = host is self.primary and state is VmState.STOPPED and self.vm.operation is None
+        if arrived:
+            self.beginning.interrupt(PairHasBegun(f"host {host.name} has the VM"))
+        if gone:
+            self.dropped_s = min(self.dropped_s, seen_s)
         if arrived or gone:
             self.doubted = True
             self.changed.notify()
@@ -148,6 +185,7 @@ class PairLog:
             pair.epoch_lost = first + 3
             pair.under_way, pair.planned = True, False
             self._table.put(pair)
+        pair.dropped_s, pair.down_s, pair.beginning = math.inf, math.inf, Interruption()
         self._activate(pair, standby)
 
     def end(self, pair: Pair, *, taken_over: bool = False) -> None:
@@ -170,7 +208,7 @@ class PairLog:
         self, pair: Pair, phase: agent_pb2.PairPhase.ValueType, now_s: float, reason: str = ""
     ) -> None:
         if (phase, reason) != (pair.phase, pair.reason):
-            _note_change(pair, phase, now_s)
+            pair.note_change(phase, now_s)
             pair.phase, pair.reason, pair.since_s = phase, reason, now_s
             pair.changed.notify()
 
@@ -181,19 +219,3 @@ class PairLog:
     def _activate(self, pair: Pair, standby: Host) -> None:
         pair.vm.pair, pair.reserved = pair, pair.vm.spec
         self._inventory.assignments.expect(pair.vm, standby)
-
-
-def _note_change(pair: Pair, phase: agent_pb2.PairPhase.ValueType, now_s: float) -> None:
-    """Note whether a VM is protected. While it is not decided which host has it, it is."""
-    before = pair.changes[-1].phase if pair.changes else None
-    takeover, pair.takeover = pair.takeover, None
-    if phase == agent_pb2.PAIR_PHASE_CHANGING:
-        return
-    if takeover is not None:
-        until_s = now_s - takeover.ago_s
-        pair.changes.append(Change(agent_pb2.PAIR_PHASE_CHANGING, until_s - takeover.lasted_s))
-        pair.changes.append(Change(agent_pb2.PAIR_PHASE_UNSPECIFIED, until_s))
-    elif phase == agent_pb2.PAIR_PHASE_PROTECTED != before:
-        pair.changes.append(Change(phase, now_s))
-    elif phase != agent_pb2.PAIR_PHASE_PROTECTED and before != agent_pb2.PAIR_PHASE_UNSPECIFIED:
-        pair.changes.append(Change(agent_pb2.PAIR_PHASE_UNSPECIFIED, now_s))
