@@ -89,6 +89,7 @@ async def collect_run(
             datacenter=observer.datacenter,
             faults=faults,
             orders=orders,
+            events=events or (),
             requests=ClientRequests.joined(observer.requests),
             vrm_zero_s=observer.vrm_zero_s,
             gateway_zero_s=observer.gateway_zero_s,

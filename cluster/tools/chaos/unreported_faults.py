@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from copy import deepcopy
 from dataclasses import dataclass
 
@@ -19,13 +19,12 @@ from cluster.tools.chaos.client_results import SLACK_S
 from cluster.tools.chaos.measurements import ClientRequests
 from cluster.tools.chaos.outcomes import began_s
 from fusion.chaos.experiment.evidence import ObservedFault, OperatorRequest, OrderOutcome
-from fusion.chaos.experiment.spec import START
 from fusion.chaos.faults.kinds import GUEST_BREAKDOWNS, FaultKind
 from fusion.spec import Datacenter
-from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFaultResponse
+from fusion.vms.guest_faults.faults import GuestFaultResponse
 
-#: Orders after which a guest no longer has an earlier fault.
-_MENDING = (START, "vm start", "vm reboot", "vm stop", "vm snapshot restore")
+#: Orders that end the fault of a guest. Others that start it may bring back its memory.
+_MENDING = ("vm reboot", "vm stop")
 
 _NEW_RESPONSE = re.compile(r"--on-guest-fault[= ](\w+)")
 
@@ -37,6 +36,7 @@ class UnreportedFaults:
     datacenter: Datacenter
     faults: Sequence[ObservedFault]
     orders: Sequence[OperatorRequest]
+    events: Sequence[vrm_pb2.Event]
     requests: ClientRequests
     vrm_zero_s: float
     gateway_zero_s: float
@@ -59,8 +59,7 @@ class UnreportedFaults:
     ) -> bool:
         """Return whether ``fault`` kept a guest from working until the loss of ``failover``."""
         vm, lost_s = failover.vm_name, began_s(failover) - self.vrm_zero_s
-        is_hit = fault.kind in GUEST_BREAKDOWNS and vm in fault.targets and vm not in fault.missed
-        if not is_hit or fault.began_s >= lost_s:
+        if not _hits(fault, vm, GUEST_BREAKDOWNS) or fault.began_s >= lost_s:
             return False
         rows = [row for row, client in enumerate(self.datacenter.clients) if client.vms == (vm,)]
         requests = self.requests.rows(np.isin(self.requests.client, rows))
@@ -70,34 +69,47 @@ class UnreportedFaults:
         answered = requests.answered & (ended_s < failover.detected_s - self.vrm_zero_s)
         if (answered & (sent_s > fault.began_s + SLACK_S)).any():
             return False
-        mended_s = min(self._mended_s(fault, vm, before), default=math.inf)
+        mended_s = min(self._mended_s(fault, failover, before), default=math.inf)
         is_asked_in_vain = ~answered & (ended_s > mended_s) & (sent_s < lost_s - SLACK_S)
         return mended_s >= lost_s or bool(is_asked_in_vain.any())
 
     def _mended_s(
-        self, fault: ObservedFault, vm: str, before: Sequence[vrm_pb2.Failover]
+        self, fault: ObservedFault, failover: vrm_pb2.Failover, before: Sequence[vrm_pb2.Failover]
     ) -> Iterator[float]:
-        """Yield the instants at which a guest should work again after ``fault``."""
-        for failover in before:
-            if not 0 <= failover.started_s <= self.vrm_zero_s + fault.began_s:
-                ended_s = _ended_s(failover) - self.vrm_zero_s
-                if ended_s > fault.began_s:
-                    yield ended_s
+        """Yield the instants at which the guest of ``failover`` should have worked again."""
+        for earlier in before:
+            hit_new_guest = 0 <= earlier.started_s <= self.vrm_zero_s + fault.began_s
+            ended_s = _ended_s(earlier) - self.vrm_zero_s
+            if ended_s > fault.began_s and not hit_new_guest:
+                yield ended_s
+        vm = failover.vm_name
         spec = next((it.spec for it in self.datacenter.vms if it.spec.name == vm), None)
-        boot_s, response = (spec.boot_s, str(spec.on_guest_fault)) if spec else (0.0, "")
-        detected_s = fault.began_s + HANG_DETECTED_S * (fault.kind == FaultKind.GUEST_HANG)
-        for order in self.orders:
-            if order.vm != vm or order.outcome is not OrderOutcome.DONE:
-                continue
+        boot_s, first = (spec.boot_s, str(spec.on_guest_fault)) if spec else (0.0, "")
+        orders = [it for it in self.orders if it.vm == vm and it.outcome is OrderOutcome.DONE]
+        responses = {-math.inf: first} | {
+            it.at_s: found[1] for it in orders if (found := _NEW_RESPONSE.search(it.arguments))
+        }
+        # A host detects a crash at once, but a hang only after the guest has executed for a while.
+        crashes_s = [it.began_s for it in self.faults if _hits(it, vm, (FaultKind.GUEST_CRASH,))]
+        reported_s = [
+            event.time_s - self.vrm_zero_s
+            for event in self.events
+            if event.vm == failover.vm and event.kind == "vm.guest-fault"
+        ]
+        detected_s = [at_s for at_s in (*crashes_s, *reported_s) if at_s >= fault.began_s]
+        changed_s = [at_s for at_s in responses if at_s > min(detected_s, default=math.inf)]
+        for at_s in (*detected_s, *changed_s):
+            response = responses[max(since_s for since_s in responses if since_s <= at_s)]
+            is_stopped = response == GuestFaultResponse.STOP and at_s not in crashes_s  # by the VRM
+            if response == GuestFaultResponse.RESTART or is_stopped:
+                yield at_s + boot_s
+        for order in orders:
             if order.action in _MENDING and order.at_s > fault.began_s:
                 yield order.at_s + boot_s
-            elif changed := _NEW_RESPONSE.search(order.arguments):
-                if order.at_s <= detected_s:
-                    response = changed[1]
-                elif changed[1] == GuestFaultResponse.RESTART:
-                    yield order.at_s + boot_s
-        if response == GuestFaultResponse.RESTART:
-            yield detected_s + boot_s
+
+
+def _hits(fault: ObservedFault, vm: str, kinds: Collection[str]) -> bool:
+    return fault.kind in kinds and vm in fault.targets and vm not in fault.missed
 
 
 def _ended_s(failover: vrm_pb2.Failover) -> float:

@@ -131,6 +131,8 @@ def test_the_wait_for_a_launch_grows_with_the_boots(
 CUT = "{kind: partition, targets: h1, peers: vrm, at: %ss}, "
 GUEST = "{kind: guest_%s, targets: db, at: 10s}, "
 LATE_CRASH = "{kind: host_crash, targets: h1, at: 35s}"
+SNAPSHOT = "{at: 12s, do: vm snapshot create db s --memory}, "
+SNAPSHOT += "{at: 25s, do: vm snapshot restore db s}"
 
 
 @pytest.mark.parametrize("client", [CLIENT, ""], ids=["client", "no-client"])
@@ -153,10 +155,13 @@ LATE_CRASH = "{kind: host_crash, targets: h1, at: 35s}"
             35,
         ),
         (CUT % 2 + GUEST % "crash", "restart", "", 35),
+        (GUEST.replace("10s", "5s") % "hang" + GUEST % "crash", "restart", "", 35),
+        (GUEST % "hang", "failover", SNAPSHOT, 10),
     ],
     ids=[
         *("unreported", "undetected", "rebooted", "rebooted-before", "stopped-after"),
         *("not-booted-yet", "left", "left-by-order", "booted-later", "changed", "booted-by-host"),
+        *("crashed-later", "restored-with-the-fault"),
     ],
 )
 def test_a_failover_counts_from_a_fault_of_the_guest_that_lasted_until_its_host_died(
@@ -176,6 +181,22 @@ def test_a_failover_counts_from_a_fault_of_the_guest_that_lasted_until_its_host_
 def test_only_clients_show_that_a_reboot_without_an_answer_took_place(tmp_path, client, began_s):
     faults, order = GUEST % "hang" + CUT % 15.5 + LATE_CRASH, "{at: 15s, do: vm reboot db}"
     evidence = run(tmp_path, client, faults=faults, expect="rto_s <= 20s", lasts_s=70, orders=order)
+    assert evidence.run.recoveries[0].began_s == pytest.approx(began_s, abs=1.5)
+
+
+@pytest.mark.parametrize(
+    ("orders", "began_s"),
+    [
+        ("", 55),
+        ("{at: 30s, do: vm migrate db}", 10),
+        ("{at: 15s, do: vm pause db}, {at: 45s, do: vm resume db}", 10),
+        ("{at: 15s, do: vm hibernate db}, {at: 35s, do: vm start db}", 10),
+    ],
+    ids=["detected", "migrated", "paused", "hibernated"],
+)
+def test_a_hang_ends_only_once_its_host_has_detected_it(tmp_path, orders, began_s):
+    faults = GUEST % "hang" + "{kind: host_crash, targets: {host_of: db}, at: 55s}"
+    evidence = run(tmp_path, faults=faults, expect="rto_s <= 20s", lasts_s=90, orders=orders)
     assert evidence.run.recoveries[0].began_s == pytest.approx(began_s, abs=1.5)
 
 
