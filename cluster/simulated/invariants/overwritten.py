@@ -9,6 +9,7 @@ from cluster.roles.gateway.inspection import Acknowledged
 from cluster.roles.storage.inspection import ArrayInspection
 from cluster.roles.storage.store import Write
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
+from cluster.simulated.world.process import SimulatedProcess
 from fusion.vms.guest.ledger import decoded
 from fusion.vms.states import VmState, vm_id
 
@@ -47,9 +48,9 @@ class OverwrittenBlocks(Invariant):
             facts = array.facts
             if facts is None or facts is self._facts.get(name):
                 continue
-            if scene.world.array_process(name) is not None:
+            if (process := scene.world.array_process(name)) is not None:
                 self._facts[name] = facts
-                facts.follow(partial(self._follow, name))
+                facts.follow(partial(self._follow, name, process))
                 dropped = scene.world.storage.dropped(name)
                 if dropped != self._dropped.get(name, 0):
                     self._dropped[name] = dropped
@@ -86,7 +87,9 @@ class OverwrittenBlocks(Invariant):
                 one = self._acknowledged.get(key[:2])
                 self._last[key] = min(last, one.number) if one is not None else 0
 
-    def _follow(self, array: str, writes: Sequence[Write]) -> None:
+    def _follow(self, array: str, process: SimulatedProcess, writes: Sequence[Write]) -> None:
+        if process.party.dead:  # it was killed while it hung: overdue writes reach no disk
+            return
         for write in writes:
             for block in write.blocks if write.volume == LEDGER else ():
                 self._note(array, write.vm_number, block.data)

@@ -35,6 +35,14 @@ def test_random_faults_of_nodes_hosts_and_links(scenario: str, vrms: str, seed: 
     assert not trial.found, "\n".join([trial.found, *trial.history])
 
 
+@pytest.mark.parametrize(
+    "found_by", [1163, 533308188], ids=["killed-while-it-hangs", "takeover-waits-for-an-array"]
+)
+def test_rare_orders_of_faults(found_by: int) -> None:
+    trial = run_array_trial(found_by, "fault-tolerance", standby_vrm=False, busy_until_s=60.0)
+    assert not trial.found, "\n".join([trial.found, *trial.history])
+
+
 def violated(bug: Callable[[], AbstractContextManager[object]]) -> set[str]:
     """Return the invariants that break if the active node is cut off, and restarts meanwhile."""
     with bug(), site(small_paired()) as there:

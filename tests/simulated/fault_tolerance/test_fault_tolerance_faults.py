@@ -23,7 +23,6 @@ def test_nothing_is_wrong_with_pairs(strategy: StorageFault, seed: int, is_liste
         assert trial.attempts > 500, "clients had no chance"
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize(
     "found_by",
     [1073, 1081, 1086],
