@@ -64,3 +64,12 @@ def test_the_wait_counts_for_the_failover_if_the_standby_dies(stalled):
     assert failover.last_seen_s == pytest.approx(began_s, abs=1.0)
     assert changes[-2].phase != PROTECTED
     assert changes[-2].at_s == pytest.approx(began_s, abs=1.0)
+
+
+def test_a_late_report_from_before_a_pair_does_not_count_its_vm_as_down():
+    with watched(protected_datacenter(), []) as site:
+        (pair,) = site.world.vrm_facts.pairs()
+        assert pair.decides(pair.primary, VmState.STOPPED, site.world.loop.now_s - 5.0)
+        site.run_for(5.0)
+        assert [vm.state for vm in site.world.vrm_facts.vms()] == [VmState.RUNNING]
+        assert site.pair().changes[-1].phase == PROTECTED

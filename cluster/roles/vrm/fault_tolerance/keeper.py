@@ -310,6 +310,9 @@ class PairKeeper:
         pair.figures = progress.figures
         if pair.primary is not None and not pair.primary.misses(vm.spec.arrays):
             self._starved_s.pop(pair, None)
+            self._losses.pop(pair, None)
+        if progress.phase != CHANGING:  # a report without the VM was older than the pair
+            pair.last_held_s = pair.down_s = math.inf
         if progress.epoch == pair.epochs.paired and vm.epoch < progress.epoch:
             self._have(vm, pair.primary, progress.epoch)
         self.core.pairs.set_phase(pair, progress.phase, self.core.clock.now())
@@ -383,7 +386,7 @@ class PairKeeper:
         """Return whether the standby has yet to resume the VM, for an interval or longer."""
         progress = await self._progress(pair, standby)
         if progress is None:
-            # If it became the owner while it waits, its next report would lack the VM.
+            # If it were recorded as the owner too early, its next report would count as a halt.
             may_wait = pair.down_s < math.inf or not self.resync.over
             is_lost = standby.has_lost(pair.standby_incarnation)
             return may_wait and not is_lost and standby.state is not HostState.ISOLATED
@@ -469,7 +472,7 @@ class PairKeeper:
 
         That lasts while one of its arrays is silent, and reports do not change the VM's state.
         """
-        down_s, now_s = pair.dropped_s, self.core.clock.now()
+        down_s, now_s = pair.last_held_s, self.core.clock.now()
         if primary.has_lost(pair.primary_incarnation):
             loss = self._losses.get(pair)
             down_s = min(down_s, loss.last_seen_s if loss and loss.last_seen_s >= 0 else now_s)

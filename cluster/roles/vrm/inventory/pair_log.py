@@ -68,7 +68,7 @@ class Pair:
     suspect: Host | None = None  # the same, while it may be dead
     planned: bool = False  # the VRM has requested the standby to take over
     doubted: bool = False  # a report hinted at another owner
-    dropped_s: float = math.inf  # last report of the primary with the VM, if a later one lacked it
+    last_held_s: float = math.inf  # when the primary last reported the VM, if it now lacks it
     down_s: float = math.inf  # since when the VM runs nowhere, if the outcome takes long
     beginning: Interruption = field(default_factory=Interruption)  # of the request to the primary
     failed: dict[Host, None] = field(default_factory=dict)  # standbys since the last success
@@ -129,8 +129,8 @@ class Pair:
         gone = host is self.primary and state is VmState.STOPPED and self.vm.operation is None
         if arrived:
             self.beginning.interrupt(PairHasBegun(f"host {host.name} has the VM"))
-        if gone:
-            self.dropped_s = min(self.dropped_s, seen_s)
+        if gone and seen_s >= 0:
+            self.last_held_s = min(self.last_held_s, seen_s)
         if arrived or gone:
             self.doubted = True
             self.changed.notify()
@@ -185,7 +185,7 @@ class PairLog:
             pair.epoch_lost = first + 3
             pair.under_way, pair.planned = True, False
             self._table.put(pair)
-        pair.dropped_s, pair.down_s, pair.beginning = math.inf, math.inf, Interruption()
+        pair.last_held_s, pair.down_s, pair.beginning = math.inf, math.inf, Interruption()
         self._activate(pair, standby)
 
     def end(self, pair: Pair, *, taken_over: bool = False) -> None:
