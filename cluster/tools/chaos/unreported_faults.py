@@ -23,7 +23,7 @@ from fusion.chaos.faults.kinds import GUEST_BREAKDOWNS, FaultKind
 from fusion.spec import Datacenter
 from fusion.vms.guest_faults.faults import GuestFaultResponse
 
-#: Orders that end the fault of a guest. Others that start it may bring back its memory.
+#: Orders that end the fault of a guest. A start or a restore may bring back the faulty memory.
 _MENDING = ("vm reboot", "vm stop")
 
 _NEW_RESPONSE = re.compile(r"--on-guest-fault[= ](\w+)")
@@ -90,18 +90,25 @@ class UnreportedFaults:
             it.at_s: found[1] for it in orders if (found := _NEW_RESPONSE.search(it.arguments))
         }
         # A host detects a crash at once, but a hang only after the guest has executed for a while.
-        crashes_s = [it.began_s for it in self.faults if _hits(it, vm, (FaultKind.GUEST_CRASH,))]
-        reported_s = [
+        crashes = (it for it in self.faults if _hits(it, vm, (FaultKind.GUEST_CRASH,)))
+        crashes_s = [it.began_s for it in crashes if it.began_s >= fault.began_s]
+        reports_s = [
             event.time_s - self.vrm_zero_s
             for event in self.events
             if event.vm == failover.vm and event.kind == "vm.guest-fault"
         ]
-        detected_s = [at_s for at_s in (*crashes_s, *reported_s) if at_s >= fault.began_s]
-        changed_s = [at_s for at_s in responses if at_s > min(detected_s, default=math.inf)]
-        for at_s in (*detected_s, *changed_s):
-            response = responses[max(since_s for since_s in responses if since_s <= at_s)]
-            is_stopped = response == GuestFaultResponse.STOP and at_s not in crashes_s  # by the VRM
-            if response == GuestFaultResponse.RESTART or is_stopped:
+        # The report of a crash may arrive before its injection has returned.
+        early_s = SLACK_S * (fault.kind == FaultKind.GUEST_CRASH)
+        known_s = [max(it, fault.began_s) for it in reports_s if it >= fault.began_s - early_s]
+        known_s += [it for it in responses if it > min(known_s, default=math.inf)]
+
+        def response(at_s: float) -> str:
+            return responses[max(since_s for since_s in responses if since_s <= at_s)]
+
+        # Only the VRM stops a VM, so it has to know of the fault.
+        yield from (at_s + boot_s for at_s in known_s if response(at_s) == GuestFaultResponse.STOP)
+        for at_s in (*crashes_s, *known_s):
+            if response(at_s) == GuestFaultResponse.RESTART:
                 yield at_s + boot_s
         for order in orders:
             if order.action in _MENDING and order.at_s > fault.began_s:

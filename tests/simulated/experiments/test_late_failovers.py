@@ -157,11 +157,13 @@ SNAPSHOT += "{at: 25s, do: vm snapshot restore db s}"
         (CUT % 2 + GUEST % "crash", "restart", "", 35),
         (GUEST.replace("10s", "5s") % "hang" + GUEST % "crash", "restart", "", 35),
         (GUEST % "hang", "failover", SNAPSHOT, 10),
+        (GUEST % "crash", "stop", "{at: 20s, do: vm start db --host h1}", 35),
+        (CUT % 2 + GUEST % "crash", "stop", "", 10),
     ],
     ids=[
         *("unreported", "undetected", "rebooted", "rebooted-before", "stopped-after"),
         *("not-booted-yet", "left", "left-by-order", "booted-later", "changed", "booted-by-host"),
-        *("crashed-later", "restored-with-the-fault"),
+        *("crashed-later", "restored-with-the-fault", "stopped-by-the-vrm", "not-stopped"),
     ],
 )
 def test_a_failover_counts_from_a_fault_of_the_guest_that_lasted_until_its_host_died(
