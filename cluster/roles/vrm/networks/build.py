@@ -100,6 +100,8 @@ def serve(core: Core, datacenter: LaunchedDatacenter, network: Network, networks
     if switch is not None:
         core.hooks.ports_of.answer_with(peers.with_peers(switch.ports.message))
         core.hooks.look_at_conditions.follow(switch.mirrors.report)
+        core.hooks.vms_specified.follow(lambda _: switch.ports.update_soon())
+        core.hooks.vm_deleted.follow(lambda _: switch.ports.update_soon())
     results = TrafficResults(core, datacenter.traffic, network)
     core.published.show(results)
     core.published.serve(

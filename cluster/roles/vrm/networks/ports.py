@@ -28,7 +28,7 @@ class Ports:
     """Ports by VM. They follow the network cards in its specification, and are stored.
 
     Those in port groups with dynamic binding exist while their VM is on. The ports of new, changed
-    and stopped VMs are brought up to date when they are next needed.
+    and stopped VMs are brought up to date after ``update_soon``, or when they are next needed.
     """
 
     def __init__(
@@ -55,6 +55,8 @@ class Ports:
         self._dynamic: dict[int, None] = {}  # VMs with ports that end with their run
         self._configured = -1  # count of changed specifications when all were last compared
         self._last = 0  # highest number of a VM with ports
+        self._clock = core.clock
+        self._is_update_due = False
         # Otherwise a VM would keep its dynamic port, unless ports were listed since its stop.
         core.hooks.check_startable.follow(lambda _: self._release_unused())
         for number, revision, written in core.store.read(
@@ -275,6 +277,18 @@ class Ports:
         self._update()
 
     # Changes of VMs
+
+    def update_soon(self) -> None:
+        """Have the ports updated, so that no query writes to the store, which a standby copies."""
+
+        def update() -> None:
+            self._is_update_due = False
+            if not self._store.closed:
+                self._update()
+
+        if not self._is_update_due:
+            self._is_update_due = True
+            self._clock.call_later(0.0, update)
 
     def _update(self, *, release: bool = True) -> None:
         """Make the ports of new and changed VMs, and remove those of deleted and stopped ones."""

@@ -1,0 +1,16 @@
+# A record differed from its run: reading the ports stored those of new and deleted VMs, and the
+# standby VRM got that write.
+file:
+  clusters: [{name: main}]
+  hosts: [{name: h1, cores: 8, memory: 32GiB}]
+  vms: [{name: web-1, vcpus: 2, memory: 4GiB}]
+  vrm: {standby: true}
+  networks:
+    subnets: [{name: lan, vlan: 10, network: 10.0.10.0/24}]
+    port_groups: [{name: lan, subnet: lan}]
+script:
+  - {after_s: 3, order: vm stop web-1}
+  - {after_s: 3, order: vm delete web-1}
+  - {after_s: 20, order: vm create web-2 --vcpus 1 --memory 1GiB}
+  - {after_s: 20, order: drs run main}
+check: record
