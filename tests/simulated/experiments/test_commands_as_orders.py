@@ -122,15 +122,16 @@ def branch_with(folder: Path, request: RunRequest, at_s: float, text: str) -> li
 
 def test_a_branch_gives_commands_and_its_record_repeats_them(tmp_path: Path) -> None:
     datacenter = loaded(tmp_path, {"start": "web-1"}).datacenter
-    text = (
-        "vm snapshot create WEB-1,web-2 a; vm create extra --start; array switch; volume delete x"
-    )
-    *done, refused = branch_with(tmp_path, RunRequest(datacenter, for_s=60.0), 20.0, text)
+    request = RunRequest(datacenter, for_s=60.0)
+    text = "vm snapshot create WEB-1,web-2 a; vm create extra --start; volume delete x"
+    *done, refused = branch_with(tmp_path / "vms", request, 20.0, text)
     assert done == [
         *("vm snapshot create web-1 a", "vm snapshot create web-2 a"),
-        *("vm create extra --start", "array switch"),
+        "vm create extra --start",
     ]
     assert refused.startswith("volume delete x was refused")
+    # In a branch of its own, since a start fails if the switch interrupts the opening of volumes.
+    assert branch_with(tmp_path / "array", request, 20.0, "array switch") == ["array switch"]
 
 
 def test_a_branch_follows_the_task_of_the_other_site(tmp_path: Path) -> None:
