@@ -23,8 +23,8 @@ from fusion.chaos.faults.kinds import GUEST_BREAKDOWNS, FaultKind
 from fusion.spec import Datacenter
 from fusion.vms.guest_faults.faults import GuestFaultResponse
 
-#: Orders that end the fault of a guest. A start or a restore may bring back the faulty memory.
-_MENDING = ("vm reboot", "vm stop")
+#: Severity of the event with which a task succeeds. That of a start follows the boot.
+_INFO = vrm_pb2.SEVERITY_INFO
 
 _NEW_RESPONSE = re.compile(r"--on-guest-fault[= ](\w+)")
 
@@ -82,6 +82,14 @@ class UnreportedFaults:
             ended_s = _ended_s(earlier) - self.vrm_zero_s
             if ended_s > fault.began_s and not hit_new_guest:
                 yield ended_s
+        yield from self._rebooted_s(fault, failover)
+        # Only a start after a stop boots a new guest. A wake may bring back the faulty memory.
+        stopped_s = min(self._events_s("vm.stop", fault, failover, _INFO), default=math.inf)
+        starts_s = self._events_s("vm.start", fault, failover, _INFO)
+        yield from (at_s for at_s in starts_s if at_s > stopped_s)
+
+    def _rebooted_s(self, fault: ObservedFault, failover: vrm_pb2.Failover) -> Iterator[float]:
+        """Yield the instants at which reboots by the host, or by order, should have ended."""
         vm = failover.vm_name
         spec = next((it.spec for it in self.datacenter.vms if it.spec.name == vm), None)
         boot_s, first = (spec.boot_s, str(spec.on_guest_fault)) if spec else (0.0, "")
@@ -92,27 +100,28 @@ class UnreportedFaults:
         # A host detects a crash at once, but a hang only after the guest has executed for a while.
         crashes = (it for it in self.faults if _hits(it, vm, (FaultKind.GUEST_CRASH,)))
         crashes_s = [it.began_s for it in crashes if it.began_s >= fault.began_s]
-        reports_s = [
-            event.time_s - self.vrm_zero_s
-            for event in self.events
-            if event.vm == failover.vm and event.kind == "vm.guest-fault"
-        ]
-        # The report of a crash may arrive before its injection has returned.
-        early_s = SLACK_S * (fault.kind == FaultKind.GUEST_CRASH)
-        known_s = [max(it, fault.began_s) for it in reports_s if it >= fault.began_s - early_s]
-        known_s += [it for it in responses if it > min(known_s, default=math.inf)]
-
-        def response(at_s: float) -> str:
-            return responses[max(since_s for since_s in responses if since_s <= at_s)]
-
-        # Only the VRM stops a VM, so it has to know of the fault.
-        yield from (at_s + boot_s for at_s in known_s if response(at_s) == GuestFaultResponse.STOP)
-        for at_s in (*crashes_s, *known_s):
-            if response(at_s) == GuestFaultResponse.RESTART:
+        reports_s = self._events_s("vm.guest-fault", fault, failover)
+        # A new response also applies to a fault that the host has detected before.
+        changes_s = [it for it in responses if it > min(reports_s, default=math.inf)]
+        for at_s in (*crashes_s, *reports_s, *changes_s):
+            if responses[max(it for it in responses if it <= at_s)] == GuestFaultResponse.RESTART:
                 yield at_s + boot_s
         for order in orders:
-            if order.action in _MENDING and order.at_s > fault.began_s:
+            if order.action == "vm reboot" and order.at_s > fault.began_s:
                 yield order.at_s + boot_s
+
+    def _events_s(
+        self, kind: str, fault: ObservedFault, failover: vrm_pb2.Failover, only: int | None = None
+    ) -> list[float]:
+        """Return the times of the VM's events since ``fault``, of any or ``only`` one severity."""
+        # The report of a crash may arrive before its injection has returned.
+        since_s = fault.began_s - SLACK_S * (fault.kind == FaultKind.GUEST_CRASH)
+        times_s = (
+            event.time_s - self.vrm_zero_s
+            for event in self.events
+            if event.vm == failover.vm and event.kind == kind and only in (None, event.severity)
+        )
+        return [max(it, fault.began_s) for it in times_s if it >= since_s]
 
 
 def _hits(fault: ObservedFault, vm: str, kinds: Collection[str]) -> bool:

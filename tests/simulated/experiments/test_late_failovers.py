@@ -131,6 +131,7 @@ def test_the_wait_for_a_launch_grows_with_the_boots(
 CUT = "{kind: partition, targets: h1, peers: vrm, at: %ss}, "
 GUEST = "{kind: guest_%s, targets: db, at: 10s}, "
 LATE_CRASH = "{kind: host_crash, targets: h1, at: 35s}"
+STOP_AND_START = "{at: 15s, do: vm stop db}, {at: %ss, do: vm start db --host h1}"
 SNAPSHOT = "{at: 12s, do: vm snapshot create db s --memory}, "
 SNAPSHOT += "{at: 25s, do: vm snapshot restore db s}"
 
@@ -159,11 +160,15 @@ SNAPSHOT += "{at: 25s, do: vm snapshot restore db s}"
         (GUEST % "hang", "failover", SNAPSHOT, 10),
         (GUEST % "crash", "stop", "{at: 20s, do: vm start db --host h1}", 35),
         (CUT % 2 + GUEST % "crash", "stop", "", 10),
+        (GUEST % "crash", "stop", "{at: 34s, do: vm start db --host h1}", 10),
+        (GUEST % "hang", "leave", STOP_AND_START % 20, 35),
+        (GUEST % "hang", "leave", STOP_AND_START % 34, 10),
     ],
     ids=[
         *("unreported", "undetected", "rebooted", "rebooted-before", "stopped-after"),
         *("not-booted-yet", "left", "left-by-order", "booted-later", "changed", "booted-by-host"),
         *("crashed-later", "restored-with-the-fault", "stopped-by-the-vrm", "not-stopped"),
+        *("started-too-late", "stopped-and-started", "stopped-and-started-too-late"),
     ],
 )
 def test_a_failover_counts_from_a_fault_of_the_guest_that_lasted_until_its_host_died(
@@ -177,6 +182,14 @@ def test_a_failover_counts_from_a_fault_of_the_guest_that_lasted_until_its_host_
     (failover,) = evidence.run.recoveries
     assert failover.began_s == pytest.approx(began_s, abs=1.5)
     assert judgements(evidence) == [FAIL if began_s == 10 else PASS]
+
+
+def test_a_stop_that_waits_for_a_migration_does_not_end_a_fault(tmp_path):
+    slow = "clusters: [{name: c, migration: {stream: 10Mbit/s}}]"
+    faults, order = GUEST % "crash" + LATE_CRASH, "{at: 9s, do: vm migrate db --to h2}"
+    db, expect = "boot: 2s, on_guest_fault: stop", "rto_s <= 20s"
+    evidence = run(tmp_path, slow, faults=faults, expect=expect, lasts_s=70, db=db, orders=order)
+    assert evidence.run.recoveries[0].began_s == pytest.approx(10, abs=1.5)
 
 
 @pytest.mark.parametrize(("client", "began_s"), [(CLIENT, 35), ("", 10)], ids=["client", "none"])
