@@ -311,7 +311,7 @@ class PairKeeper:
         if pair.primary is not None and not pair.primary.misses(vm.spec.arrays):
             self._starved_s.pop(pair, None)
             self._losses.pop(pair, None)
-        if progress.phase != CHANGING:  # a report without the VM was older than the pair
+        if progress.phase != CHANGING:  # the primary has the VM; a report without it was stale
             pair.last_held_s = pair.down_s = math.inf
         if progress.epoch == pair.epochs.paired and vm.epoch < progress.epoch:
             self._have(vm, pair.primary, progress.epoch)
@@ -386,7 +386,7 @@ class PairKeeper:
         """Return whether the standby has yet to resume the VM, for an interval or longer."""
         progress = await self._progress(pair, standby)
         if progress is None:
-            # If it were recorded as the owner too early, its next report would count as a halt.
+            # A standby that became the owner before it resumed the VM would seem to halt it.
             may_wait = pair.down_s < math.inf or not self.resync.over
             is_lost = standby.has_lost(pair.standby_incarnation)
             return may_wait and not is_lost and standby.state is not HostState.ISOLATED

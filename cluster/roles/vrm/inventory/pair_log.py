@@ -123,7 +123,7 @@ class Pair:
         """Return whether a report of the VM on ``host`` hints at another owner.
 
         Then the report is ignored, and the home array is asked. ``seen_s`` is the instant of the
-        report before.
+        report before, and negative if there was none.
         """
         arrived = host is self.standby and state in ON_HOST
         gone = host is self.primary and state is VmState.STOPPED and self.vm.operation is None
