@@ -113,10 +113,11 @@ class VmCatalog:
         with self.tables.store.transaction():
             self.tables.delete_vm(vm)
             self.definitions.save(vm.number, "")
-        vm.deleted = True
-        del self.by_number[vm.number]
-        del self.by_name[vm.name]
-        self.vm_figures.remove(vm.number)
-        self.revisions.named += 1
-        self.usage.remove_vm(vm.number)
-        self.revisions.count(vm.host)
+            vm.deleted = True
+            del self.by_number[vm.number]
+            del self.by_name[vm.name]
+            self.vm_figures.remove(vm.number)
+            self.revisions.named += 1
+            self.usage.remove_vm(vm.number)
+            self.revisions.count(vm.host)
+            self.hooks.vm_deleted(vm)

@@ -102,6 +102,7 @@ def serve(core: Core, datacenter: LaunchedDatacenter, network: Network, networks
         core.hooks.look_at_conditions.follow(switch.mirrors.report)
         core.hooks.vms_specified.follow(lambda _: switch.ports.update_soon())
         core.hooks.vm_deleted.follow(lambda _: switch.ports.update_soon())
+        core.hooks.vm_placed.follow(switch.ports.release_soon)
     results = TrafficResults(core, datacenter.traffic, network)
     core.published.show(results)
     core.published.serve(

@@ -290,6 +290,11 @@ class Ports:
             self._is_update_due = True
             self._clock.call_later(0.0, update)
 
+    def release_soon(self, vm: Vm) -> None:
+        """Have the dynamic ports of ``vm`` removed, if it turns out to be off."""
+        if vm.host is None and vm.number in self._dynamic:
+            self.update_soon()
+
     def _update(self, *, release: bool = True) -> None:
         """Make the ports of new and changed VMs, and remove those of deleted and stopped ones."""
         vms = self._inventory.vms

@@ -255,7 +255,6 @@ class IncomingCopies:
                 )
                 continue
             self.descriptions.volumes.delete(vm)
-            self.core.hooks.vm_deleted(vm)
 
     def keep_unused(self, record: pb.StoredGroup) -> None:
         """Keep the VMs that tasks still read, since no further copy arrives to delete them."""

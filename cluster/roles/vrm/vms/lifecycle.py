@@ -261,7 +261,6 @@ class VmLifecycle:
         with self.core.store.transaction():
             operation = self._begin("vm.delete", vm, VmAction.DELETE, request_id)
             self.volumes.delete(vm)
-            self.core.hooks.vm_deleted(vm)
             self.core.operations.end(operation)  # a change under way may wait for that
             self.core.outcomes.succeed(operation.task, f"VM {vm.title} was deleted", vm)
         return operation.task
