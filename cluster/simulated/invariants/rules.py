@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import numpy as np
 
@@ -10,6 +10,7 @@ from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import NOWHERE
 from fusion.arrays import Bools, Ints, some
+from fusion.policy.balancing.estimates import automation_of
 from fusion.policy.balancing.settings import Automation, Rule, RuleKind
 from fusion.policy.rules import Tenancy, rules_of, sentence, why_broken
 from fusion.vms.states import vm_id
@@ -80,14 +81,9 @@ class MustRules(Invariant):
         facts = scene.facts
         if facts is None or not self._ruled or not all(task.ended for task in facts.tasks()):
             return
-        calm_s = scene.now_s - scene.calm_since_s
         for ruled in self._ruled:
-            settings = next(
-                each.balancing for each in scene.datacenter.clusters if each.name == ruled.cluster
-            )
-            balanced = settings.automation is Automation.AUTOMATIC
-            if ruled.kept or (balanced and calm_s >= PLANS * settings.interval_s):
-                _report(scene, facts, ruled, report)
+            numbers = ruled.numbers if ruled.kept else _balanced(scene, facts, ruled)
+            _report(scene, facts, replace(ruled, numbers=numbers), report)
 
     def _strict(self, scene: Scene, facts: VrmInspection) -> list[_Ruled]:
         """Return the enabled "must" rules with their VMs."""
@@ -113,6 +109,21 @@ class MustRules(Invariant):
             for cluster, rule in facts.rules
             if rule.enabled and rule.strength.strict
         ]
+
+
+def _balanced(scene: Scene, facts: VrmInspection, ruled: _Ruled) -> Ints:
+    """Return the VMs of a rule that balancing should have moved by now, without an operator."""
+    numbers, calm_s = ruled.numbers, scene.now_s - scene.calm_since_s
+    launched = next(each for each in scene.datacenter.clusters if each.name == ruled.cluster)
+    # It is unknown when an operator changed the settings, so both have to allow the move.
+    for cluster in (launched, facts.cluster(ruled.cluster)):
+        if not cluster.drs or calm_s < PLANS * cluster.balancing.interval_s:
+            return numbers[:0]
+        specs = (facts.configuration(vm)[0] for vm in numbers.tolist())
+        automation = (automation_of(cluster, spec.name) if spec else None for spec in specs)
+        numbers = numbers[np.array([it is Automation.AUTOMATIC for it in automation], dtype=bool)]
+    # Only all VMs of a rule together are spread evenly.
+    return numbers[:0] if ruled.rule.spreads and len(numbers) < len(ruled.numbers) else numbers
 
 
 def _report(scene: Scene, facts: VrmInspection, ruled: _Ruled, report: Report) -> None:

@@ -28,7 +28,7 @@ from cluster.roles.vrm.volumes.snapshot_log import VolumeSnapshotLog
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
 from fusion.hosts.states import HostState
 from fusion.policy.balancing.settings import Rule
-from fusion.spec import VmSpec
+from fusion.spec import ClusterSpec, VmSpec
 from fusion.storage.local_volumes import is_all_local
 from fusion.vms.states import VmState
 
@@ -173,6 +173,10 @@ class VrmInspection:
         """Return whether an operation on VM ``number`` has begun and not ended."""
         vm = self._inventory.vms.get(number)
         return vm is not None and _under_way(vm)
+
+    def cluster(self, name: str) -> ClusterSpec:
+        """Return the present settings of a cluster."""
+        return self._inventory.cluster(name)
 
     def hosts(self) -> list[HostFact]:
         return [
