@@ -8,6 +8,7 @@ from cluster.files.datacenter.resolved import resolved_text
 from cluster.simulated.invariants.settling import settling_s
 from cluster.tools.fault_forecast.launchable import launchable
 from cluster.tools.fault_forecast.running import present_with
+from fusion.policy.hibernation_plan import next_turn
 from tests.support.generated.library_run import LibraryRun, simulate
 
 
@@ -23,7 +24,8 @@ def check_export(run: LibraryRun) -> None:
         notes = " ".join([*present.left_out, *moved])
         before, after = _places(run.dc), _places(copy)
         for vm in exported.vms:  # its schedule goes on during the launch
-            if vm.created_s > 0 or vm.deleted_s <= copy.now:
+            turn = next_turn(vm.spec.hibernation, exported.starts_at, 0.0)
+            if vm.created_s > 0 or vm.deleted_s <= copy.now or (turn and turn.at_s <= copy.now):
                 before.pop(vm.spec.name, None)
                 after.pop(vm.spec.name, None)
         untold = {
