@@ -86,6 +86,8 @@ def test_it_serves_without_a_machine_and_is_whole_after_its_return(cluster, numb
 
     lost.switch_on()
     lost.start_ray(head)
+    # Until Ray has noticed the loss, the routes still show the nodes where they were.
+    wait_until_whole(lost)
     # A node that had to start beside the witness moves on, and its pair is not whole meanwhile.
     apart = [lost.address, staying.address] * 2
     becomes(lambda: sorted(machines_of(head, *NODES)), sorted(apart), PATIENCE_S)
