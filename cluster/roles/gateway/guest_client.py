@@ -12,8 +12,8 @@ import grpc
 from cluster.roles.gateway.pending_calls import PendingCalls
 from cluster.roles.gateway.wakes import Wakes
 from cluster.roles.vm_locations import VmLocation, VmLocations
+from cluster.rpc.v1 import common_pb2, vrm_pb2, vrm_pb2_grpc
 from cluster.rpc.v1 import service_pb2 as pb
-from cluster.rpc.v1 import vrm_pb2, vrm_pb2_grpc
 from cluster.rpc.v1.pools_pb2 import ListUnservedQuery
 from cluster.rpc.v1.pools_pb2_grpc import PoolsStub
 from cluster.rpc.v1.service_pb2_grpc import GuestStub
@@ -35,6 +35,13 @@ _OUTCOMES = {
     grpc.StatusCode.DEADLINE_EXCEEDED: Outcome.TIMED_OUT,
     grpc.StatusCode.NOT_FOUND: Outcome.NOT_FOUND,
 }
+
+#: States of a VM that can only run again after a boot.
+_WITHOUT_MEMORY = (
+    common_pb2.VM_STATE_STOPPED,
+    common_pb2.VM_STATE_STARTING,
+    common_pb2.VM_STATE_FAULT_RESUMING,
+)
 
 
 class Reply(Protocol):
@@ -93,7 +100,7 @@ class GuestClient:
         self.locations = VmLocations(
             ask=self._ask_vrm, clock=clock, interval_s=interval_s, changed=self._abandon
         )
-        self._network = network
+        self.network = network
         self._clock = clock
         self._pending = PendingCalls(clock, interval_s, self.locations.request_location)
         self._stubs = Stubs(network, GuestStub, Plane.SERVICE)
@@ -247,7 +254,7 @@ class GuestClient:
         return reply
 
     async def _ask_vrm(self, vms: Sequence[str], time_limit_s: float) -> Sequence[VmLocation]:
-        stub = vrm_pb2_grpc.VrmStub(self._network.channel(VRM))
+        stub = vrm_pb2_grpc.VrmStub(self.network.channel(VRM))
         reply = await stub.Locate(vrm_pb2.LocateRequest(vms=vms), timeout=time_limit_s)
         waits = reply.waits or [False] * len(reply.vm_number)
         works = reply.works or [False] * len(reply.vm_number)
@@ -259,7 +266,7 @@ class GuestClient:
 
     async def read_restores(self, vm: str, time_limit_s: float) -> list[Restore]:
         """Return the returns of ``vm`` to snapshots; none while the VRM does not answer."""
-        stub = VmSnapshotsStub(self._network.channel(VRM))
+        stub = VmSnapshotsStub(self.network.channel(VRM))
         try:
             reply = await stub.ListRestores(ListRestoresRequest(vm=vm), timeout=time_limit_s)
         except grpc.aio.AioRpcError:
@@ -269,13 +276,25 @@ class GuestClient:
 
     async def read_lost_volumes(self, time_limit_s: float) -> set[tuple[str, str]]:
         """Return each name of a lost volume after its VM; none while the VRM does not answer."""
-        stub = PoolsStub(self._network.channel(VRM))
+        stub = PoolsStub(self.network.channel(VRM))
         try:
             reply = await stub.ListUnserved(ListUnservedQuery(), timeout=time_limit_s)
         except grpc.aio.AioRpcError:
             return set()
         lost = (each for each in reply.volumes if each.condition == Condition.LOST)
         return {(each.vm, name) for each in lost for name in each.names}
+
+    async def read_ended_guests(self, vms: Sequence[str], time_limit_s: float) -> set[str]:
+        """Return those of ``vms`` whose memory is gone; none while the VRM does not answer."""
+        if not vms:
+            return set()
+        stub = vrm_pb2_grpc.VrmStub(self.network.channel(VRM))
+        try:
+            states = await stub.GetStates(vrm_pb2.GetStatesRequest(), timeout=time_limit_s)
+        except grpc.aio.AioRpcError:
+            return set()
+        rows = zip(states.vm, states.vm_state, strict=True)
+        return set(vms) - {vm for vm, state in rows if state not in _WITHOUT_MEMORY}
 
     def logged_number(self, vm_number: int) -> int:
         """Return the number of a VM in the log of clients: each site numbers its VMs itself."""

@@ -12,19 +12,18 @@ from cluster.roles.gateway.clients import (
     DURABILITIES,
     client_from_message,
     client_to_message,
-    port_of,
 )
 from cluster.roles.gateway.guest_client import GuestClient, GuestUnavailable
 from cluster.roles.gateway.inspection import GatewayInspection
-from cluster.roles.gateway.member_calls import MemberCalls
 from cluster.roles.gateway.sites import FollowedSites
+from cluster.roles.gateway.verification import ClientCheck, Verification
 from cluster.roles.vm_locations import VmLocation
 from cluster.rpc.errors import unary, unary_with_context
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1.service_pb2_grpc import GatewayServicer
 from cluster.runtime.clock import Clock
 from fusion.errors import InvalidInput, NotFound, Refused
-from fusion.vms.guest.client_log import Attempts, ByClient, Outcome
+from fusion.vms.guest.client_log import Attempts, Outcome
 from fusion.vms.guest.client_sums import ClientSums
 
 #: Time limit of a call whose caller sets none.
@@ -85,14 +84,12 @@ class GatewayService(GatewayServicer):
             clients.append(self._client(row, sums[row], attempts[row], now_s, request.gaps))
             await self._clock.sleep(0)  # lets clients send, since long logs take time
         if request.verify:
-            pairs = list(zip(clients, rows, strict=True))
-            if self._has_pools:
-                await self._count_lost_volumes(pairs, sums, attempts, _time_limit_s(context) / 3)
-            pairs = [(client, row) for client, row in pairs if not client.verified]
-            limit_s = LEDGER_SHARE * _time_limit_s(context)
-            await asyncio.gather(
-                *(self._verify(client, sums[row], attempts, row, limit_s) for client, row in pairs)
-            )
+            specs, unverified = self._facts.clients, self._facts.unverified
+            checks = [
+                ClientCheck(specs[row], row, sums[row], attempts, unverified(row), client)
+                for client, row in zip(clients, rows, strict=True)
+            ]
+            await self._verify(checks, request, context)
         return pb.ReadClientsReply(clients=clients)
 
     @unary
@@ -157,54 +154,30 @@ class GatewayService(GatewayServicer):
                 client.gaps[-1].to_s = -1.0
         return client
 
-    async def _count_lost_volumes(
-        self,
-        clients: Sequence[tuple[pb.ReadClientsReply.Client, int]],
-        sums: Sequence[ClientSums],
-        attempts: ByClient,
-        limit_s: float,
-    ) -> None:
-        """Count all entries of those clients as lost whose volumes no guest will read again."""
-        volumes = await self._guests.read_lost_volumes(limit_s)
-        for client, row in clients:
-            spec = self._facts.clients[row]
-            is_here = self._guests_of(client.vm) is self._guests
-            if is_here and any((vm, spec.volume) in volumes for vm in spec.vms):
-                lost = sums[row].lost(attempts[row], [], [])
-                client.lost, client.lost_durable = lost.entries, lost.durable
-                client.verified, client.lost_reach_s = True, lost.reach_s
-
     async def _verify(
-        self,
-        client: pb.ReadClientsReply.Client,
-        sums: ClientSums,
-        attempts: ByClient,
-        row: int,
-        limit_s: float,
+        self, checks: Sequence[ClientCheck], request: pb.ReadClientsRequest, context: Any
     ) -> None:
-        if not client.answered:  # without acknowledgements nothing can be lost
-            client.verified = True
-            return
-        spec = self._facts.clients[row]
-        request = pb.ReadLedgerRequest(
-            vm=client.vm, client=client.name, port=port_of(spec), volume=spec.volume, stored=True
-        )
-        members = MemberCalls(spec, self._guests, self._clock) if spec.members else None
-        try:
-            _, ledger = await (members or self._guests_of(client.vm)).read_ledger(request, limit_s)
-        except GuestUnavailable:
-            return  # it stays unverified
-        first, last = list(ledger.first), list(ledger.last)
-        if unverified := self._facts.unverified(row):
-            first, last = [1, *first], [unverified, *last]
-        lost = sums.lost(attempts[row], first, last)
-        if lost.entries and not spec.members:
-            restores = await self._guests_of(client.vm).read_restores(client.vm, limit_s)
-            restores += self.sites.restores_of(client.vm) if self.sites is not None else ()
-            lost = sums.lost(attempts[row], first, last, restores)
-        client.verified, client.rolled_back = True, lost.rolled_back
-        client.lost, client.lost_durable = lost.entries, lost.durable
-        client.lost_reach_s, client.memory_only = lost.reach_s, ledger.memory_only
+        """Count the lost entries of each client, at the site that serves its VM."""
+        by_site: dict[GuestClient, list[ClientCheck]] = {}
+        for check in checks:
+            if check.result.answered:
+                by_site.setdefault(self._guests_of(check.spec.vm), []).append(check)
+            else:  # without acknowledgements nothing can be lost
+                check.result.verified = True
+
+        async def verify_site(guests: GuestClient) -> None:
+            verification = Verification(guests, self.sites, self._clock)
+            arrays = request.other_site_arrays if guests.elsewhere else request.arrays
+            if arrays:
+                await verification.read_disks(by_site[guests], arrays)
+                return
+            if self._has_pools and not guests.elsewhere:
+                await verification.count_lost_volumes(by_site[guests], _time_limit_s(context) / 3)
+            left = [check for check in by_site[guests] if not check.result.verified]
+            limit_s = LEDGER_SHARE * _time_limit_s(context)
+            await asyncio.gather(*(verification.ask_guest(check, limit_s) for check in left))
+
+        await asyncio.gather(*map(verify_site, by_site))
 
 
 def attempts_answer(

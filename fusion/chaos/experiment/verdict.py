@@ -5,9 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from fnmatch import fnmatchcase
 
-from fusion.availability.services.clients import own_clients
 from fusion.base.names import format_names
 from fusion.base.time_status import format_waits
 from fusion.chaos.experiment.evidence import (
@@ -35,7 +33,6 @@ from fusion.chaos.experiment.lasting_outages import (
 from fusion.chaos.experiment.late_faults import explain_late_fault
 from fusion.chaos.experiment.missing_requests import (
     OF_LATENCY,
-    OF_LEDGERS,
     missing_requests,
     open_requests,
     unanswered,
@@ -50,6 +47,7 @@ from fusion.chaos.experiment.slow_requests import (
     with_silent_senders,
 )
 from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis, When
+from fusion.chaos.experiment.unread_ledgers import unread_ledgers
 
 #: Modes that cover the time before the first fault, and modes that cover the end.
 AT_START = (When.START, When.EDGE, When.CONTINUOUS)
@@ -340,7 +338,7 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
     if value is None:
         missing = (
             missing_requests(condition, run)
-            or _unread_ledgers(condition, run)
+            or unread_ledgers(condition, run)
             or _problem_of_check(condition, run)
             or why_incomplete(condition, run)
             or f"the run has no value for it ({figure.meaning})"
@@ -378,25 +376,6 @@ def _decides(condition: Condition, at_best: float) -> bool:
     holds, bound = condition.comparison.holds, condition.bound
     low, high = (0.0, at_best) if condition.figure == SERVICE_AVAILABILITY else (at_best, math.inf)
     return len({holds(value, bound) for value in (low, min(max(low, bound), high), high)}) == 1
-
-
-def _unread_ledgers(condition: Condition, run: Run) -> str:
-    """Return a sentence on the ledgers that a figure of losses needs, if they could not be read or
-    had nothing to lose.
-    """
-    if condition.figure not in OF_LEDGERS:
-        return ""
-    pattern = condition.pattern or "*"
-    ours = own_clients([each for each in run.clients if fnmatchcase(each.vm, pattern)])
-    durable = condition.figure == "lost_durable_entries"
-    if ours and not any(each.acknowledged and (each.durable or not durable) for each in ours):
-        how = "as on disk " if durable else ""
-        return f"nothing was acknowledged {how}that could be lost"
-    vms = [client.vm for client in ours if client.lost is None]
-    if not vms:
-        return ""
-    names = format_names(sorted({*vms}), NAMED)
-    return f"at the end no client could read back what it had written to {names}"
 
 
 def _problem_of_check(condition: Condition, run: Run) -> str:

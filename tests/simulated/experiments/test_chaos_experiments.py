@@ -178,6 +178,7 @@ def test_links_are_known_to_be_used_where_anybody_speaks(monkeypatch: pytest.Mon
     between = {
         (one, other, plane) for one, other, plane in used if one != "operator" and plane in PLANES
     }
+    between.remove(("gateway", "san-1", "storage"))  # it only measures data loss, after the run
     assert {plane for _, _, plane in between} == {*PLANES}
     for one, other, plane in between:
         assert plane in planes_between([one], [other], parties), (one, other, plane)
@@ -212,7 +213,7 @@ def test_vms_that_are_not_to_run_or_migrate_do_not_suffer() -> None:
     assert not {"web-02", "web-05"} & set(evidence.blast.actual)
 
 
-def test_what_is_lost_is_told_of_those_whose_ledgers_can_be_read() -> None:
+def test_data_loss_is_known_whether_or_not_a_vm_runs() -> None:
     of_all = Condition("lost_durable_entries", Comparison.EQUAL, 0.0)
     of_one = replace(of_all, pattern="web-0[23]")
     idle = small(PLUG, expectations=(of_all, of_one))
@@ -224,10 +225,9 @@ def test_what_is_lost_is_told_of_those_whose_ledgers_can_be_read() -> None:
     datacenter = replace(idle.datacenter, vms=tuple(vms))
     evidence = carry_out(replace(idle, datacenter=datacenter), control=NOTHING)
     lost = {client.vm: client.lost for client in evidence.run.clients}
-    assert lost == {"web-01": None, "web-02": 0, "web-03": 0}  # stays down; back; never began
+    assert lost == {"web-01": 0, "web-02": 0, "web-03": 0}  # stays down; back; never began
     all_of_them, one = evidence.verdict.findings[-2:]
-    assert all_of_them.judgement is Judgement.INCONCLUSIVE
-    assert all_of_them.sentence.endswith("no client could read back what it had written to web-01.")
+    assert all_of_them.judgement is Judgement.PASS
     assert one.judgement is Judgement.PASS
 
 
