@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from contextlib import suppress
+from dataclasses import asdict
 from itertools import islice
 from typing import Any
 
@@ -29,7 +30,7 @@ class Probes:
     def __init__(self, supervisor: Supervisor) -> None:
         self._supervisor = supervisor
         self._specs = supervisor.programs.probes
-        self._figures = [ProbeFigures() for _ in self._specs]
+        self._figures = [ProbeFigures(spec.every_s) for spec in self._specs]
         self._attempts: deque[tuple[int, float, float, bool]] = deque(maxlen=KEPT_ATTEMPTS)
         self._position = 0
 
@@ -50,10 +51,15 @@ class Probes:
         return self.describe()
 
     async def attempts(self, request: Request) -> dict[str, Any]:
-        """Return the attempts ``after`` a position: probe's index, begin, end, and success."""
+        """Return the attempts ``after`` a position: probe's index, begin, end, and success.
+
+        ``turns`` has the present turns of each probe.
+        """
         count = max(0, self._position - request.arguments["after"])
         newest_first = [*islice(reversed(self._attempts), count)]
-        return {"position": self._position, "attempts": newest_first[::-1]}
+        now_s = self._supervisor.clock.now()
+        turns = [asdict(figures.count_turns(now_s)) for figures in self._figures]
+        return {"position": self._position, "attempts": newest_first[::-1], "turns": turns}
 
     async def _run(self) -> None:
         await self._wait_for_programs()
@@ -83,12 +89,15 @@ class Probes:
             if clock.paused:
                 continue
             pauses, sent_s = clock.pauses, clock.now()
+            figures.begin_attempt(sent_s)
             failure = await attempt(
                 spec.contact, supervisor.clients, supervisor.addresses.by_vm, spec.timeout_s
             )
             due_s = max(due_s, wall())
             if pauses == clock.pauses and not supervisor.is_ending:
                 self._add(index, sent_s, failure)
+            else:
+                figures.drop_attempt()
 
     def _add(self, index: int, sent_s: float, failure: str) -> None:
         supervisor, figures, name = self._supervisor, self._figures[index], self._specs[index].name

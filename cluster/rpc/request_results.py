@@ -20,6 +20,8 @@ def results_to_message(results: ResultRows) -> pb.Results:
         epoch=results.epoch.tolist(),
         requests=results.requests.tolist(),
         answered=results.answered.tolist(),
+        unsent=results.unsent.tolist() if results.unsent.any() else (),
+        pending=results.pending.tolist() if results.pending.any() else (),
         longest_gap_s=results.longest_gap_s.tolist(),
         silent_s=results.silent_s.tolist(),
         latency_row=row.tolist(),
@@ -40,6 +42,9 @@ def results_from_message(message: pb.Results, requests: int) -> ResultRows:
         *(message.session, message.epoch, message.requests),
         *(message.answered, message.longest_gap_s, message.silent_s),
     )
+    unsent = message.unsent or [0] * rows
+    pending = message.pending or [0] * rows
+    check_lengths(rows, unsent, pending)
     check_lengths(len(message.latency_row), message.latency_class, message.latency_count)
     check_lengths(len(message.gap_row), message.gap_from_s, message.gap_to_s)
     highest = max(*message.latency_row, *message.gap_row, -1, -1)
@@ -57,6 +62,8 @@ def results_from_message(message: pb.Results, requests: int) -> ResultRows:
         epoch=np.array(message.epoch, np.int64),
         requests=np.array(message.requests, np.int64),
         answered=np.array(message.answered, np.int64),
+        unsent=np.array(unsent, np.int64),
+        pending=np.array(pending, np.int64),
         longest_gap_s=np.array(message.longest_gap_s),
         silent_s=np.array(message.silent_s),
         latencies=latencies,

@@ -138,6 +138,12 @@ class Traffic(Record):
     requests: int
     answered: int
     lost: int
+    #: Turns that it missed in outages, while it waited. They are not among its ``requests``.
+    unsent: int
+    #: Its open request, and the missed turns that this will decide.
+    pending: int
+    #: Answered share of ``requests`` and ``unsent`` together.
+    availability: float | None
     latency_p50_s: float | None
     latency_p95_s: float | None
     latency_p99_s: float | None

@@ -78,7 +78,11 @@ class ProbeFields(Fields):
     timeout_s: float
     attempts: int
     answered: int
-    #: Share of its attempts that were answered.
+    #: Turns that it missed in outages, while it waited. They are not among its ``attempts``.
+    unsent: int
+    #: Its open attempt, and the missed turns that this will decide.
+    pending: int
+    #: Answered share of ``attempts`` and ``unsent`` together.
     availability: float | None
     #: Longest time between two answers, or since the last one.
     longest_gap_s: float | None

@@ -110,6 +110,12 @@ class ClientFields(Fields):
     requests: int
     answered: int
     failed: int
+    #: Turns that it missed in outages, while it waited. They are not among its ``requests``.
+    unsent: int
+    #: Its open request, and the missed turns that this will decide.
+    pending: int
+    #: Answered share of ``requests`` and ``unsent`` together.
+    availability: float | None
     latency_p50_s: float | None
     latency_p95_s: float | None
     latency_p99_s: float | None

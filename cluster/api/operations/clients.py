@@ -10,6 +10,7 @@ from cluster.api.operations.rows import Row
 from cluster.rpc.errors import NO_ANSWER
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1.service_pb2_grpc import GatewayStub
+from fusion.base.request_counts import RequestCounts
 from fusion.errors import Refused
 
 #: Ledgers that cannot be read within this time are reported as not verified.
@@ -55,6 +56,7 @@ async def read_clients(
 def client_row(client: pb.ReadClientsReply.Client) -> Row:
     """Return a client as ``--json`` prints it; figures that were not measured are null."""
     answered, verified = client.answered > 0, client.verified
+    counts = RequestCounts(client.answered, client.failed, client.unsent, client.pending)
     return {
         "name": client.name,
         "vm": client.vm,
@@ -62,6 +64,9 @@ def client_row(client: pb.ReadClientsReply.Client) -> Row:
         "requests": client.requests,
         "answered": client.answered,
         "failed": client.failed,
+        "unsent": counts.unsent,
+        "pending": counts.pending,
+        "availability": counts.share,
         "latency_p50_s": client.latency_p50_s if answered else None,
         "latency_p95_s": client.latency_p95_s if answered else None,
         "latency_p99_s": client.latency_p99_s if answered else None,

@@ -7,6 +7,7 @@ from cluster.api.operations.rows import Row
 from cluster.rpc.v1 import capture_pb2, traffic_pb2
 from cluster.rpc.v1.capture_pb2_grpc import PortTrafficStub
 from cluster.rpc.v1.traffic_pb2_grpc import TrafficStub
+from fusion.base.request_counts import RequestCounts
 
 
 async def top(connection: Connection, most: int = 0) -> Row:
@@ -62,6 +63,7 @@ def use_row(found: capture_pb2.ReadPortUseResponse) -> Row:
 def pair_row(pair: traffic_pb2.ReadTrafficResponse.Pair) -> Row:
     """Return a pair of VMs as ``--json`` prints it; figures that were not measured are null."""
     answered = pair.answered > 0
+    counts = RequestCounts(pair.answered, pair.lost, pair.unsent, pair.pending)
     return {
         "name": pair.name,
         "from": pair.sender,
@@ -70,6 +72,9 @@ def pair_row(pair: traffic_pb2.ReadTrafficResponse.Pair) -> Row:
         "requests": pair.requests,
         "answered": pair.answered,
         "lost": pair.lost,
+        "unsent": counts.unsent,
+        "pending": counts.pending,
+        "availability": counts.share,
         "latency_p50_s": pair.latency_p50_s if answered else None,
         "latency_p95_s": pair.latency_p95_s if answered else None,
         "latency_p99_s": pair.latency_p99_s if answered else None,

@@ -14,6 +14,7 @@ from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask_parties
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
+from cluster.cli.terminal.unsent import unsent_columns
 from fusion.units import format_duration
 
 clients = typer.Typer(
@@ -79,6 +80,7 @@ def _columns(rows: Sequence[Row]) -> list[Column]:
         Column("REQUESTS", [str(row["requests"]) for row in rows], right=True, dispensable=3),
         Column("ANSWERED", [str(row["answered"]) for row in rows], right=True),
         Column("FAILED", [str(row["failed"]) for row in rows], right=True),
+        *unsent_columns(rows),
         Column("P50", [_latency(row["latency_p50_s"]) for row in rows], right=True, dispensable=2),
         Column("P99", [_latency(row["latency_p99_s"]) for row in rows], right=True, dispensable=1),
         Column("LONGEST GAP", [_gap(row["longest_gap_s"]) for row in rows], right=True),

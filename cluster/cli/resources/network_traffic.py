@@ -12,6 +12,7 @@ from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.options import DatacenterName, Json
+from cluster.cli.terminal.unsent import unsent_columns
 from fusion.units import format_duration
 
 
@@ -52,6 +53,7 @@ def _columns(rows: list[Row]) -> list[Column]:
         Column("REQUESTS", [str(row["requests"]) for row in rows], right=True, dispensable=4),
         Column("ANSWERED", [str(row["answered"]) for row in rows], right=True),
         Column("LOST", [str(row["lost"]) for row in rows], right=True),
+        *unsent_columns(rows),
         Column("P50", [_time(row["latency_p50_s"]) for row in rows], right=True, dispensable=2),
         Column("P99", [_time(row["latency_p99_s"]) for row in rows], right=True, dispensable=1),
         Column("LONGEST GAP", [_time(row["longest_gap_s"]) for row in rows], right=True),

@@ -11,6 +11,7 @@ from cluster.simulated.runs.outcome import RunOutcome
 from cluster.simulated.runs.service_measures import ServiceMeasures
 from fusion.availability.services.error_budget import format_budget
 from fusion.base.names import format_names
+from fusion.base.request_counts import RequestCounts
 from fusion.base.shared_reasons import sentences
 from fusion.base.skipped_time import SkippedTime
 from fusion.chaos.experiment.formatting import format_count
@@ -59,7 +60,7 @@ def availability_lines(measures: Availability) -> Iterator[str]:
         yield from _labelled("pools", text)
     if measures.lost_volumes:
         yield from _labelled("lost", f"{format_count(measures.lost_volumes, 'volume')}, for good")
-    if measures.requests:
+    if measures.counts.at_worst.due:
         yield from _labelled("clients", _clients(measures))
 
 
@@ -152,10 +153,19 @@ def _failovers(measures: Availability) -> str:
     return "; ".join(found)
 
 
+def _answers(counts: RequestCounts) -> str:
+    text = f"{counts.answered:,} of {counts.due:,} requests answered"
+    if counts.unsent:
+        text += f" ({counts.failed:,} failed, {counts.unsent:,} not sent while clients waited)"
+    if counts.pending:
+        text += f", and {counts.pending:,} more still waiting"
+    return text
+
+
 def _clients(measures: Availability) -> str:
     lost, durable = measures.read_back.lost, measures.read_back.lost_durable
     parts = [
-        f"{measures.answered:,} of {measures.requests:,} requests answered",
+        _answers(measures.counts),
         f"longest time without an answer {_time(measures.longest_gap_s)}",
         f"{format_count(lost, 'acknowledged entry')} lost, {durable:,} of them from disk"
         if lost

@@ -9,6 +9,7 @@ from contextlib import suppress
 
 from cluster.api.operations.rows import Row
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
+from cluster.cli.terminal.unsent import unsent_columns
 from cluster.programs.tail import printable
 from fusion.units import format_count, format_duration
 
@@ -47,6 +48,7 @@ def probe_columns(rows: Sequence[Row]) -> list[Column]:
         Column("STATE", [row["state"] for row in rows], coloured=True),
         Column("ATTEMPTS", [f"{row['attempts']:,}" for row in rows], right=True, dispensable=2),
         Column("FAILED", [f"{row['attempts'] - row['answered']:,}" for row in rows], right=True),
+        *unsent_columns(rows),
         Column("AVAILABILITY", [_share(row["availability"]) for row in rows], right=True),
         times("LONGEST GAP", "longest_gap_s"),
         times("P50", "latency_p50_s", 3),

@@ -10,10 +10,11 @@ from typing import NamedTuple
 from cluster.roles.gateway.guest_client import GuestClient
 from cluster.roles.gateway.log import ClientLog
 from cluster.runtime.clock import Clock, calendar_s
+from fusion.base.request_counts import RequestCounts, Turns
 from fusion.spec import ClientSpec
 from fusion.vms.guest import client_log
 from fusion.vms.guest.client_log import Attempts, ByClient, Gaps, Outcome
-from fusion.vms.guest.client_sums import ClientSums
+from fusion.vms.guest.client_sums import ClientSums, RequestSums
 
 
 class Acknowledged(NamedTuple):
@@ -96,6 +97,23 @@ class GatewayInspection:
         for row, vm_number, _, number, _, ended_s, outcome, *_ in self._log.rows_since(since):
             if outcome == Outcome.ANSWERED:
                 yield self.clients[row], number, ended_s, vm_number < 0
+
+    def counts(self, row: int, sums: RequestSums, later: Attempts) -> RequestCounts:
+        """Return the counts of a client, with the ``sums`` of its attempts and ``later`` ones."""
+        answered = sums.answered(later)
+        return RequestCounts(
+            answered=answered,
+            failed=sums.requests + len(later) - answered,
+            unsent=self._log.turns.unsent(row),
+            pending=self._log.turns.of_client[row].pending,
+        )
+
+    def turns(self) -> Iterator[tuple[int, Turns]]:
+        """Yield the row and the turns of each client that has unsent or pending ones."""
+        for row, turns in enumerate(self._log.turns.of_client):
+            unsent = self._log.turns.unsent(row)
+            if unsent or turns.pending:
+                yield row, Turns(unsent, turns.pending, turns.sent_s + self._clock.skipped_s)
 
     def interval_s(self, client: str) -> float:
         """Return the interval at which a client sends."""

@@ -11,6 +11,7 @@ from typing import NamedTuple, TypeAlias
 
 import numpy as np
 
+from cluster.roles.gateway.turns import ClientTurns
 from cluster.runtime.stores import Stores, opening
 from fusion.arrays import Ints, grown
 from fusion.errors import FusionError
@@ -63,8 +64,11 @@ CREATE TABLE service_checkpoint (
 );
 """
 
+#: Turns that each client has missed in outages.
+_UNSENT = "ALTER TABLE clients ADD COLUMN unsent INTEGER NOT NULL DEFAULT 0;"
+
 #: Statements from each schema to the next, beginning with an empty database.
-STEPS = (_TABLES, _FOLLOWED, _RESTORES, _SUMS, _UNVERIFIED, _SERVICES)
+STEPS = (_TABLES, _FOLLOWED, _RESTORES, _SUMS, _UNVERIFIED, _SERVICES, _UNSENT)
 
 _FIELDS = ", ".join(ATTEMPT.names or ())
 _MARKS = ", ".join("?" * len(ATTEMPT.names or ()))
@@ -109,6 +113,7 @@ class ClientLog:
             ((self.session,),) = connection.execute("SELECT max(number) FROM sessions").fetchall()
             #: Sums of each client. The list is replaced, so that it matches ``attempts``.
             self.sums = self._read_sums()
+        self.turns = ClientTurns(connection, self._rows_of.tolist())
         self.summed = sum(each.requests for each in self.sums)  # position of the first attempt
         self._attempts, self._foreign = self._read()
         self.count = self.summed + len(self._attempts)  # of all attempts
@@ -164,6 +169,7 @@ class ClientLog:
         with self._connection:
             self._rows_of = np.append(self._rows_of, _numbers(self._connection, [spec.name]))
         self._specs.append(spec)
+        self.turns.add_client(int(self._rows_of[-1]))
         self.sums = [*self.sums, ClientSums(AcknowledgedRanges(spec.every_s))]
         return len(self._specs) - 1
 
@@ -219,15 +225,17 @@ class ClientLog:
         self.count = self._packed + len(self._fresh)
 
     def write(self) -> None:
-        """Write the new attempts to the store."""
+        """Write the new attempts and unsent turns to the store."""
         self._insert_new(self._connection)
         self._written = self.count
+        self.turns.write(self._connection)
 
     def complete_copy(self, copy: sqlite3.Connection, now_s: float) -> None:
         """Add what is only in memory to a ``copy`` of the store: the new attempts, and the length
         of open gaps, which would otherwise end with their last request.
         """
         self._insert_new(copy)
+        self.turns.write(copy, is_copy=True)
         with copy:
             for row, later in enumerate(ByClient(self.attempts, len(self.sums))):
                 old = self.sums[row]

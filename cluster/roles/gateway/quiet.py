@@ -51,13 +51,16 @@ class QuietClients:
                 conditions.intervals_s.add(pattern.every_s)
 
     def skip(self, skip: Skip) -> None:
-        """Count the requests that each client would have sent during ``skip``."""
+        """Count the requests that each client would have sent or missed during ``skip``."""
         repeated: dict[int, tuple[Attempts, int]] = {}
         for row, pattern in self._patterns(np.inf):
             assert pattern is not None, "the gateway was judged"
             count = round(skip.lasting_s / pattern.every_s)
             repeated[row] = pattern.attempts, count
             last = pattern.attempts[-1]
+            if last["outcome"] != Outcome.ANSWERED:
+                due = round(skip.lasting_s / self._facts.clients[row].every_s)
+                self._log.turns.of_client[row].miss(due - count)
             latency_s = float(last["ended_s"] - last["sent_s"])
             self._counters[row].repeat(count, Outcome(last["outcome"]), latency_s, skip.lasting_s)
         self._log.skip(repeated, skip.lasting_s, self._facts.since_s)

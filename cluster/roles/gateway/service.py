@@ -127,7 +127,7 @@ class GatewayService(GatewayServicer):
         spec = self._facts.clients[row]
         since_s, session = self._facts.since_s.get(row, -math.inf), self._facts.session
         sums, attempts = summed.since(since_s), attempts[attempts["sent_s"] >= since_s]
-        requests, answered = sums.requests + len(attempts), sums.answered(attempts)
+        counts = self._facts.counts(row, sums, attempts)
         p50_s, p95_s, p99_s = sums.latency_percentiles_s(attempts, PERCENTS)
         gaps = sums.gaps(attempts, session, now_s)
         client = pb.ReadClientsReply.Client(
@@ -135,9 +135,11 @@ class GatewayService(GatewayServicer):
             vm=spec.vm,
             guest_cluster=bool(spec.members),
             durability=DURABILITIES[spec.durability],
-            requests=requests,
-            answered=answered,
-            failed=requests - answered,
+            requests=counts.requests,
+            answered=counts.answered,
+            failed=counts.failed,
+            unsent=counts.unsent,
+            pending=counts.pending,
             longest_gap_s=max(sums.longest_s, gaps.longest_s),
             latency_p50_s=p50_s,
             latency_p95_s=p95_s,
@@ -197,6 +199,12 @@ def attempts_answer(
         new_clients=map(client_to_message, new),
         summed=facts.position - after - len(attempts),
         skipped_s=facts.skipped_s,
+        turns=[
+            pb.ReadAttemptsReply.Turns(
+                client=row, unsent=it.unsent, pending=it.pending, sent_s=it.sent_s
+            )
+            for row, it in facts.turns()
+        ],
     )
 
 

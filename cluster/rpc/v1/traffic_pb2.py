@@ -25,7 +25,7 @@ _sym_db = _symbol_database.Default()
 from cluster.rpc.v1 import network_pb2 as cluster_dot_rpc_dot_v1_dot_network__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1c\x63luster/rpc/v1/traffic.proto\x12\tfusion.v1\x1a\x1c\x63luster/rpc/v1/network.proto\"s\n\x04Peer\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x11\n\tvm_number\x18\x02 \x01(\r\x12\x0c\n\x04host\x18\x03 \x01(\t\x12\r\n\x05\x65poch\x18\x04 \x01(\x04\x12\x1e\n\x05ports\x18\x05 \x03(\x0b\x32\x0f.fusion.v1.Port\x12\r\n\x05works\x18\x06 \x01(\x08\"!\n\x10\x46indPeersRequest\x12\r\n\x05names\x18\x01 \x03(\t\"3\n\x11\x46indPeersResponse\x12\x1e\n\x05peers\x18\x01 \x03(\x0b\x32\x0f.fusion.v1.Peer\"6\n\x14\x41nnouncePeersRequest\x12\x1e\n\x05peers\x18\x01 \x03(\x0b\x32\x0f.fusion.v1.Peer\"\x17\n\x15\x41nnouncePeersResponse\"_\n\x0f\x45xchangeRequest\x12\x0c\n\x04pair\x18\x01 \x01(\x0c\x12\r\n\x05\x65poch\x18\x02 \x01(\x0c\x12 \n\x07senders\x18\x03 \x03(\x0b\x32\x0f.fusion.v1.Peer\x12\r\n\x05waits\x18\x04 \x01(\x08\"4\n\x10\x45xchangeResponse\x12\x0f\n\x07outcome\x18\x01 \x01(\x0c\x12\x0f\n\x07\x64\x65lay_s\x18\x02 \x01(\x0c\"\x8d\x02\n\x07Results\x12\x0c\n\x04pair\x18\x01 \x03(\r\x12\x0f\n\x07session\x18\x02 \x03(\x04\x12\r\n\x05\x65poch\x18\x03 \x03(\x04\x12\x10\n\x08requests\x18\x04 \x03(\x04\x12\x10\n\x08\x61nswered\x18\x05 \x03(\x04\x12\x15\n\rlongest_gap_s\x18\x06 \x03(\x01\x12\x10\n\x08silent_s\x18\x07 \x03(\x01\x12\x13\n\x0blatency_row\x18\x08 \x03(\r\x12\x15\n\rlatency_class\x18\t \x03(\r\x12\x15\n\rlatency_count\x18\n \x03(\x04\x12\x0f\n\x07gap_row\x18\x0b \x03(\r\x12\x12\n\ngap_from_s\x18\x0c \x03(\x01\x12\x10\n\x08gap_to_s\x18\r \x03(\x01\x12\r\n\x05now_s\x18\x0e \x01(\x01\"S\n\x0cTrafficState\x12\x1e\n\x05peers\x18\x01 \x03(\x0b\x32\x0f.fusion.v1.Peer\x12#\n\x07results\x18\x02 \x01(\x0b\x32\x12.fusion.v1.Results\";\n\x14ReportResultsRequest\x12#\n\x07results\x18\x01 \x01(\x0b\x32\x12.fusion.v1.Results\"/\n\x15ReportResultsResponse\x12\x16\n\x0evrm_generation\x18\x01 \x01(\x04\"\x14\n\x12ReadResultsRequest\"#\n\x13ReadRequestsRequest\x12\x0c\n\x04pair\x18\x01 \x03(\r\"_\n\x14ReadRequestsResponse\x12\x0c\n\x04pair\x18\x01 \x03(\r\x12\x12\n\nsent_ago_s\x18\x02 \x03(\x01\x12\x13\n\x0b\x65nded_ago_s\x18\x03 \x03(\x01\x12\x10\n\x08\x61nswered\x18\x04 \x03(\x08\"\"\n\x12ReadTrafficRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\"\xa3\x03\n\x13ReadTrafficResponse\x12\x32\n\x05pairs\x18\x01 \x03(\x0b\x32#.fusion.v1.ReadTrafficResponse.Pair\x1a#\n\x03Gap\x12\x0e\n\x06\x66rom_s\x18\x01 \x01(\x01\x12\x0c\n\x04to_s\x18\x02 \x01(\x01\x1a\xb2\x02\n\x04Pair\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0e\n\x06sender\x18\x02 \x01(\t\x12\x10\n\x08receiver\x18\x03 \x01(\t\x12\x0c\n\x04port\x18\x04 \x01(\r\x12\x10\n\x08requests\x18\x05 \x01(\x04\x12\x10\n\x08\x61nswered\x18\x06 \x01(\x04\x12\x0c\n\x04lost\x18\x07 \x01(\x04\x12\x15\n\rlatency_p50_s\x18\x08 \x01(\x01\x12\x15\n\rlatency_p95_s\x18\t \x01(\x01\x12\x15\n\rlatency_p99_s\x18\n \x01(\x01\x12\x15\n\rlongest_gap_s\x18\x0b \x01(\x01\x12\x30\n\x04gaps\x18\x0c \x03(\x0b\x32\".fusion.v1.ReadTrafficResponse.Gap\x12\x15\n\rlatency_class\x18\r \x03(\r\x12\x15\n\rlatency_count\x18\x0e \x03(\x04\x32W\n\x07Traffic\x12L\n\x0bReadTraffic\x12\x1d.fusion.v1.ReadTrafficRequest\x1a\x1e.fusion.v1.ReadTrafficResponse2O\n\x05Peers\x12\x46\n\tFindPeers\x12\x1b.fusion.v1.FindPeersRequest\x1a\x1c.fusion.v1.FindPeersResponse2d\n\x0eTrafficReports\x12R\n\rReportResults\x12\x1f.fusion.v1.ReportResultsRequest\x1a .fusion.v1.ReportResultsResponse2\xb9\x02\n\x0bHostTraffic\x12\x43\n\x08\x45xchange\x12\x1a.fusion.v1.ExchangeRequest\x1a\x1b.fusion.v1.ExchangeResponse\x12R\n\rAnnouncePeers\x12\x1f.fusion.v1.AnnouncePeersRequest\x1a .fusion.v1.AnnouncePeersResponse\x12@\n\x0bReadResults\x12\x1d.fusion.v1.ReadResultsRequest\x1a\x12.fusion.v1.Results\x12O\n\x0cReadRequests\x12\x1e.fusion.v1.ReadRequestsRequest\x1a\x1f.fusion.v1.ReadRequestsResponseb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1c\x63luster/rpc/v1/traffic.proto\x12\tfusion.v1\x1a\x1c\x63luster/rpc/v1/network.proto\"s\n\x04Peer\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x11\n\tvm_number\x18\x02 \x01(\r\x12\x0c\n\x04host\x18\x03 \x01(\t\x12\r\n\x05\x65poch\x18\x04 \x01(\x04\x12\x1e\n\x05ports\x18\x05 \x03(\x0b\x32\x0f.fusion.v1.Port\x12\r\n\x05works\x18\x06 \x01(\x08\"!\n\x10\x46indPeersRequest\x12\r\n\x05names\x18\x01 \x03(\t\"3\n\x11\x46indPeersResponse\x12\x1e\n\x05peers\x18\x01 \x03(\x0b\x32\x0f.fusion.v1.Peer\"6\n\x14\x41nnouncePeersRequest\x12\x1e\n\x05peers\x18\x01 \x03(\x0b\x32\x0f.fusion.v1.Peer\"\x17\n\x15\x41nnouncePeersResponse\"_\n\x0f\x45xchangeRequest\x12\x0c\n\x04pair\x18\x01 \x01(\x0c\x12\r\n\x05\x65poch\x18\x02 \x01(\x0c\x12 \n\x07senders\x18\x03 \x03(\x0b\x32\x0f.fusion.v1.Peer\x12\r\n\x05waits\x18\x04 \x01(\x08\"4\n\x10\x45xchangeResponse\x12\x0f\n\x07outcome\x18\x01 \x01(\x0c\x12\x0f\n\x07\x64\x65lay_s\x18\x02 \x01(\x0c\"\xae\x02\n\x07Results\x12\x0c\n\x04pair\x18\x01 \x03(\r\x12\x0f\n\x07session\x18\x02 \x03(\x04\x12\r\n\x05\x65poch\x18\x03 \x03(\x04\x12\x10\n\x08requests\x18\x04 \x03(\x04\x12\x10\n\x08\x61nswered\x18\x05 \x03(\x04\x12\x15\n\rlongest_gap_s\x18\x06 \x03(\x01\x12\x10\n\x08silent_s\x18\x07 \x03(\x01\x12\x13\n\x0blatency_row\x18\x08 \x03(\r\x12\x15\n\rlatency_class\x18\t \x03(\r\x12\x15\n\rlatency_count\x18\n \x03(\x04\x12\x0f\n\x07gap_row\x18\x0b \x03(\r\x12\x12\n\ngap_from_s\x18\x0c \x03(\x01\x12\x10\n\x08gap_to_s\x18\r \x03(\x01\x12\r\n\x05now_s\x18\x0e \x01(\x01\x12\x0e\n\x06unsent\x18\x0f \x03(\x04\x12\x0f\n\x07pending\x18\x10 \x03(\x04\"S\n\x0cTrafficState\x12\x1e\n\x05peers\x18\x01 \x03(\x0b\x32\x0f.fusion.v1.Peer\x12#\n\x07results\x18\x02 \x01(\x0b\x32\x12.fusion.v1.Results\";\n\x14ReportResultsRequest\x12#\n\x07results\x18\x01 \x01(\x0b\x32\x12.fusion.v1.Results\"/\n\x15ReportResultsResponse\x12\x16\n\x0evrm_generation\x18\x01 \x01(\x04\"\x14\n\x12ReadResultsRequest\"#\n\x13ReadRequestsRequest\x12\x0c\n\x04pair\x18\x01 \x03(\r\"_\n\x14ReadRequestsResponse\x12\x0c\n\x04pair\x18\x01 \x03(\r\x12\x12\n\nsent_ago_s\x18\x02 \x03(\x01\x12\x13\n\x0b\x65nded_ago_s\x18\x03 \x03(\x01\x12\x10\n\x08\x61nswered\x18\x04 \x03(\x08\"\"\n\x12ReadTrafficRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\"\xc4\x03\n\x13ReadTrafficResponse\x12\x32\n\x05pairs\x18\x01 \x03(\x0b\x32#.fusion.v1.ReadTrafficResponse.Pair\x1a#\n\x03Gap\x12\x0e\n\x06\x66rom_s\x18\x01 \x01(\x01\x12\x0c\n\x04to_s\x18\x02 \x01(\x01\x1a\xd3\x02\n\x04Pair\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0e\n\x06sender\x18\x02 \x01(\t\x12\x10\n\x08receiver\x18\x03 \x01(\t\x12\x0c\n\x04port\x18\x04 \x01(\r\x12\x10\n\x08requests\x18\x05 \x01(\x04\x12\x10\n\x08\x61nswered\x18\x06 \x01(\x04\x12\x0c\n\x04lost\x18\x07 \x01(\x04\x12\x15\n\rlatency_p50_s\x18\x08 \x01(\x01\x12\x15\n\rlatency_p95_s\x18\t \x01(\x01\x12\x15\n\rlatency_p99_s\x18\n \x01(\x01\x12\x15\n\rlongest_gap_s\x18\x0b \x01(\x01\x12\x30\n\x04gaps\x18\x0c \x03(\x0b\x32\".fusion.v1.ReadTrafficResponse.Gap\x12\x15\n\rlatency_class\x18\r \x03(\r\x12\x15\n\rlatency_count\x18\x0e \x03(\x04\x12\x0e\n\x06unsent\x18\x0f \x01(\x04\x12\x0f\n\x07pending\x18\x10 \x01(\x04\x32W\n\x07Traffic\x12L\n\x0bReadTraffic\x12\x1d.fusion.v1.ReadTrafficRequest\x1a\x1e.fusion.v1.ReadTrafficResponse2O\n\x05Peers\x12\x46\n\tFindPeers\x12\x1b.fusion.v1.FindPeersRequest\x1a\x1c.fusion.v1.FindPeersResponse2d\n\x0eTrafficReports\x12R\n\rReportResults\x12\x1f.fusion.v1.ReportResultsRequest\x1a .fusion.v1.ReportResultsResponse2\xb9\x02\n\x0bHostTraffic\x12\x43\n\x08\x45xchange\x12\x1a.fusion.v1.ExchangeRequest\x1a\x1b.fusion.v1.ExchangeResponse\x12R\n\rAnnouncePeers\x12\x1f.fusion.v1.AnnouncePeersRequest\x1a .fusion.v1.AnnouncePeersResponse\x12@\n\x0bReadResults\x12\x1d.fusion.v1.ReadResultsRequest\x1a\x12.fusion.v1.Results\x12O\n\x0cReadRequests\x12\x1e.fusion.v1.ReadRequestsRequest\x1a\x1f.fusion.v1.ReadRequestsResponseb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -47,33 +47,33 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_EXCHANGERESPONSE']._serialized_start=456
   _globals['_EXCHANGERESPONSE']._serialized_end=508
   _globals['_RESULTS']._serialized_start=511
-  _globals['_RESULTS']._serialized_end=780
-  _globals['_TRAFFICSTATE']._serialized_start=782
-  _globals['_TRAFFICSTATE']._serialized_end=865
-  _globals['_REPORTRESULTSREQUEST']._serialized_start=867
-  _globals['_REPORTRESULTSREQUEST']._serialized_end=926
-  _globals['_REPORTRESULTSRESPONSE']._serialized_start=928
-  _globals['_REPORTRESULTSRESPONSE']._serialized_end=975
-  _globals['_READRESULTSREQUEST']._serialized_start=977
-  _globals['_READRESULTSREQUEST']._serialized_end=997
-  _globals['_READREQUESTSREQUEST']._serialized_start=999
-  _globals['_READREQUESTSREQUEST']._serialized_end=1034
-  _globals['_READREQUESTSRESPONSE']._serialized_start=1036
-  _globals['_READREQUESTSRESPONSE']._serialized_end=1131
-  _globals['_READTRAFFICREQUEST']._serialized_start=1133
-  _globals['_READTRAFFICREQUEST']._serialized_end=1167
-  _globals['_READTRAFFICRESPONSE']._serialized_start=1170
-  _globals['_READTRAFFICRESPONSE']._serialized_end=1589
-  _globals['_READTRAFFICRESPONSE_GAP']._serialized_start=1245
-  _globals['_READTRAFFICRESPONSE_GAP']._serialized_end=1280
-  _globals['_READTRAFFICRESPONSE_PAIR']._serialized_start=1283
-  _globals['_READTRAFFICRESPONSE_PAIR']._serialized_end=1589
-  _globals['_TRAFFIC']._serialized_start=1591
-  _globals['_TRAFFIC']._serialized_end=1678
-  _globals['_PEERS']._serialized_start=1680
-  _globals['_PEERS']._serialized_end=1759
-  _globals['_TRAFFICREPORTS']._serialized_start=1761
-  _globals['_TRAFFICREPORTS']._serialized_end=1861
-  _globals['_HOSTTRAFFIC']._serialized_start=1864
-  _globals['_HOSTTRAFFIC']._serialized_end=2177
+  _globals['_RESULTS']._serialized_end=813
+  _globals['_TRAFFICSTATE']._serialized_start=815
+  _globals['_TRAFFICSTATE']._serialized_end=898
+  _globals['_REPORTRESULTSREQUEST']._serialized_start=900
+  _globals['_REPORTRESULTSREQUEST']._serialized_end=959
+  _globals['_REPORTRESULTSRESPONSE']._serialized_start=961
+  _globals['_REPORTRESULTSRESPONSE']._serialized_end=1008
+  _globals['_READRESULTSREQUEST']._serialized_start=1010
+  _globals['_READRESULTSREQUEST']._serialized_end=1030
+  _globals['_READREQUESTSREQUEST']._serialized_start=1032
+  _globals['_READREQUESTSREQUEST']._serialized_end=1067
+  _globals['_READREQUESTSRESPONSE']._serialized_start=1069
+  _globals['_READREQUESTSRESPONSE']._serialized_end=1164
+  _globals['_READTRAFFICREQUEST']._serialized_start=1166
+  _globals['_READTRAFFICREQUEST']._serialized_end=1200
+  _globals['_READTRAFFICRESPONSE']._serialized_start=1203
+  _globals['_READTRAFFICRESPONSE']._serialized_end=1655
+  _globals['_READTRAFFICRESPONSE_GAP']._serialized_start=1278
+  _globals['_READTRAFFICRESPONSE_GAP']._serialized_end=1313
+  _globals['_READTRAFFICRESPONSE_PAIR']._serialized_start=1316
+  _globals['_READTRAFFICRESPONSE_PAIR']._serialized_end=1655
+  _globals['_TRAFFIC']._serialized_start=1657
+  _globals['_TRAFFIC']._serialized_end=1744
+  _globals['_PEERS']._serialized_start=1746
+  _globals['_PEERS']._serialized_end=1825
+  _globals['_TRAFFICREPORTS']._serialized_start=1827
+  _globals['_TRAFFICREPORTS']._serialized_end=1927
+  _globals['_HOSTTRAFFIC']._serialized_start=1930
+  _globals['_HOSTTRAFFIC']._serialized_end=2243
 # @@protoc_insertion_point(module_scope)

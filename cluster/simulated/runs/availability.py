@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import grpc
 import numpy as np
@@ -19,6 +19,7 @@ from cluster.runtime.parties import GATEWAY
 from cluster.simulated.invariants.durable import LEDGER
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.availability.services.clients import own_clients
+from fusion.base.request_counts import RequestCounts
 from fusion.policy.availability.failover_times import failover_bound
 from fusion.spec import Datacenter
 from fusion.storage.attached_volumes import id_of
@@ -50,8 +51,7 @@ class Availability:
     failover_s: tuple[float, ...]
     gave_up: int
     bound_s: float
-    requests: int
-    answered: int
+    counts: RequestCounts
     longest_gap_s: float
     read_back: ReadBack
     pools_waited_s: float = 0.0  # with stalled or blocked volumes, summed over the pools
@@ -85,13 +85,16 @@ def measure(
     facts = world.vrm_facts
     failovers = facts.failovers() if facts is not None else []
     seen = world.gateway.facts if world.gateway is not None else None
-    requests, answered, longest_s = 0, 0, 0.0
+    counts: list[RequestCounts] = []
+    longest_s = 0.0
     if seen is not None:
         own = {client.name for client in own_clients(seen.clients)}
-        for client, summed, later in zip(seen.clients, seen.sums, seen.attempts(), strict=True):
+        logs = zip(seen.clients, seen.sums, seen.attempts(), strict=True)
+        for row, (client, summed, later) in enumerate(logs):
             if client.name in own:
-                requests += summed.sums.requests + len(later)
-                answered += summed.sums.answered(later)
+                found = seen.counts(row, summed.sums, later)
+                # Any run may end between a request and its prompt answer.
+                counts.append(found if found.pending > 1 else replace(found, pending=0))
                 gap_s = summed.sums.longest_gap_s(later, seen.session, seen.now_s)
                 longest_s = max(longest_s, gap_s)
     pools = (array for array in world.datacenter.arrays if array.on_hosts and not array.local)
@@ -100,8 +103,7 @@ def measure(
         failover_s=(times or FailoverTimes(world)).read(),
         gave_up=len({it.vm for it in failovers if not it.ended or it.vm.has_lost_volume}),
         bound_s=bound_s(world.datacenter),
-        requests=requests,
-        answered=answered,
+        counts=RequestCounts.total(counts),
         longest_gap_s=longest_s,
         read_back=read_back,
         pools_waited_s=sum(world.storage.waited_s(it.name, world.loop.now_s) for it in pools),
@@ -115,8 +117,7 @@ def merged(several: Sequence[Availability]) -> Availability:
         failover_s=tuple(spent_s for one in several for spent_s in one.failover_s),
         gave_up=sum(one.gave_up for one in several),
         bound_s=several[0].bound_s,
-        requests=sum(one.requests for one in several),
-        answered=sum(one.answered for one in several),
+        counts=RequestCounts.total(one.counts for one in several),
         longest_gap_s=max(one.longest_gap_s for one in several),
         pools_waited_s=sum(one.pools_waited_s for one in several),
         lost_volumes=sum(one.lost_volumes for one in several),

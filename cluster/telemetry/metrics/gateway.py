@@ -15,6 +15,7 @@ from prometheus_client.core import (
 )
 from prometheus_client.registry import Collector
 
+from fusion.base.request_counts import Turns
 from fusion.vms.guest.client_log import Outcome
 
 #: Upper bounds of the latency histogram, emulated seconds.
@@ -28,6 +29,7 @@ class ClientCounters:
         self.client = client
         self.vm = vm
         self.outcomes = dict.fromkeys(Outcome, 0)
+        self.turns = Turns()
         self.latency_counts = [0] * len(LATENCY_BOUNDS_S)
         self.latency_sum_s = 0.0
         self.longest_gap_s = 0.0  # of gaps that have ended
@@ -99,6 +101,11 @@ class GatewayMetrics(Collector):
             "Requests of clients that ended since the gateway started",
             labels=(*labels, "outcome"),
         )
+        unsent = CounterMetricFamily(
+            "fusion_client_unsent_requests",
+            "Requests that waiting clients could not send in outages, since the gateway started",
+            labels=labels,
+        )
         latency = HistogramMetricFamily(
             "fusion_client_latency_seconds",
             "Time from a request of a client to its answer (emulated seconds)",
@@ -131,13 +138,14 @@ class GatewayMetrics(Collector):
             values = (self._datacenter, client.client, client.vm)
             for outcome, count in client.outcomes.items():
                 requests.add_metric((*values, _name(outcome)), count)
+            unsent.add_metric(values, client.turns.unsent)
             latency.add_metric(values, _buckets(client.latency_counts), client.latency_sum_s)
             if client.answered_s is not None:
                 last.add_metric(values, client.answered_s)
             longest.add_metric(values, client.longest_s(now_s))
             age.add_metric(values, client.gap_s(now_s))
             unanswered.add_metric(values, float(client.is_unanswered(now_s)))
-        yield from (requests, latency, last, longest, age, unanswered)
+        yield from (requests, unsent, latency, last, longest, age, unanswered)
 
 
 def _name(outcome: Outcome) -> str:

@@ -51,6 +51,11 @@ class ProgramMetrics(Collector):
         attempts = CounterMetricFamily(
             "fusion_probe_attempts", "Attempts of a probe", labels=(*_OF_PROBE, "outcome")
         )
+        unsent = CounterMetricFamily(
+            "fusion_probe_unsent_attempts",
+            "Attempts that a waiting probe could not make in outages",
+            labels=_OF_PROBE,
+        )
         gap = GaugeMetricFamily(
             "fusion_probe_longest_gap_seconds",
             "Longest time between two answers of a probe, or since the last one",
@@ -65,9 +70,10 @@ class ProgramMetrics(Collector):
             labels = self._datacenter, row["name"]
             attempts.add_metric((*labels, "answered"), row["answered"])
             attempts.add_metric((*labels, "failed"), row["attempts"] - row["answered"])
+            unsent.add_metric(labels, row["unsent"])
             if row["attempts"]:
                 up.add_metric(labels, float(row["state"] == "answering"))
                 gap.add_metric(labels, row["longest_gap_s"])
             if row["answered"]:
                 latency.add_metric(labels, row["latency_p99_s"])
-        yield from (up, attempts, gap, latency)
+        yield from (up, attempts, unsent, gap, latency)

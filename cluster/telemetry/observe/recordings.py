@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from cluster.telemetry.observe.last_known import LastKnown
+from cluster.telemetry.observe.request_shares import answered_share
 from cluster.telemetry.observe.timing import Timing
 
 
@@ -29,7 +30,6 @@ def recordings(datacenter: str, timing: Timing) -> tuple[Recording, ...]:
     window = timing.texts.window
     by_cluster = "sum by (datacenter, cluster)"
     by_client = "sum by (datacenter, client, vm)"
-    requests = "fusion_client_requests_total"
     return (
         *(Recording(*each) for each in LastKnown(datacenter, timing).recordings()),
         Recording(
@@ -84,8 +84,7 @@ def recordings(datacenter: str, timing: Timing) -> tuple[Recording, ...]:
         ),
         Recording(
             "client:fusion_availability:ratio",
-            f'{by_client} (rate({requests}{{{of},outcome="answered"}}[{window}]))'
-            f" / ({by_client} (rate({requests}{{{of}}}[{window}])) > 0)",
+            answered_share(by_client, of, window),
         ),
         Recording(
             # Emulated seconds per second: 0 in a pause. After a takeover, both nodes have a rate.

@@ -30,6 +30,7 @@ OUTCOMES: Palette = (
     ("not-found", Colour.IDLE),
     ("outdated", Colour.BUSY),
     ("failed", Colour.TIME),
+    ("unsent", Colour.PLAIN),
 )
 
 

@@ -41,9 +41,9 @@ def _of_failures(measures: Availability) -> dict[str, float]:
         "given_up": float(measures.gave_up),
         "rto_s": measures.percentile_s(100),
     }
-    if measures.requests:
+    if measures.counts.requests:
         found |= {
-            "errors": float(measures.requests - measures.answered),
+            "errors": float(measures.counts.failed),
             "longest_gap_s": measures.longest_gap_s,
             "lost_entries": float(measures.read_back.lost),
         }

@@ -10,6 +10,7 @@ from cluster.tools.chaos.client_results import SLACK_S
 from cluster.tools.chaos.measurements import ClientRequests
 from fusion.arrays import Bools, Floats, Ints, percentiles
 from fusion.availability.services.clients import own_clients
+from fusion.chaos.experiment.share_gauges import NewCounts, ShareGauges
 from fusion.networks.traffic.latencies import weights
 from fusion.spec import ClientSpec
 
@@ -18,7 +19,7 @@ class ClientGauges:
     """Calculates the gauges of all clients ``[C]``, and of those of each class of VMs.
 
     A client that has no answer since its last request failed, or since its next one is overdue,
-    counts as one unanswered request. One whose last answer took longer than its interval keeps
+    counts as unanswered at each turn. One whose last answer took longer than its interval keeps
     that latency while it waits, and a request that is open for long counts with its age. The last
     values stay until the next request is due.
     """
@@ -28,6 +29,7 @@ class ClientGauges:
         self._rows_of = {
             pattern: _own_rows(clients, [*map(int, rows)]) for pattern, rows in counted.items()
         }
+        self._shares = ShareGauges("answered_share", self._rows_of, len(clients))
         self._every_s: Floats = np.array([each.every_s for each in clients])
         self._usual_s: Floats = np.array([each.every_s + each.time_limit_s for each in clients])
         self._ended_s: Floats = np.full(len(clients), np.nan)  # of the last request
@@ -48,6 +50,7 @@ class ClientGauges:
     def forget(self) -> None:
         """Forget the last values: the gateway does not respond."""
         self._last, self._back_s = {}, None
+        self._shares.forget()
 
     def measure(self, requests: ClientRequests, now_s: float) -> Iterator[tuple[str, float]]:
         """Yield the gauges at ``now_s`` on the gateway's clock, from the ``requests`` that ended
@@ -61,25 +64,27 @@ class ClientGauges:
         period_s, self._measured_s = now_s - self._measured_s, now_s
         known = ~np.isnan(self._ended_s)
         overdue = known & (now_s - self._ended_s > self._usual_s)
-        silent = ~ended & known & (~self._answered | overdue)
+        is_failing = known & (~self._answered | (overdue & ~ended))
         due = known & (now_s - self._ended_s > self._every_s)
         if self._back_s is None:
             self._back_s = now_s
         open_s = np.minimum(now_s - self._ended_s - self._every_s, now_s - self._back_s)
         late = open_s > SLACK_S
-        waiting = ~ended & ~silent & (late | (self._latency_s > self._every_s))
+        waiting = ~ended & ~is_failing & (late | (self._latency_s > self._every_s))
         np.maximum(self._latency_s, open_s, out=self._latency_s, where=late)
+        new = _new_counts(requests, len(ended))
+        resting = {pattern for pattern, rows in self._rows_of.items() if not due[rows].any()}
+        yield from self._shares.measure(new, is_failing, resting)
         for pattern, rows in self._rows_of.items():
             every = len(rows) == len(self._every_s)
             ours = requests if every else requests.rows(np.isin(requests.client, rows))
-            suffix = f"@{pattern}" if pattern else ""
+            key = f"latency_p95_s@{pattern}" if pattern else "latency_p95_s"
             if len(ours.client) or due[rows].any():
-                self._last.pop(f"answered_share{suffix}", None)
-                self._last.pop(f"latency_p95_s{suffix}", None)
+                self._last.pop(key, None)
             if ours.answered.any():
-                p95_s = self._p95_s(ours, rows[waiting[rows]], period_s)
-                self._last[f"latency_p95_s{suffix}"] = p95_s
-            yield from self._gauges(suffix, ours, int(np.count_nonzero(silent[rows])))
+                self._last[key] = self._p95_s(ours, rows[waiting[rows]], period_s)
+            if key in self._last:
+                yield key, self._last[key]
 
     def _p95_s(self, requests: ClientRequests, waiting: Ints, period_s: float) -> float:
         clients = np.concatenate([requests.client[requests.answered], waiting])
@@ -89,16 +94,18 @@ class ClientGauges:
         due = weights(latency_s, every_s, period_s, slow[clients])
         return percentiles(np.repeat(latency_s, due), (95,))[0]
 
-    def _gauges(
-        self, suffix: str, requests: ClientRequests, silent: int
-    ) -> Iterator[tuple[str, float]]:
-        share, latency = f"answered_share{suffix}", f"latency_p95_s{suffix}"
-        answered = int(np.count_nonzero(requests.answered))
-        if len(requests.client) + silent:
-            self._last[share] = answered / (len(requests.client) + silent)
-        for key in (share, latency):
-            if key in self._last:
-                yield key, self._last[key]
+
+def _new_counts(requests: ClientRequests, clients: int) -> NewCounts:
+    new = NewCounts(
+        answered=np.bincount(requests.client[requests.answered], minlength=clients),
+        failed=np.bincount(requests.client[~requests.answered], minlength=clients),
+        unsent=np.zeros(clients, np.int64),
+        pending=np.zeros(clients, np.int64),
+    )
+    for row, turns in requests.turns.items():
+        new.unsent[row] = turns.unsent
+        new.pending[row] = turns.pending
+    return new
 
 
 def _own_rows(clients: Sequence[ClientSpec], rows: Sequence[int]) -> Ints:

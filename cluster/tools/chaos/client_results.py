@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from dataclasses import replace
@@ -12,6 +11,7 @@ import numpy as np
 from cluster.rpc.v1 import service_pb2
 from cluster.tools.chaos.measurements import ClientRequests
 from fusion.arrays import Floats, Ints
+from fusion.base.request_counts import Turns
 from fusion.chaos.experiment.evidence import ClientResult
 from fusion.spec import ClientSpec, Durability
 
@@ -47,7 +47,10 @@ def client_results(
     for row, spec in enumerate(clients):
         ours = requests.rows(order[bounds[row] : bounds[row + 1]])
         ledger = read_back.get(spec.name)
-        result = _result_of(spec, ours, zero_s, lasts_s, ledger, expected=spec.vm in wanted)
+        turns = requests.turns.get(row, Turns())
+        result = _result_of(
+            spec, ours, zero_s, lasts_s, ledger, turns=turns, expected=spec.vm in wanted
+        )
         seen.append(replace(result, exists=not existing.isdisjoint(spec.vms)))
     return tuple(seen)
 
@@ -59,6 +62,7 @@ def _result_of(
     lasts_s: float,
     ledger: service_pb2.ReadClientsReply.Client | None,
     *,
+    turns: Turns,
     expected: bool,
 ) -> ClientResult:
     ended_s = requests.ended_s[requests.answered] - zero_s
@@ -67,12 +71,12 @@ def _result_of(
     last_s = max(lasts_s, ended_s[-1] if len(ended_s) else 0.0)
     points_s = np.concatenate(([began_s], ended_s, [last_s]))
     gaps_s = np.diff(points_s)
-    pauses_s = np.diff(np.concatenate(([began_s], requests.ended_s - zero_s, [last_s])))
     usual_s = spec.every_s + spec.time_limit_s
     long = np.flatnonzero(gaps_s > (usual_s if asked else np.inf))
     waits_s = (requests.ended_s - np.maximum(requests.sent_s, zero_s))[~requests.answered]
-    open_s = float(pauses_s[-1]) - spec.every_s
-    is_overdue = asked and requests.latency_s[-1:].sum() + SLACK_S < open_s <= usual_s + SLACK_S
+    # Any run may end between a request and its usual answer.
+    open_s = zero_s + last_s - turns.sent_s
+    is_overdue = open_s > requests.latency_s[-1:].sum() + SLACK_S
     return ClientResult(
         name=spec.name,
         vm=spec.vm,
@@ -85,14 +89,29 @@ def _result_of(
         lost_durable=ledger.lost_durable if ledger is not None else None,
         lost_reach_s=ledger.lost_reach_s if ledger is not None else None,
         expected=expected,
-        complete=bool(pauses_s.max() <= usual_s + spec.every_s + SLACK_S),
+        complete=_kept_sending(spec, requests, turns, zero_s + began_s, zero_s + last_s),
         acknowledged=ledger is None or ledger.answered > 0,
         durable=spec.durability is Durability.DISK,
         began_s=began_s,
-        unsent=int(np.floor(np.round(waits_s.clip(0.0) / spec.every_s, 6)).sum()),
-        pending=math.ceil(open_s / spec.every_s) if is_overdue else 0,
+        unsent=turns.unsent,
+        pending=turns.pending if is_overdue else 0,
         fails_after_s=spec.every_s + float(waits_s.max(initial=0.0)),
     )
+
+
+def _kept_sending(
+    spec: ClientSpec, requests: ClientRequests, turns: Turns, from_s: float, to_s: float
+) -> bool:
+    """Return whether a client sent or waited all the time. It does neither while the gateway is
+    down or hangs. A move of its VM can cost it one more interval.
+    """
+    free_s = np.append(from_s, requests.ended_s)
+    next_sent_s = np.append(requests.sent_s, turns.sent_s if turns.pending else to_s)
+    next_ended_s = np.append(requests.ended_s, to_s)
+    pause_s = 2 * spec.every_s + SLACK_S
+    sent_in_time = (next_sent_s - free_s).max() <= pause_s + SLACK_S
+    ended_in_time = (next_ended_s - free_s).max() <= pause_s + spec.time_limit_s
+    return bool(sent_in_time and ended_in_time)
 
 
 def _thinned(at_s: Floats, latency_s: Floats) -> tuple[tuple[float, float], ...]:

@@ -15,6 +15,7 @@ from cluster.runtime.clock import Clock
 from cluster.simulated.time.guard import off_guard
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.measurements import ClientRequests
+from fusion.base.request_counts import Turns
 from fusion.chaos.experiment.evidence import Run
 from fusion.chaos.experiment.figures import EXIT_CODE
 from fusion.chaos.experiment.program_evidence import (
@@ -91,7 +92,8 @@ class ExperimentPrograms:
         found = await self._ask("probe-attempts", after=self._position)
         self._position = found["position"]
         columns = zip(*found["attempts"], strict=True) if found["attempts"] else ((),) * 4
-        return ClientRequests.of(*columns)
+        turns = {index: Turns(**fields) for index, fields in enumerate(found["turns"])}
+        return replace(ClientRequests.of(*columns), turns=turns)
 
     async def complete(self, run: Run) -> Run:
         """Run the checks, unless ``run`` was aborted; return it with the evidence of programs."""

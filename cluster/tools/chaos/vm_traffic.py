@@ -18,12 +18,17 @@ from cluster.tools.chaos.client_results import SLACK_S
 from cluster.tools.chaos.measurements import matching_rows
 from fusion.arrays import Bools, Floats, Ints
 from fusion.availability.services.silences import Periods
+from fusion.base.request_counts import RequestCounts
 from fusion.chaos.experiment.evidence import AT_WORST, TrafficResult
+from fusion.chaos.experiment.share_gauges import NewCounts, ShareGauges
 from fusion.networks.traffic.latencies import CLASSES, MIDDLES_S, classes_of, percentiles_s, weights
 from fusion.networks.traffic.specification import RequestSpec
 
 #: Limit of the time before a run that its first gauges cover.
 LONGEST_WARM_UP_S = 10.0
+
+#: Columns of the totals before those of latencies: requests, answered, unsent.
+_COUNTS = 3
 
 Pairs = Sequence[pb.ReadTrafficResponse.Pair]
 
@@ -47,8 +52,14 @@ class VmTraffic:
         senders = [request.sender for request in requests]
         rows = {pattern: matching_rows(pattern, senders) for pattern in classes}
         self._rows_of: Mapping[str, Ints] = {"": np.arange(len(requests)), **rows}
-        self._totals: Ints = np.zeros((len(requests), 2 + CLASSES), np.int64)
+        self._totals: Ints = np.zeros((len(requests), _COUNTS + CLASSES), np.int64)
         self._first = self._totals
+        self._shares = ShareGauges("traffic_answered_share", self._rows_of, len(requests))
+        self._pending: Ints = np.zeros(len(requests), np.int64)
+        #: Turns from before the run: those that are still pending, and those unsent since.
+        self._early: Ints = np.zeros(len(requests), np.int64)
+        self._early_unsent: Ints = np.zeros(len(requests), np.int64)
+        self._turn_s: Floats = np.full(len(requests), -np.inf)  # when any turn was reported
         self._every_s = np.array([each.every_s for each in requests])[:, np.newaxis]
         self._limit_s = np.array([each.time_limit_s for each in requests])
         self._interval_s = interval_s
@@ -76,7 +87,9 @@ class VmTraffic:
 
     async def begin(self, time_limit_s: float) -> None:
         """Start to count for the results. Raises ``AioRpcError``."""
-        self._first = _totals(await self.read(time_limit_s), self._totals)
+        pairs = await self.read(time_limit_s)
+        self._first = _totals(pairs, self._totals)
+        self._early = np.maximum(_pending(pairs) - 1, 0)
 
     async def read(self, time_limit_s: float) -> Pairs:
         """Return the present totals. Raises ``AioRpcError``."""
@@ -84,8 +97,8 @@ class VmTraffic:
         return answer.pairs
 
     def gauges(self, pairs: Pairs, at_s: float) -> Iterator[tuple[str, float]]:
-        """Yield the gauges since the last call. A pair whose last requests were lost counts as one
-        that is lost until its next is reported; until then, the last values stay.
+        """Yield the gauges since the last call. A pair whose last requests were lost counts as
+        unanswered until its next is reported; until then, the last values stay.
         """
         for seen, pair in zip(self._gaps_seen, pairs, strict=False):
             seen.update((gap.from_s, gap.to_s) for gap in pair.gaps if gap.to_s >= 0)
@@ -96,32 +109,41 @@ class VmTraffic:
         self._changed_s[changed] = at_s
         sends = at_s - self._changed_s <= self._usual_s
         lost = self._lost & sends & ~changed
+        yield from self._measure_shares(new, _pending(pairs), sends, at_s)
         period_s, self._measured_s = max(at_s - self._measured_s, self._interval_s), at_s
-        self._slow[changed] = new[changed, 2:] * (self._every_s[changed] < MIDDLES_S)
-        latencies = np.where((sends & ~changed)[:, np.newaxis], self._slow, new[:, 2:])
+        self._slow[changed] = new[changed, _COUNTS:] * (self._every_s[changed] < MIDDLES_S)
+        latencies = np.where((sends & ~changed)[:, np.newaxis], self._slow, new[:, _COUNTS:])
         slow = (latencies * (self._every_s < MIDDLES_S)).sum(axis=1, keepdims=True)
         latencies *= weights(MIDDLES_S, self._every_s, period_s, slow)
         at_worst = self._with_open_ones(latencies, sends & ~lost, at_s, period_s)
         for pattern, rows in self._rows_of.items():
             suffix = f"@{pattern}" if pattern else ""
-            share, latency = f"traffic_answered_share{suffix}", f"traffic_latency_p95_s{suffix}"
-            requests, answered, *_ = found = new[rows].sum(axis=0)
-            requests += np.count_nonzero(lost[rows])
-            if requests or not sends[rows].any():
-                self._last.pop(share, None)
+            latency = f"traffic_latency_p95_s{suffix}"
+            if changed[rows].any() or lost[rows].any() or not sends[rows].any():
                 self._last.pop(latency, None)
-            if requests:
-                self._last[share] = float(answered / requests)
-            if found[2:].any():
+            if new[rows, _COUNTS:].any():
                 [self._last[latency]] = percentiles_s(latencies[rows].sum(axis=0), (95,))
             [worst_s] = percentiles_s(at_worst[rows].sum(axis=0), (95,))
             # The middle of a class can lie above the time limit, which no request exceeds.
             worst_s = min(worst_s, float(self._limit_s[rows].max(initial=0.0)))
             if worst_s > max(self._last.get(latency, math.inf), SLACK_S):
                 yield AT_WORST + latency, worst_s
-            for key in (share, latency):
-                if key in self._last:
-                    yield key, self._last[key]
+            if latency in self._last:
+                yield latency, self._last[latency]
+
+    def _measure_shares(
+        self, new: Ints, pending: Ints, sends: Bools, at_s: float
+    ) -> Iterator[tuple[str, float]]:
+        """Note the turns in the ``new`` part of the totals, and return the gauges of shares."""
+        requests, answered, unsent = new[:, :_COUNTS].T
+        self._turn_s[(requests + unsent > 0) | (pending > self._pending)] = at_s
+        self._pending = pending
+        is_decided = self._totals[:, 0] > self._first[:, 0]
+        self._early_unsent += np.minimum(self._early, unsent) * is_decided
+        self._early[is_decided] = 0
+        counts = NewCounts(answered, requests - answered, unsent, pending * sends)
+        resting = {pattern for pattern, rows in self._rows_of.items() if sends[rows].any()}
+        return self._shares.measure(counts, self._lost & sends, resting)
 
     def _with_open_ones(self, latencies: Ints, sends: Bools, at_s: float, period_s: float) -> Ints:
         """Return ``latencies`` with the age of the request of each pair that is overdue."""
@@ -142,7 +164,8 @@ class VmTraffic:
         ``existing`` are the VMs that exist during the run.
         """
         totals = _totals(pairs, self._totals)
-        counts = (totals - self._first)[:, :2].tolist()
+        counts = (totals - self._first)[:, :_COUNTS]
+        counts[:, 2] -= self._early_unsent
         silent_s = np.where(totals[:, 0] > self._totals[:, 0], 0.0, lasts_s - self._changed_s)
         found = (
             _result(
@@ -155,7 +178,7 @@ class VmTraffic:
                 exists={spec.sender, spec.receiver} <= existing,
             )
             for spec, pair, seen, counted in zip(
-                self._requests, pairs, self._gaps_seen, counts, strict=True
+                self._requests, pairs, self._gaps_seen, counts.tolist(), strict=True
             )
         )
         return tuple(
@@ -169,11 +192,16 @@ class VmTraffic:
         """Add what is missing of a pair that was last reported ``silent_s`` before the end."""
         spec, usual_s = self._requests[row], float(self._usual_s[row])
         is_overdue = usual_s - spec.time_limit_s < silent_s <= usual_s
+        pending = 0
+        if is_overdue:
+            # The turns of a sender that is down, or cut off from the VRM, have no result either.
+            unreported = max(lasts_s - self._turn_s[row], 0.0) // spec.every_s
+            pending = max(int(self._pending[row] + unreported), 1)
         return replace(
             result,
             complete=silent_s <= usual_s,
-            pending=math.ceil(silent_s / spec.every_s) if is_overdue else 0,
-            paused=lasts_s - result.due * spec.every_s > usual_s,
+            pending=pending,
+            paused=lasts_s - result.counts.due * spec.every_s > usual_s,
             fails_after_s=usual_s,
         )
 
@@ -185,24 +213,28 @@ def traffic_outcomes(results: Sequence[TrafficResult], pattern: str) -> Iterator
     """
     ours = [each for each in results if not pattern or fnmatchcase(each.sender, pattern)]
     suffix = f"@{pattern}" if pattern else ""
-    requests = sum(each.requests for each in ours)
-    if not requests or any(each.exists and not (each.requests and each.complete) for each in ours):
+    counts = RequestCounts.total(each.counts for each in ours)
+    is_incomplete = any(each.exists and not (each.requests and each.complete) for each in ours)
+    if counts.share is None or is_incomplete:
         return
-    answered = sum(each.answered for each in ours)
-    yield f"traffic_availability{suffix}", answered / sum(each.due for each in ours)
-    yield f"traffic_errors{suffix}", float(requests - answered)
+    yield f"traffic_availability{suffix}", counts.share
+    yield f"traffic_errors{suffix}", float(counts.failed)
     gaps_s = [each.longest_gap_s for each in ours if each.longest_gap_s is not None]
     if gaps_s:
         yield f"traffic_longest_gap_s{suffix}", max(gaps_s)
 
 
 def _totals(pairs: Pairs, before: Ints) -> Ints:
-    """Return requests, answers and answers by class of latency of each pair."""
+    """Return requests, answers, unsent turns, and answers by class of latency of each pair."""
     found = np.zeros_like(before)
     for row, pair in enumerate(pairs):
-        found[row, :2] = pair.requests, pair.answered
-        found[row, 2 + np.array(pair.latency_class, np.int64)] = pair.latency_count
+        found[row, :_COUNTS] = pair.requests, pair.answered, pair.unsent
+        found[row, _COUNTS + np.array(pair.latency_class, np.int64)] = pair.latency_count
     return np.maximum(found, before)
+
+
+def _pending(pairs: Pairs) -> Ints:
+    return np.array([pair.pending for pair in pairs], np.int64)
 
 
 def _gaps(pair: pb.ReadTrafficResponse.Pair, seen: Mapping[float, float]) -> Periods:
@@ -225,7 +257,7 @@ def _result(
     """Return the result of a pair. Its longest gap is exact if it is longer than the interval and
     the time limit together, and otherwise that of the whole time since the launch.
     """
-    requests, answered = counted
+    requests, answered, unsent = counted
     gaps = tuple(
         (max(from_s - zero_s, 0.0), min(to_s - zero_s, lasts_s))
         for from_s, to_s in all_gaps
@@ -243,17 +275,5 @@ def _result(
         longest_gap_s=max([usual_s, *(b - a for a, b in gaps)]) if requests else None,
         gaps=gaps,
         exists=exists,
-        unsent=_unsent(spec, requests - answered, gaps),
+        unsent=unsent,
     )
-
-
-def _unsent(spec: RequestSpec, failed: int, gaps: Periods) -> int:
-    """Return the requests that were due while the sender waited for ``failed`` ones.
-
-    Each of those takes its whole time limit. If that is a multiple of the interval, delays of a
-    live host decide whether the request at its end is sent, and only the ``gaps`` tell.
-    """
-    intervals = round(spec.time_limit_s / spec.every_s, 6)
-    least, most = failed * (math.ceil(intervals) - 1), failed * math.floor(intervals)
-    in_gaps = round(sum(to_s - from_s for from_s, to_s in gaps) / spec.every_s)
-    return min(max(least, in_gaps - failed), most)

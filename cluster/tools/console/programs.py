@@ -21,7 +21,7 @@ LONGEST_LINE = 300
 #: End of a log that a sample reads.
 _READ_BYTES = 1 << 16
 
-_FIGURES = ("attempts", "answered", "longest_gap_s", "latency_p50_s")
+_FIGURES = ("attempts", "answered", "longest_gap_s", "latency_p50_s", "unsent")
 
 
 class ProgramTables:

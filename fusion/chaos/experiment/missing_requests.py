@@ -8,6 +8,7 @@ from fnmatch import fnmatchcase
 
 from fusion.availability.services.clients import own_clients
 from fusion.base.names import format_names
+from fusion.base.request_counts import RequestCounts
 from fusion.chaos.experiment.evidence import ClientResult, Run, TrafficResult
 from fusion.chaos.experiment.figures import FIGURES, FigureKind, FigureScope
 from fusion.chaos.experiment.spec import Condition
@@ -71,10 +72,10 @@ def open_requests(condition: Condition, run: Run, value: float) -> str:
     ours = parties_of(condition, run)
     if not (waiting := [each for each in ours if each.pending]):
         return ""
-    due = sum(it.due + it.pending for it in ours)
-    waiting_share = sum(it.due + it.pending for it in waiting) / due
+    worst = RequestCounts.total(each.counts for each in ours).at_worst
+    waiting_share = sum(each.counts.at_worst.due for each in waiting) / worst.due
     at_worst = {
-        "availability": sum(it.answered for it in ours) / due,
+        "availability": worst.share or 0.0,
         "answered_share": value * (1 - waiting_share),
         "latency_p95_s": math.inf if waiting_share > _ABOVE_P95 else value,
         "errors": value + len(waiting),
@@ -97,7 +98,7 @@ def without_pauses(condition: Condition, run: Run) -> str:
 def without_errors(condition: Condition, run: Run) -> str:
     """Return a clause on the requests that a latency leaves out, if any."""
     ours = parties_of(condition, run) if condition.figure in OF_LATENCY else ()
-    errors = sum(each.due - each.answered for each in ours)
+    errors = sum(each.counts.due - each.answered for each in ours)
     return f" for answered requests (unanswered in the run: {errors:,})" if errors else ""
 
 

@@ -11,7 +11,7 @@ from fusion.chaos.experiment.evidence import AT_WORST, Measurement, ObservedFaul
 from fusion.chaos.experiment.missing_requests import OF_LATENCY, parties_of
 from fusion.chaos.experiment.spec import Condition
 
-_OF_ANSWERS = frozenset({"answered_share", "traffic_answered_share"})
+OF_ANSWERS = frozenset({"answered_share", "traffic_answered_share"})
 
 
 def until_requests_end(condition: Condition, key: str, run: Run) -> list[ObservedFault]:
@@ -21,7 +21,7 @@ def until_requests_end(condition: Condition, key: str, run: Run) -> list[Observe
     waits: list[tuple[float, float]] = []
     if condition.figure in OF_LATENCY:
         waits = [*_waits_for_answers(key, with_silent_senders(key, run.looks))]
-    elif condition.figure in _OF_ANSWERS:
+    elif condition.figure in OF_ANSWERS:
         waits = [*_waits_for_errors(condition, key, run)]
     return [
         replace(it, ended_s=max([it.ended_s, *(to_s for at_s, to_s in waits if at_s < it.ended_s)]))
@@ -68,4 +68,20 @@ def dated_back(key: str, looks: Sequence[Measurement]) -> tuple[Measurement, ...
         is_older = latency_s is not None and age_s > latency_s
         found.append(Measurement(look.at_s, {key: age_s}) if is_older else look)
         sent_s = min(sent_s, look.at_s - (latency_s or 0.0))
+    return tuple(reversed(found))
+
+
+def with_missed_turns(key: str, looks: Sequence[Measurement]) -> tuple[Measurement, ...]:
+    """Return ``looks`` in which the share ``key`` falls when senders begin to miss their turns, and
+    not only when their requests fail.
+    """
+    found = []
+    is_before_failure = False
+    for look in reversed(looks):
+        worst = look.values.get(AT_WORST + key)
+        if is_before_failure and worst is not None:
+            found.append(Measurement(look.at_s, {key: worst}))
+        else:
+            found.append(look)
+            is_before_failure = look.values.get(key, 1.0) < 1.0
     return tuple(reversed(found))

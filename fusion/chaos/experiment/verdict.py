@@ -42,8 +42,10 @@ from fusion.chaos.experiment.missing_requests import (
 from fusion.chaos.experiment.service_figures import period_of, worst_of
 from fusion.chaos.experiment.service_outages import SERVICE_GAUGE, exact_looks, missable_s
 from fusion.chaos.experiment.slow_requests import (
+    OF_ANSWERS,
     dated_back,
     until_requests_end,
+    with_missed_turns,
     with_silent_senders,
 )
 from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis, When
@@ -294,13 +296,16 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
 
 
 def _why_senders_wait(hypothesis: Hypothesis, run: Run, faults: Sequence[ObservedFault]) -> str:
-    """Return a clause if ``hypothesis`` on a latency holds only without the open requests."""
-    if hypothesis.condition.figure not in OF_LATENCY:
-        return ""
+    """Return a clause if ``hypothesis`` holds only without the open requests."""
     key = key_of(hypothesis.condition)
-    looks = with_silent_senders(key, run.looks)
-    if hypothesis.tolerance_s:
-        looks = dated_back(key, looks)
+    if hypothesis.condition.figure in OF_LATENCY:
+        looks = with_silent_senders(key, run.looks)
+        if hypothesis.tolerance_s:
+            looks = dated_back(key, looks)
+    elif hypothesis.condition.figure in OF_ANSWERS and hypothesis.tolerance_s:
+        looks = with_missed_turns(key, run.looks)
+    else:
+        return ""
     found = _found(hypothesis, replace(run, looks=looks), faults)
     if found.failed is False:
         return ""

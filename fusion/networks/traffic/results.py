@@ -11,6 +11,7 @@ import numpy as np
 from fusion.arrays import Bools, Floats, Ints, grown, places, some
 from fusion.networks.traffic.latencies import CLASSES, classes_of
 from fusion.networks.traffic.specification import RequestSpec
+from fusion.networks.traffic.turns import PairTurns
 
 #: Gaps that are kept of each pair.
 MOST_GAPS = 100
@@ -39,6 +40,8 @@ class ResultRows:
     epoch: Ints
     requests: Ints
     answered: Ints
+    unsent: Ints
+    pending: Ints
     longest_gap_s: Floats
     silent_s: Floats
     latencies: Ints  # [N, CLASSES]
@@ -51,6 +54,7 @@ class RequestResults:
 
     def __init__(self, requests: Sequence[RequestSpec]) -> None:
         self._requests = requests
+        self.turns = PairTurns()
         self._row_of: dict[int, int] = {}
         self._gaps: list[list[Gap]] = []
         self.pair: Ints = np.zeros(0, np.int64)
@@ -85,6 +89,7 @@ class RequestResults:
         """Begin a session: the sender was started at ``epoch``, and has no results."""
         self.session[row] = self.epoch[row] = epoch
         self._counts[row] = 0
+        self.turns.reset(row)
         self._latencies[row] = 0
         self._longest_s[row], self._last_s[row] = 0.0, np.nan
         self._gaps[row] = []
@@ -98,6 +103,11 @@ class RequestResults:
         self._last_s[paused] = now_s
         self._arrived[rows] = False
 
+    def miss_turns(self, rows: Ints) -> None:
+        """Note that the senders of ``rows`` still wait when their next request is due."""
+        self.turns.miss(rows)
+        self._changed[rows] = True
+
     def note(self, rows: Ints, ended_s: Floats, latency_s: Floats) -> None:
         """Note that a request of each of ``rows`` has ended; without an answer, after infinity."""
         self._changed[rows] = True
@@ -105,11 +115,13 @@ class RequestResults:
         answered = np.isfinite(latency_s)
         if not answered.all():
             lost = rows[~answered]
+            self.turns.end_failed(lost)
             self._tried_s[lost] = np.column_stack((self._tried_s[lost, 1], ended_s[~answered]))
             first = ~answered & np.isnan(self._last_s[rows])
             self._last_s[rows[first]] = ended_s[first] - self._limit_s[rows[first]]
             rows, ended_s, latency_s = rows[answered], ended_s[answered], latency_s[answered]
         self._counts[rows, 1] += 1
+        self.turns.end_answered(rows)
         self._latencies[rows, classes_of(latency_s)] += 1
         last_s = self._last_s[rows]
         gap_s = ended_s - last_s
@@ -126,6 +138,17 @@ class RequestResults:
         """Return the time from one request to the next of each pair that sends."""
         return [every_s for _, every_s, _ in self._habits(now_s)]
 
+    def is_steady(self, now_s: float, changed_s: float) -> bool:
+        """Return whether each pair has shown how its requests end since the last change of the
+        world, at ``changed_s``. Until then, a skip would repeat outdated results.
+        """
+        for row, _, is_answered in self._habits(now_s):
+            shown_s = self._last_s[row] if is_answered else self._tried_s[row, 0]
+            is_waiting = self.turns.is_failing[row] or self.turns.pending[row] > 1
+            if shown_s < changed_s or (is_answered and is_waiting):
+                return False
+        return True
+
     def skip(self, now_s: float, lasting_s: float) -> None:
         """Count the requests of the next ``lasting_s``, which end as the last ones did."""
         for row, every_s, is_answered in list(self._habits(now_s)):
@@ -137,6 +160,8 @@ class RequestResults:
                 self._latencies[row, self._latencies[row].argmax()] += count
             else:
                 self._tried_s[row] += lasting_s
+                due = round(lasting_s / self._requests[self.pair[row]].every_s)
+                self.turns.unsent[row] += due - count
 
     def _habits(self, now_s: float) -> Iterator[tuple[int, float, bool]]:
         """Yield the rows that send, each with its interval and whether it has answers."""
@@ -180,6 +205,8 @@ class RequestResults:
             epoch=self.epoch[rows],
             requests=self._counts[rows, 0],
             answered=self._counts[rows, 1],
+            unsent=self.turns.unsent[rows],
+            pending=self.turns.pending[rows],
             longest_gap_s=np.fmax(self._longest_s[rows], silent_s),
             silent_s=np.where(np.isnan(silent_s), -1.0, np.maximum(silent_s, 0.0)),
             latencies=self._latencies[rows],
@@ -195,6 +222,7 @@ class RequestResults:
             self.begin(row, int(results.session[k]))
             self.epoch[row] = epoch
             self._counts[row] = results.requests[k], results.answered[k]
+            self.turns.reset(row, unsent=results.unsent[k], pending=results.pending[k])
             self._latencies[row] = results.latencies[k]
             self._longest_s[row] = results.longest_gap_s[k]
             silent_s = float(results.silent_s[k])
@@ -203,6 +231,7 @@ class RequestResults:
             self._changed[row] = self._arrived[row] = True
 
     def _grow(self, rows: int) -> None:
+        self.turns.grow(rows)
         for name in (
             *("pair", "session", "epoch", "_counts", "_longest_s"),
             *("_last_s", "_tried_s", "_usual_s", "_limit_s", "_latencies", "_changed", "_arrived"),

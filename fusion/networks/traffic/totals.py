@@ -22,6 +22,8 @@ class PairResult:
     pair: int
     requests: int
     answered: int
+    unsent: int
+    pending: int
     latencies_s: Sequence[float]  # percentiles, at PERCENTS
     longest_gap_s: float
     gaps: Sequence[Gap]
@@ -32,7 +34,7 @@ class _Columns:
     """Figures of pairs ``[N]`` that add up over sessions."""
 
     def __init__(self, pairs: int) -> None:
-        self.counts: Ints = np.zeros((pairs, 2), np.int64)  # requests, answered
+        self.counts: Ints = np.zeros((pairs, 3), np.int64)  # requests, answered, unsent
         self.longest_s: Floats = np.zeros(pairs)
         self.latencies = np.zeros((pairs, CLASSES), np.int64)
         self.gaps: dict[int, Sequence[Gap]] = {}
@@ -45,6 +47,7 @@ class TrafficTotals:
         self._usual_s = np.array([each.every_s + each.time_limit_s for each in requests])
         self._session: Ints = np.zeros(len(requests), np.int64)
         self._epoch: Ints = np.zeros(len(requests), np.int64)
+        self._pending: Ints = np.zeros(len(requests), np.int64)
         self._silent_s: Floats = np.full(len(requests), -1.0)
         self._now_s: Floats = np.zeros(len(requests))
         self._earlier, self._last = _Columns(len(requests)), _Columns(len(requests))
@@ -60,6 +63,8 @@ class TrafficTotals:
         self._session[pair], self._epoch[pair] = results.session[rows], results.epoch[rows]
         self._silent_s[pair], self._now_s[pair] = results.silent_s[rows], results.now_s
         last.counts[pair, 0], last.counts[pair, 1] = results.requests[rows], results.answered[rows]
+        last.counts[pair, 2] = results.unsent[rows]
+        self._pending[pair] = results.pending[rows]
         last.longest_s[pair] = results.longest_gap_s[rows]
         last.latencies[pair] = results.latencies[rows]
         for row, number in zip(rows.tolist(), pair.tolist(), strict=True):
@@ -69,12 +74,14 @@ class TrafficTotals:
     def read(self, pair: int) -> PairResult:
         """Return the results of a pair."""
         earlier, last = self._earlier, self._last
-        requests, answered = (earlier.counts[pair] + last.counts[pair]).tolist()
+        requests, answered, unsent = (earlier.counts[pair] + last.counts[pair]).tolist()
         latencies = earlier.latencies[pair] + last.latencies[pair]
         return PairResult(
             pair=pair,
             requests=requests,
             answered=answered,
+            unsent=unsent,
+            pending=int(self._pending[pair]),
             latencies_s=percentiles_s(latencies, PERCENTS),
             longest_gap_s=float(max(earlier.longest_s[pair], last.longest_s[pair])),
             gaps=self.gaps(pair),

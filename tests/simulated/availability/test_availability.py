@@ -12,6 +12,7 @@ from cluster.simulated.runs.availability import Availability, ReadBack, bound_s,
 from cluster.simulated.runs.outcome import RunOutcome
 from cluster.simulated.runs.run import RunRequest, run
 from cluster.simulated.runs.summary import campaign_document, document_of
+from fusion.base.request_counts import RequestCounts
 from fusion.chaos.faults.distributions import Exponential
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.plan import FaultPlan, Recurrence
@@ -51,7 +52,7 @@ def test_failovers_are_measured_from_the_last_sign_of_life(outcome: RunOutcome) 
 def test_clients_are_measured_and_their_ledgers_read_back(outcome: RunOutcome) -> None:
     measures = outcome.availability
     assert measures is not None
-    assert 0 < measures.answered < measures.requests
+    assert 0 < measures.counts.answered < measures.counts.requests
     assert measures.longest_gap_s > min(measures.failover_s) - 1.0
     assert measures.read_back.lost_durable == 0
     assert measures.read_back.unread < len(stored_datacenter().clients)
@@ -92,8 +93,7 @@ ONE = Availability(
     failover_s=(10.0, 14.0),
     gave_up=1,
     bound_s=20.0,
-    requests=1200,
-    answered=1100,
+    counts=RequestCounts(1100, 100),
     longest_gap_s=15.5,
     read_back=ReadBack(lost=3, lost_durable=0, unread=1),
 )
@@ -104,8 +104,7 @@ def test_runs_add_up() -> None:
     assert merged([ONE, other]) == replace(
         ONE,
         gave_up=2,
-        requests=2400,
-        answered=2200,
+        counts=RequestCounts(2200, 200),
         longest_gap_s=16.0,
         read_back=ReadBack(lost=4, unread=1),
     )
@@ -120,5 +119,12 @@ def test_the_summary_says_it_in_plain_words(monkeypatch: pytest.MonkeyPatch) -> 
         "3 acknowledged entries lost, 0 of them from disk; "
         "the data of 1 VM could not be read at the end",
     ]
-    nothing = replace(ONE, failover_s=(), gave_up=0, requests=0)
+    nothing = replace(ONE, failover_s=(), gave_up=0, counts=RequestCounts())
     assert list(availability_lines(nothing)) == []
+
+
+def test_the_summary_counts_missed_turns(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "300")
+    _, clients = availability_lines(replace(ONE, counts=RequestCounts(60, 5, 55, 7)))
+    assert "60 of 120 requests answered (5 failed, 55 not sent while clients waited)" in clients
+    assert "7 more still waiting" in clients

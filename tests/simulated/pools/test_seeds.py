@@ -48,4 +48,4 @@ def test_the_outcome_has_the_time_of_waiting_and_the_losses():
     measures = run(RunRequest(datacenter, 59.0).with_seed(1)).availability
     assert 16 <= measures.pools_waited_s <= 20
     assert (measures.lost_volumes, measures.gave_up) == (3, 3)
-    assert measures.read_back.lost_durable == measures.answered > 0
+    assert measures.read_back.lost_durable == measures.counts.answered > 0

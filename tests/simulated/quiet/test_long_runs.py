@@ -26,7 +26,7 @@ def test_a_quiet_year_counts_all_requests_and_samples_its_loads():
     outcome = run(RunRequest(described(SHOP), 365 * DAY_S, skips_quiet=True))
     assert outcome.sound
     assert outcome.rpcs < 2000
-    assert outcome.availability.answered == pytest.approx(2 * 365 * DAY_S / 3, abs=10)
+    assert outcome.availability.counts.answered == pytest.approx(2 * 365 * DAY_S / 3, abs=10)
     assert outcome.availability.longest_gap_s == pytest.approx(3.0, abs=0.01)
     (cluster,) = outcome.clusters
     capacity_mhz = sum(host.vm_cpu_mhz for host in described(SHOP).hosts)

@@ -198,7 +198,7 @@ class LibraryRun:
         figures = {}
         for collection, keys in (
             (self.dc.services, TOTALS),
-            (self.dc.clients, ("requests", "answered", "failed", "longest_gap_s")),
+            (self.dc.clients, ("requests", "answered", "failed", "unsent", "longest_gap_s")),
         ):
             with suppress(Unreachable):
                 rows = collection.to_dicts()

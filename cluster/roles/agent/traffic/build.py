@@ -41,7 +41,10 @@ class VmTraffic:
             keep("sending requests of VMs", interval.keep_sending)
 
     def judge_quiet(self, conditions: SkipConditions) -> None:
-        conditions.intervals_s.update(self.results.intervals_s(calendar_s(self.context.clock)))
+        now_s = calendar_s(self.context.clock)
+        if not self.results.is_steady(now_s, now_s - conditions.unchanged_s):
+            conditions.is_too_early = True
+        conditions.intervals_s.update(self.results.intervals_s(now_s))
         conditions.intervals_s.add(INTERVALS * self.context.interval_s)
         # Skipped requests have to reach the VRM before their host may die.
         conditions.need_lead((INTERVALS + 1) * self.context.interval_s)

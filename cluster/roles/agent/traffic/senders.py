@@ -78,7 +78,7 @@ class RequestSenders:
         context.peers.moved.follow(self._note_move)
 
     def send(self, batches: Sequence[Batch]) -> None:
-        """Send a request of each pair that has none under way."""
+        """Send a request of each pair that has none under way; the others miss their turn."""
         self.evaluate()
         if not batches:
             return
@@ -86,9 +86,14 @@ class RequestSenders:
             self._busy_until_s = grown(self._busy_until_s, len(self._results.pair))
         now_s, whole = self._clock.now(), self._join(batches)
         ready = self._busy_until_s[whole.rows] <= now_s + ROUNDING_S
+        waiting = ~ready
         if not whole.ends.all_able(self._context.copies, now_s):
-            ready &= whole.ends.able(now_s)
+            able = whole.ends.able(now_s)
+            ready &= able
+            waiting &= able
+        self._results.turns.begin_requests(whole.rows[ready])
         if not every(ready):
+            self._results.miss_turns(whole.rows[waiting])
             bounds = np.cumsum([len(batch.rows) for batch in batches])[:-1]
             parts = zip(batches, np.split(ready, bounds), strict=True)
             batches = [batch.some(wanted) for batch, wanted in parts if some(wanted)]
@@ -239,6 +244,7 @@ class RequestSenders:
         copies, ends = self._context.copies, batch.ends
         if not (copies.version() is batch.states and ends.all_able(copies, now_s)):
             here = np.array(ends.able(now_s)) & [copies.has(copy) for copy in ends.copies]
+            self._results.turns.drop_requests(batch.rows[~here])
             if not some(here):
                 return
             batch, late = batch.some(here), late[here]
@@ -247,6 +253,7 @@ class RequestSenders:
         self.recent.note(EndedRequests(now_s, self._results.pair[rows], sent_s, ended_s, ~late))
         if some(late):
             counts = self._counts(batch, late)
+            self._results.turns.drop_requests(rows[~counts])
             latency_s = np.where(late, math.inf, latency_s)
             rows, ended_s, latency_s = rows[counts], ended_s[counts], latency_s[counts]
         if skipped_s := self._clock.skipped_s:

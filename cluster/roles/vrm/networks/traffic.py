@@ -117,6 +117,8 @@ def _message(request: RequestSpec, result: PairResult) -> pb.ReadTrafficResponse
         requests=result.requests,
         answered=result.answered,
         lost=result.requests - result.answered,
+        unsent=result.unsent,
+        pending=result.pending,
         latency_p50_s=p50_s,
         latency_p95_s=p95_s,
         latency_p99_s=p99_s,

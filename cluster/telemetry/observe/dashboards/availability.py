@@ -31,6 +31,7 @@ from cluster.telemetry.observe.queries import (
     Query,
     counted,
 )
+from cluster.telemetry.observe.request_shares import REQUESTS, UNSENT, answered_share
 from cluster.telemetry.observe.tables import Bars
 from cluster.telemetry.observe.vm_states import (
     OUTCOMES,
@@ -39,7 +40,6 @@ from cluster.telemetry.observe.vm_states import (
 from fusion.policy.sites import SiteRole
 
 _RAISED = "fusion_vrm_alarm_raised_seconds"
-_REQUESTS = "fusion_client_requests_total"
 
 _NUMBERS = PanelRow(
     "Now",
@@ -53,14 +53,8 @@ _NUMBERS = PanelRow(
         ),
         Stat(
             "Answered",
-            "Share of clients' requests that were answered, in the selected time range.",
-            (
-                Query(
-                    f'sum(increase({_REQUESTS}{{{HERE}, outcome="answered"}}[$__range]))'
-                    f" / (sum(increase({_REQUESTS}{{{HERE}}}[$__range])) > 0)",
-                    "answered",
-                ),
-            ),
+            "Answered share of the clients' requests that were due, in the selected time range.",
+            (Query(answered_share("sum", HERE, "$__range"), "answered"),),
             Unit.RATIO,
             absent="No 'clients'",
         ),
@@ -103,12 +97,13 @@ _CLIENTS = PanelRow(
     (
         Lines(
             "Requests by outcome",
-            "Outcomes of the requests of all clients.",
+            "Outcomes of the requests of all clients. Unsent ones were due while they waited.",
             (
                 Query(
-                    f"sum by (outcome) (rate({_REQUESTS}{{{HERE}}}[$__rate_interval]))",
+                    f"sum by (outcome) (rate({REQUESTS}{{{HERE}}}[$__rate_interval]))",
                     "{{outcome}}",
                 ),
+                Query(f"sum(rate({UNSENT}{{{HERE}}}[$__rate_interval]))", "unsent"),
             ),
             Unit.PER_SECOND,
             stacked=True,
@@ -129,7 +124,7 @@ _CLIENTS = PanelRow(
         ),
         Lines(
             "Availability by client",
-            "Share of each client's requests that were answered, over the last minutes.",
+            "Answered share of each client's requests that were due, over the last minutes.",
             (Query(f"client:fusion_availability:ratio{{{HERE}}}", "{{client}}"),),
             Unit.RATIO,
             most=1.0,

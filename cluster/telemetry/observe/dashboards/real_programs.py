@@ -27,11 +27,12 @@ REAL_PROGRAMS = PanelRow(
         ),
         Lines(
             "Failed attempts of probes",
-            "Attempts a second that had no answer, or a wrong one.",
+            "Attempts a second that had no answer or a wrong one, or were unsent in an outage.",
             (
                 Query(
                     "sum by (probe) (rate("
-                    f'fusion_probe_attempts_total{{{HERE}, outcome="failed"}}[$__rate_interval]))',
+                    f'fusion_probe_attempts_total{{{HERE}, outcome="failed"}}[$__rate_interval])'
+                    f" or rate(fusion_probe_unsent_attempts_total{{{HERE}}}[$__rate_interval]))",
                     "{{probe}}",
                 ),
             ),

@@ -18,6 +18,7 @@ from cluster.telemetry.observe.queries import (
     Query,
     emulated_rate,
 )
+from cluster.telemetry.observe.request_shares import UNSENT
 from cluster.telemetry.observe.vm_states import (
     OUTCOMES,
     SHOWN_VM_STATES,
@@ -112,13 +113,14 @@ _CLIENTS = PanelRow(
     (
         Lines(
             "Answers",
-            "Requests of clients by outcome; all but the answered ones have failed.",
+            "Requests of clients by outcome; all but the answered ones count against availability.",
             (
                 Query(
                     "sum by (outcome)"
                     f" (rate(fusion_client_requests_total{{{_OF_CLIENTS}}}[$__rate_interval]))",
                     "{{outcome}}",
                 ),
+                Query(f"sum(rate({UNSENT}{{{_OF_CLIENTS}}}[$__rate_interval]))", "unsent"),
             ),
             Unit.PER_SECOND,
             colours=OUTCOMES,

@@ -9,6 +9,7 @@ from cluster.files.reports.tables import Cells, folded_table
 from cluster.tools.chaos.report.order_lanes import ORDERS, order_cells
 from cluster.tools.chaos.report.phases import lasting_s
 from cluster.tools.chaos.report.service_lanes import periods
+from fusion.base.request_counts import RequestCounts
 from fusion.chaos.experiment.evidence import Evidence, Run
 from fusion.chaos.experiment.figures import SERVICE_AVAILABILITY
 from fusion.chaos.experiment.formatting import (
@@ -123,8 +124,8 @@ def _clients(run: Run) -> list[Cells]:
         (
             client.name,
             client.vm,
-            _requests(client.requests, client.unsent),
-            format_share(client.answered / client.due) if client.requests else NOTHING,
+            _requests(client.counts),
+            _answered(client.counts),
             "-" if client.longest_gap_s is None else format_seconds(client.longest_gap_s),
             _count(client.lost),
             _count(client.lost_durable),
@@ -139,16 +140,21 @@ def _traffic(run: Run) -> list[Cells]:
             pair.traffic,
             pair.sender,
             pair.receiver,
-            _requests(pair.requests, pair.unsent),
-            format_share(pair.answered / pair.due) if pair.requests else NOTHING,
+            _requests(pair.counts),
+            _answered(pair.counts),
             "-" if pair.longest_gap_s is None else format_seconds(pair.longest_gap_s),
         )
         for pair in run.traffic
     ]
 
 
-def _requests(sent: int, unsent: int) -> str:
-    return f"{sent:,} of {sent + unsent:,} due" if unsent else f"{sent:,}"
+def _requests(counts: RequestCounts) -> str:
+    sent = f"{counts.requests:,}"
+    return f"{sent} of {counts.due:,} due" if counts.unsent else sent
+
+
+def _answered(counts: RequestCounts) -> str:
+    return NOTHING if counts.share is None else format_share(counts.share)
 
 
 def _count(number: int | None) -> str:

@@ -118,7 +118,7 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "reservations": "number position keys type holder holder_key",
     },
     "gateway": {
-        "clients": "number name unverified",
+        "clients": "number name unverified unsent",
         "sessions": "number began_s",
         "attempts": "client vm_number session number sent_s ended_s outcome epoch durable",
         "services": "name state",

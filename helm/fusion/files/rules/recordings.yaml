@@ -55,8 +55,8 @@ groups:
       > 0)
   - record: client:fusion_availability:ratio
     expr: sum by (datacenter, client, vm) (rate(fusion_client_requests_total{datacenter="@datacenter@",outcome="answered"}[@window@]))
-      / (sum by (datacenter, client, vm) (rate(fusion_client_requests_total{datacenter="@datacenter@"}[@window@]))
-      > 0)
+      / (sum by (datacenter, client, vm) (rate(fusion_client_requests_total{datacenter="@datacenter@"}[@window@])
+      or rate(fusion_client_unsent_requests_total{datacenter="@datacenter@"}[@window@])) > 0)
   - record: datacenter:fusion_clock:rate
     expr: max by (datacenter) (deriv(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
   - record: rule:fusion_condition_age:seconds

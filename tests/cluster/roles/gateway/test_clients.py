@@ -260,7 +260,7 @@ def test_attempts_lost_at_a_crash_are_acknowledged_again() -> None:
     ("damage", "sentence"),
     [
         (b"no database, but longer than the hundred bytes of a header" * 4, "is damaged"),
-        (99, "schema 99, and this version supports at most 6"),
+        (99, "schema 99, and this version supports at most 7"),
     ],
 )
 def test_an_unreadable_store_is_left_unchanged(damage: bytes | int, sentence: str) -> None:

@@ -231,10 +231,11 @@ def test_rates_have_enough_scrapes_to_compare(scrape_s: float, tmp_path: Path) -
         f"fusion_vrm_clock_seconds{{{OF}}}": failing(scrape_s),
         f'{requests}"answered"}}': failing(scrape_s),
         f'{requests}"failed"}}': failing(scrape_s),
+        f'fusion_client_unsent_requests_total{{{OF},client="c-1",vm="web"}}': failing(2 * scrape_s),
     }
     expected: dict[str, float | None] = {
         "sum(datacenter:fusion_clock:rate)": 1.0,
-        "sum(client:fusion_availability:ratio)": 0.5,
+        "sum(client:fusion_availability:ratio)": 0.25,
     }
     at = {promql_duration(scrape * scrape_s): expected for scrape in (20, 21, 22, 23)}
     assert yields(written(tmp_path, timing), f"{step}s", series, at) == ""

@@ -11,6 +11,7 @@ from cluster.simulated.runs.outcome import RunOutcome
 from cluster.simulated.runs.service_measures import ServiceMeasures
 from cluster.tools.branches.result import BranchResult, FinalVm
 from fusion.availability.services.error_budget import error_budget
+from fusion.base.request_counts import RequestCounts
 
 
 def fault(time_s: float, target: str, what: str = "begins") -> JournalEntry:
@@ -38,8 +39,7 @@ def outcome(
         failover_s=tuple(failovers_s),
         gave_up=0,
         bound_s=30.0,
-        requests=100,
-        answered=100,
+        counts=RequestCounts(answered=100),
         longest_gap_s=1.0,
         read_back=ReadBack(),
     )

@@ -150,7 +150,7 @@ def test_repetitions_in_a_log_are_left_out_first() -> None:
 
 
 def test_the_gap_of_a_probe_grows_while_it_fails() -> None:
-    figures = ProbeFigures()
+    figures = ProbeFigures(every_s=1.0)
     assert figures.at(0.0)["availability"] is None
     figures.begin(10.0)
     figures.add(10.0, 10.5, "")

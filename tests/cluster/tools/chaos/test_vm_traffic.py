@@ -87,7 +87,7 @@ def test_only_gaps_within_the_run_count() -> None:
         pb.ReadTrafficResponse.Gap(from_s=95.0, to_s=104.0),
         pb.ReadTrafficResponse.Gap(from_s=150.0, to_s=-1.0),  # it lasts
     ]
-    pairs = [pair(10, 9, gaps=gaps, longest_gap_s=30.0), pair(10, 10, longest_gap_s=0.3)]
+    pairs = [pair(10, 9, unsent=2, gaps=gaps, longest_gap_s=30.0), pair(10, 10, longest_gap_s=0.3)]
     found = traffic().results(pairs, zero_s=100.0, lasts_s=60.0, existing=frozenset())
     assert [each.gaps for each in found] == [((0.0, 4.0), (50.0, 60.0)), ()]
     assert [each.longest_gap_s for each in found] == [10.0, pytest.approx(0.3)]

@@ -18,7 +18,7 @@ from fusion.health.verdict import Observations, assess
 
 PROGRAM = {"vm": "db", "id": "i-00000001", "state": "ready", "cause": None, "starts": 1}
 PROGRAM |= {"exit_code": None, "restart": "on-failure"}
-PROBE = {"name": "writes", "state": "failing", "attempts": 2, "answered": 0}
+PROBE = {"name": "writes", "state": "failing", "attempts": 2, "answered": 0, "unsent": 3}
 PROBE |= {"longest_gap_s": 1.0, "latency_p50_s": None}
 
 

@@ -41,14 +41,15 @@ export function Programs({ run: { about }, time, go }) {
 
 /** @param {Probe} probe @param {Probe[]} all @param {(number | null)[] | undefined} figures @param {number} time */
 function ProbeItem({ name, state, failure, began }, all, figures, time) {
-  const [attempts, answered, gap, latency] = figures ?? [], fails = state === "failing",
+  const [attempts, answered, gap, latency, unsent] = figures ?? [], fails = state === "failing",
     // Each other reason of a failure has a row of its own.
     since = all.findLast((row) => row.name === name && row.state !== "failing" && row.began <= time)?.ended ?? began;
   return h("div.item", { key: `probe ${name}` },
     h("b", h("i.sign", { class: SIGNS[state] }), ` Probe ${name}`),
     h("span.push", { class: fails && "bad" }, fails && time - since >= 1 ? `failing for ${seconds(time - since)}` : state),
     fails && h("small", failure),
-    Boolean(attempts) && h("small", [`${number((attempts ?? 0) - (answered ?? 0))} of ${number(attempts ?? 0)} failed`, `longest gap ${seconds(gap ?? 0)}`,
+    Boolean(attempts) && h("small", [`${number((attempts ?? 0) - (answered ?? 0))} of ${number(attempts ?? 0)} failed`,
+      unsent && `${number(unsent)} more not sent`, `longest gap ${seconds(gap ?? 0)}`,
       latency != null && `median ${latency < .001 ? "below 1\u00a0ms" : seconds(latency)}`].filter(Boolean).join(" · ")));
 }
 
