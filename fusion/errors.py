@@ -1,5 +1,7 @@
 """Errors of the model, with messages that a user can act on."""
 
+from fusion.base.reasons import LackOfRoom
+
 
 class FusionError(Exception):
     """Mistake or failure with one clear sentence; ``str(error)`` is fit for a terminal."""
@@ -19,6 +21,9 @@ class Refused(FusionError):
 
 class DatastoreFull(FusionError):
     """The datastore has no room for a write; nothing was written."""
+
+    def __str__(self) -> str:
+        return LackOfRoom(super().__str__())
 
 
 class ReservationConflict(FusionError):

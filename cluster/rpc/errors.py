@@ -7,6 +7,7 @@ from typing import Any, TypeVar
 import grpc
 
 from cluster.runtime.disks import disk_error
+from fusion.base.reasons import caused_by, is_lack_of_room, plain_text, typed_reason
 from fusion.errors import (
     DatastoreFull,
     FusionError,
@@ -35,6 +36,9 @@ NO_ANSWER = (grpc.StatusCode.UNAVAILABLE, *TOO_LATE)
 #: Beginning of the details of an UNAVAILABLE with which the VRM refuses a change.
 MANAGEMENT_DOWN = "management is down"
 
+#: Entry of the trailing metadata of a call that has failed for lack of room.
+_LACKS_ROOM = ("fusion-cause", "lack-of-room")
+
 _ERROR = {status: error for error, status in _STATUS}
 
 
@@ -58,7 +62,7 @@ def details_of(error: FusionError) -> str:
 
     Texts repeat what users wrote, and travel with up to three letters for each byte.
     """
-    text = str(error)
+    text = plain_text(error)
     if len(text) <= _LONGEST_BYTES // 12 or 3 * len(text.encode()) <= _LONGEST_BYTES:
         return text
     return text.encode()[: _LONGEST_BYTES // 3].decode(errors="ignore") + " …"
@@ -70,13 +74,21 @@ def management_refusal(failure: grpc.aio.AioRpcError) -> str:
     return details if details.startswith(MANAGEMENT_DOWN) else ""
 
 
+def reason_of(failure: grpc.aio.AioRpcError) -> str:
+    """Return the details of ``failure``, with the type that they had at the callee."""
+    lacks_room = _LACKS_ROOM in tuple(failure.trailing_metadata() or ())
+    return typed_reason(failure.details() or "", lacks_room)
+
+
 def error_of(failure: grpc.aio.AioRpcError) -> FusionError:
     """Return ``failure`` as an error: plain ``FusionError`` where the connection failed."""
     kind = _ERROR.get(failure.code())
-    details = failure.details() or ""
+    details = reason_of(failure)
     if kind is not None:
         return kind(details)
-    return FusionError(f"{failure.code().name.lower().replace('_', ' ')}: {details}")
+    return FusionError(
+        caused_by(f"{failure.code().name.lower().replace('_', ' ')}: {details}", details)
+    )
 
 
 Servicer = TypeVar("Servicer")
@@ -125,7 +137,10 @@ def unary_with_context(
 async def _abort(context: Any, error: FusionError) -> None:
     silent = isinstance(error, Silent)
     status = grpc.StatusCode.UNAVAILABLE if silent else status_of(error)
-    await context.abort(status, details_of(error))
+    if is_lack_of_room(error):
+        await context.abort(status, details_of(error), (_LACKS_ROOM,))
+    else:
+        await context.abort(status, details_of(error))
 
 
 async def abort_if_disk_failed(context: Any, error: Exception) -> None:

@@ -9,9 +9,10 @@ from typing import TypeVar
 
 import grpc
 
-from cluster.rpc.errors import NO_ANSWER, management_refusal
+from cluster.rpc.errors import NO_ANSWER, management_refusal, reason_of
 from cluster.rpc.v1 import vrm_pb2
 from cluster.runtime.clock import Clock
+from fusion.base.reasons import typed_reason
 from fusion.chaos.experiment.evidence import OperatorRequest, OrderOutcome
 
 #: Time limit of a call; requests that reach the VRM are accepted or refused at once.
@@ -76,8 +77,7 @@ async def call_until_answered(
 
 def refused(request: OperatorRequest, failure: grpc.aio.AioRpcError) -> OperatorRequest:
     """Return ``request`` with the reason for which the VRM did not accept it."""
-    why = failure.details() or failure.code().name
-    return replace(request, refused=why, outcome=OrderOutcome.REFUSED)
+    return request.ended_by(reason_of(failure) or failure.code().name, OrderOutcome.REFUSED)
 
 
 def with_outcome(
@@ -98,4 +98,4 @@ def with_outcome(
     if cancelled and request.action == _CANCEL:
         return request
     why = task.reason or ("it was cancelled" if cancelled else "the VRM gave no reason")
-    return replace(request, outcome=OrderOutcome.FAILED, refused=why)
+    return request.ended_by(typed_reason(why, task.lacks_room), OrderOutcome.FAILED)

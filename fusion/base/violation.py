@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from fusion.base.reasons import caused_by
+
 
 @dataclass(frozen=True, slots=True)
 class Violation:
@@ -17,7 +19,8 @@ class Violation:
     remedy: str = ""
 
     def __str__(self) -> str:
-        return f"{self.field}: {self.sentence}" if self.field else self.sentence
+        text = f"{self.field}: {self.sentence}" if self.field else self.sentence
+        return caused_by(text, self.problem)
 
     @property
     def sentence(self) -> str:

@@ -8,6 +8,7 @@ from dataclasses import replace
 import numpy as np
 
 from fusion.arrays import Bools, Ints
+from fusion.base.reasons import LackOfRoom
 from fusion.policy.evacuation import BEST_FIT
 from fusion.policy.launch import empty_hosts
 from fusion.policy.placement import POLICIES, Decision, PlacementPolicy
@@ -56,7 +57,9 @@ class DiskRoom:
         for filled in (True, False):
             if (allowed := runs & self._fitting(vm, hosts.names, filled=filled)).any():
                 return policy.place(replace(request, allowed=allowed), hosts)
-        return Decision(None, "no host that could run it has a local datastore with room for them")
+        return Decision(
+            None, LackOfRoom("no host that could run it has a local datastore with room for them")
+        )
 
     def _fitting(self, vm: VmSpec, hosts: Sequence[str], *, filled: bool) -> Bools:
         """Return the hosts ``[H]`` with room for the volumes of ``vm`` that have no host yet."""

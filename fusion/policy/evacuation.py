@@ -15,6 +15,7 @@ from functools import partial
 import numpy as np
 
 from fusion.arrays import Floats
+from fusion.base.reasons import LackOfRoom
 from fusion.migration.settings import MigrationSettings
 from fusion.policy.destinations import suitable, why_nowhere
 from fusion.policy.migration_checks import check_vm, refusal
@@ -151,7 +152,7 @@ def _crowded(
     """Return the reason why a VM that could migrate has no destination."""
     if not suitable(vm, source, hosts, cluster).any():
         return why_nowhere(vm, source, hosts, cluster)
-    return (
+    return LackOfRoom(
         f"other VMs of its host take the room that VM {vm.spec.name} needs; "
         f"stop it, or add a host to cluster {cluster.name}"
     )

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 import numpy as np
 
 from fusion.arrays import some
+from fusion.base.reasons import LackOfRoom, caused_by
 from fusion.hosts.gpus.room import gpus_of
 from fusion.hosts.numa.room import placing_nodes
 from fusion.hosts.states import HostState
@@ -201,7 +202,10 @@ def confirmed(
 def why_not_on(name: str, request: PlacementRequest, hosts: HostsSnapshot) -> str:
     """Return why the host ``name`` cannot take a VM, as a clause; empty if it can."""
     row = hosts.names.index(name)
-    return "" if possible(request, hosts)[row] else f"{name} {_obstacle(request, hosts, row)}"
+    if possible(request, hosts)[row]:
+        return ""
+    obstacle = _obstacle(request, hosts, row)
+    return caused_by(f"{name} {obstacle}", obstacle)
 
 
 def _placed(
@@ -278,11 +282,11 @@ def _obstacle(request: PlacementRequest, hosts: HostsSnapshot, row: int) -> str:
     if rule is not None:
         return f"may not run it ({sentence(rule)})"
     if hosts.cores[row] < request.vcpus:
-        return f"has {hosts.cores[row]} CPUs, and it has {request.vcpus} vCPUs"
+        return LackOfRoom(f"has {hosts.cores[row]} CPUs, and it has {request.vcpus} vCPUs")
     for amount in AMOUNTS:
         need, left = amount.need(request), amount.left(hosts)
         if need and left is not None and left[row] < need - amount.rounding:
-            return amount.compared(amount.of_one, left[row], need)
+            return LackOfRoom(amount.compared(amount.of_one, left[row], need))
     raise AssertionError("it can take the VM")
 
 

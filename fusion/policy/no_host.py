@@ -7,10 +7,18 @@ from collections.abc import Iterator
 import numpy as np
 
 from fusion.arrays import some
+from fusion.base.reasons import typed_reason
 from fusion.hosts.states import HostState
 from fusion.policy.amounts import AMOUNTS
 from fusion.policy.rules import sentence
-from fusion.policy.snapshot import HOST_STATES, NORMAL, HostsSnapshot, Mask, PlacementRequest
+from fusion.policy.snapshot import (
+    HOST_STATES,
+    NORMAL,
+    HostsSnapshot,
+    Mask,
+    PlacementRequest,
+    possible,
+)
 
 
 def why_none(request: PlacementRequest, hosts: HostsSnapshot) -> str:
@@ -40,8 +48,12 @@ def why_none(request: PlacementRequest, hosts: HostsSnapshot) -> str:
     back = count[NORMAL] - int(in_use.sum())
     if back:
         reasons.append(f"{back} {'is' if back == 1 else 'are'} kept back")
-    reasons += _shortages(request, hosts, in_use)
-    return f"no host of cluster {request.cluster} fits: {', '.join(reversed(reasons))}"
+    shortages = list(_shortages(request, hosts, in_use))
+    reasons += shortages
+    lacks_room = bool(shortages) and not some(possible(request, hosts))
+    return typed_reason(
+        f"no host of cluster {request.cluster} fits: {', '.join(reversed(reasons))}", lacks_room
+    )
 
 
 def _shortages(request: PlacementRequest, hosts: HostsSnapshot, left: Mask) -> Iterator[str]:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 
 import numpy as np
 
+from fusion.base.reasons import caused_by
 from fusion.hosts.states import HostState
 from fusion.migration.bottlenecks import Bottleneck
 from fusion.migration.contention import Transfer, endings
@@ -164,7 +165,9 @@ class RollForecast:
             turn.evacuation_s = max(turn.evacuation_s, self._wake(resting[0]))
         for each in plan.stuck:
             has_moved = self._homes[vms[each.vm.number]] != host
-            turn.stuck[each.vm.spec.name] = each.reason + _HAS_MOVED * has_moved
+            turn.stuck[each.vm.spec.name] = caused_by(
+                each.reason + _HAS_MOVED * has_moved, each.reason
+            )
         return {vms[move.vm.number]: move.destination for move in plan.moves}
 
     def _move(self, destinations: dict[Resident, str]) -> dict[Resident, Transfer]:

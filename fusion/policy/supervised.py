@@ -11,6 +11,7 @@ from typing import Any
 
 import numpy as np
 
+from fusion.base.reasons import caused_by
 from fusion.errors import InvalidInput
 from fusion.policy.placement import (
     Decision,
@@ -70,7 +71,8 @@ class Supervised:
             return self._broken(what, request, hosts)
         if answer.host is None:
             self.report("")
-            return Decision(None, in_one_line(answer.why) or why_none(request, hosts))
+            why = why_none(request, hosts)
+            return Decision(None, caused_by(in_one_line(answer.why) or why, why))
         if not isinstance(answer.host, str) or answer.host not in hosts.names:
             what = f"chose host {in_one_line(answer.host, repr, 60)}, which does not exist"
             return self._broken(what, request, hosts)

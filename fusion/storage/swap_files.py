@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
+from fusion.base.reasons import LackOfRoom
 from fusion.errors import DatastoreFull
 from fusion.spec import ClusterSpec, VmSpec
 from fusion.units import distinct_sizes
@@ -38,7 +39,7 @@ def swap_file(vm: VmSpec, cluster: ClusterSpec) -> SwapFile | None:
 def why_no_room(file: SwapFile, free_bytes: int) -> str:
     """Return the reason for which a VM does not get a swap file."""
     free, size = distinct_sizes(max(free_bytes, 0), file.size_bytes)
-    return (
+    return LackOfRoom(
         f"datastore {file.datastore} has {free} free, too little for its swap file of {size}; "
         "enlarge the datastore, or reserve more of the VM's memory"
     )

@@ -20,6 +20,7 @@ from enum import Enum
 from functools import lru_cache
 
 from fusion.availability.fault_tolerance.settings import pair_violations
+from fusion.base.reasons import LackOfRoom
 from fusion.base.valid_names import (
     is_name,
     name_remedy,
@@ -370,8 +371,10 @@ def volume_violations(volume: VolumeSpec, capacity_bytes: int) -> Iterator[Viola
     if not volume.thin and volume.size_bytes > capacity_bytes:
         yield Violation(
             "size",
-            f"{format_size(volume.size_bytes)} does not fit on {volume.datastore}, which has "
-            f"{format_size(capacity_bytes)}",
+            LackOfRoom(
+                f"{format_size(volume.size_bytes)} does not fit on {volume.datastore}, which has "
+                f"{format_size(capacity_bytes)}"
+            ),
             "write less, or thin: true",
         )
 
@@ -509,13 +512,13 @@ def fit_violations(
     for field, need, has in too_large:
         yield Violation(
             field,
-            f"{need} is more than {owner} has for VMs (at most {has})",
+            LackOfRoom(f"{need} is more than {owner} has for VMs (at most {has})"),
             "reduce it, or use a larger host",
         )
     if not too_large:
         wanted = ", ".join(text[1] for text in texts)
         yield Violation(
             "",
-            f"no single host of the cluster {cluster} has all of: {wanted}",
+            LackOfRoom(f"no single host of the cluster {cluster} has all of: {wanted}"),
             "give one of its hosts more",
         )

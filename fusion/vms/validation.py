@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from fusion.base import plausible
 from fusion.base.plausible import Plausible
+from fusion.base.reasons import caused_by
 from fusion.base.violation import Violation
 from fusion.errors import InvalidInput
 from fusion.hosts.gpus.room import has_gpu, listed
@@ -68,7 +69,8 @@ def check_spec(spec: VmSpec, hosts: Sequence[HostSpec]) -> None:
 
 def _refuse(broken: Iterable[Violation]) -> None:
     for violation in broken:
-        raise InvalidInput(f"{violation.place(PLACE)}: {violation.sentence}")
+        text = f"{violation.place(PLACE)}: {violation.sentence}"
+        raise InvalidInput(caused_by(text, violation.problem))
 
 
 def _check_plausible(*amounts: tuple[str, Plausible, float]) -> None:

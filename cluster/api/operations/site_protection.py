@@ -12,6 +12,7 @@ from cluster.api.operations.rows import Row
 from cluster.api.operations.sites import NO_PAIR, Sites, ask_sites, site_status, sites_call
 from cluster.rpc.site_groups import group_row
 from cluster.rpc.v1 import sites_pb2 as pb
+from fusion.base.reasons import typed_reason
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.policy.site_groups import check_interval
 
@@ -52,8 +53,11 @@ async def first_copy(directory: SiteDirectory, site: str, name: str, *, wait: bo
             return group_row([at])
         if at.group.reason:
             raise FusionError(
-                f"the first copy of group {name} failed: {at.group.reason}; it is tried again "
-                f"until 'fusion site unprotect {name}'"
+                typed_reason(
+                    f"the first copy of group {name} failed: {at.group.reason}; it is tried again "
+                    f"until 'fusion site unprotect {name}'",
+                    at.group.lacks_room,
+                )
             )
         await directory.clock.sleep(POLL_S)
 

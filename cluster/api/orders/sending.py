@@ -50,7 +50,7 @@ class Operator:
             return SentOrder(refused(request, failure))
         except FusionError as error:
             outcome = OrderOutcome.FAILED if isinstance(error, TaskFailed) else OrderOutcome.REFUSED
-            return SentOrder(replace(request, refused=str(error), outcome=outcome))
+            return SentOrder(request.ended_by(str(error), outcome))
         if isinstance(answer, AtOtherSite):
             return SentOrder(request, answer.task.id, at_other_site=True)
         return SentOrder(request, answer.id if isinstance(answer, Task) else "")

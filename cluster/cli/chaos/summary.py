@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator
+from dataclasses import replace
 
+from cluster.cli.chaos.order_lines import OrderReasons, order_lines
 from cluster.cli.chaos.untested import untested
 from cluster.cli.chaos.words import judged, names, spared_links
 from cluster.cli.terminal import output
@@ -52,9 +54,10 @@ MOST_CHECK_LINES = 3
 def lines_of(evidence: Evidence, datacenter: Datacenter) -> Iterator[str]:
     """Yield the verdict and its findings, in lines that fit the terminal."""
     verdict = evidence.verdict
+    reasons = OrderReasons(evidence.run.orders)
     yield from paragraph(evidence.experiment.question)
-    yield from paragraph(verdict.why, f"{judged(verdict.judgement)}: ", indent=2)
-    yield from _findings(verdict)
+    yield from paragraph(reasons.once(verdict.why), f"{judged(verdict.judgement)}: ", indent=2)
+    yield from _findings(verdict, reasons)
     if judges_tiers(evidence):
         yield from paragraph(ON_ITS_OWN, "  ")
     for violation in evidence.run.violations:
@@ -78,7 +81,7 @@ def lines_of(evidence: Evidence, datacenter: Datacenter) -> Iterator[str]:
         yield from paragraph(_fault(fault, planned.get(fault.name)), "  ", indent=4)
     for remark in untested(evidence, datacenter):
         yield from paragraph(remark, "  ")
-    yield from _orders(evidence.run)
+    yield from order_lines(evidence.run.orders, reasons)
     if evidence.run.programs is not None:
         yield from _programs(evidence.run.programs)
     if waits := explain_waits(evidence.run):
@@ -134,18 +137,6 @@ def _restarts(run: Run) -> Iterator[str]:
             yield from paragraph(f"{what}: {names(each.vms)} ({each.why})", "  ", indent=4)
 
 
-def _orders(run: Run) -> Iterator[str]:
-    """Yield the orders that were simply done in one line, and each other one in its own."""
-    done = [f"{it} at {format_seconds(round(it.at_s, 1))}" for it in run.orders if not it.remarks]
-    if done:
-        yield from paragraph(f"orders that were done: {names(done)}", "  ", indent=4)
-    for order in run.orders:
-        if order.remarks:
-            what = f"{order} at {format_seconds(order.at_s)}"
-            what += "" if order.problem else " was done;"
-            yield from paragraph(f"{what} {order.remarks}", "  ", indent=4)
-
-
 def _programs(programs: ProgramEvidence) -> Iterator[str]:
     """Yield the end of the output of each check, and the remarks on the programs."""
     for check in programs.checks:
@@ -155,12 +146,12 @@ def _programs(programs: ProgramEvidence) -> Iterator[str]:
         yield from paragraph(remark, "  ")
 
 
-def _findings(verdict: Verdict) -> Iterator[str]:
+def _findings(verdict: Verdict, reasons: OrderReasons) -> Iterator[str]:
     """Yield all findings; for a run that ended early, those that it reached."""
     findings, left_out = relevant_findings(verdict)
     widest = max((len(each.judgement) for each in findings), default=0)
     for finding in findings:
-        yield from _finding(finding, widest)
+        yield from _finding(replace(finding, sentence=reasons.once(finding.sentence)), widest)
     if left_out:
         yield from paragraph(left_out, "  ", indent=4)
 

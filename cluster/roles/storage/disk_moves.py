@@ -13,6 +13,7 @@ from cluster.roles.storage.volume_contents import VolumeContents
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import disk_moves_pb2 as pb
 from cluster.rpc.v1.disk_moves_pb2_grpc import ArrayDiskMovesServicer
+from fusion.base.reasons import LackOfRoom, is_lack_of_room
 from fusion.storage.layers import chain
 from fusion.storage.pool_spec import Condition
 from fusion.storage.swap_files import SwapFiles
@@ -146,7 +147,7 @@ class DiskMoves(ArrayDiskMovesServicer):
         for name, size_bytes in needs.items():
             if (free_bytes := self._volumes.datastore(name).free_bytes) < size_bytes:
                 free, size = distinct_sizes(max(free_bytes, 0), size_bytes)
-                return f"datastore {name} has {free} free, and its volumes need {size}"
+                return LackOfRoom(f"datastore {name} has {free} free, and its volumes need {size}")
         return ""
 
     def _obstacle(self, vm: int, move: _Move) -> str:
@@ -175,4 +176,8 @@ class DiskMoves(ArrayDiskMovesServicer):
     def _state(self, wanted: pb.DiskMoveId) -> pb.DiskMoveState:
         move = self._moves[wanted.vm_number]
         failure = move.failure if move.epoch == wanted.epoch else "a later migration has begun"
-        return pb.DiskMoveState(host=self._host_of_vm(wanted.vm_number), failure=failure)
+        return pb.DiskMoveState(
+            host=self._host_of_vm(wanted.vm_number),
+            failure=failure,
+            lacks_room=is_lack_of_room(failure),
+        )

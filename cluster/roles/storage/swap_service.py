@@ -7,6 +7,7 @@ from cluster.rpc.errors import unary
 from cluster.rpc.swap_files import files_from_message, files_to_message
 from cluster.rpc.v1 import swap_files_pb2 as pb
 from cluster.rpc.v1.swap_files_pb2_grpc import ArraySwapFilesServicer
+from fusion.base.reasons import is_lack_of_room
 from fusion.errors import FusionError, Refused
 from fusion.storage.swap_files import SwapFile, SwapFiles
 from fusion.storage.volumes import Volumes
@@ -39,7 +40,9 @@ class SwapService(ArraySwapFilesServicer):
             try:
                 files.set(vm_number, file)
             except FusionError as refusal:
-                reply.refusals.add(vm_number=vm_number, reason=str(refusal))
+                reply.refusals.add(
+                    vm_number=vm_number, reason=str(refusal), lacks_room=is_lack_of_room(refusal)
+                )
             else:
                 changed[vm_number] = file
         if changed:

@@ -223,6 +223,7 @@ def task_answer(task: Task) -> vrm_pb2.Task:
         progress_percent=task.progress_percent,
         status=_STATUS[task.status],
         reason=task.reason,
+        lacks_room=task.lacks_room,
         started_s=task.started_s,
         ended_s=task.ended_s,
         cancellable=task.cancellable,

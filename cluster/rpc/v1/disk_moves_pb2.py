@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1f\x63luster/rpc/v1/disk_moves.proto\x12\tfusion.v1\".\n\nDiskMoveId\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\r\n\x05\x65poch\x18\x02 \x01(\x04\"N\n\x13ReserveDisksRequest\x12#\n\x04move\x18\x01 \x01(\x0b\x32\x15.fusion.v1.DiskMoveId\x12\x12\n\ndatastores\x18\x02 \x03(\t\".\n\rDiskMoveState\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x0f\n\x07\x66\x61ilure\x18\x02 \x01(\t\"\x17\n\x15ReadLocalSpaceRequest\"3\n\nLocalSpace\x12\x11\n\tdatastore\x18\x01 \x03(\t\x12\x12\n\nfree_bytes\x18\x02 \x03(\x03\x32\xa6\x02\n\x0e\x41rrayDiskMoves\x12H\n\x0cReserveDisks\x12\x1e.fusion.v1.ReserveDisksRequest\x1a\x18.fusion.v1.DiskMoveState\x12?\n\x0cReadDiskMove\x12\x15.fusion.v1.DiskMoveId\x1a\x18.fusion.v1.DiskMoveState\x12>\n\x0b\x45ndDiskMove\x12\x15.fusion.v1.DiskMoveId\x1a\x18.fusion.v1.DiskMoveState\x12I\n\x0eReadLocalSpace\x12 .fusion.v1.ReadLocalSpaceRequest\x1a\x15.fusion.v1.LocalSpaceb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1f\x63luster/rpc/v1/disk_moves.proto\x12\tfusion.v1\".\n\nDiskMoveId\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\r\n\x05\x65poch\x18\x02 \x01(\x04\"N\n\x13ReserveDisksRequest\x12#\n\x04move\x18\x01 \x01(\x0b\x32\x15.fusion.v1.DiskMoveId\x12\x12\n\ndatastores\x18\x02 \x03(\t\"B\n\rDiskMoveState\x12\x0c\n\x04host\x18\x01 \x01(\t\x12\x0f\n\x07\x66\x61ilure\x18\x02 \x01(\t\x12\x12\n\nlacks_room\x18\x03 \x01(\x08\"\x17\n\x15ReadLocalSpaceRequest\"3\n\nLocalSpace\x12\x11\n\tdatastore\x18\x01 \x03(\t\x12\x12\n\nfree_bytes\x18\x02 \x03(\x03\x32\xa6\x02\n\x0e\x41rrayDiskMoves\x12H\n\x0cReserveDisks\x12\x1e.fusion.v1.ReserveDisksRequest\x1a\x18.fusion.v1.DiskMoveState\x12?\n\x0cReadDiskMove\x12\x15.fusion.v1.DiskMoveId\x1a\x18.fusion.v1.DiskMoveState\x12>\n\x0b\x45ndDiskMove\x12\x15.fusion.v1.DiskMoveId\x1a\x18.fusion.v1.DiskMoveState\x12I\n\x0eReadLocalSpace\x12 .fusion.v1.ReadLocalSpaceRequest\x1a\x15.fusion.v1.LocalSpaceb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -36,11 +36,11 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_RESERVEDISKSREQUEST']._serialized_start=94
   _globals['_RESERVEDISKSREQUEST']._serialized_end=172
   _globals['_DISKMOVESTATE']._serialized_start=174
-  _globals['_DISKMOVESTATE']._serialized_end=220
-  _globals['_READLOCALSPACEREQUEST']._serialized_start=222
-  _globals['_READLOCALSPACEREQUEST']._serialized_end=245
-  _globals['_LOCALSPACE']._serialized_start=247
-  _globals['_LOCALSPACE']._serialized_end=298
-  _globals['_ARRAYDISKMOVES']._serialized_start=301
-  _globals['_ARRAYDISKMOVES']._serialized_end=595
+  _globals['_DISKMOVESTATE']._serialized_end=240
+  _globals['_READLOCALSPACEREQUEST']._serialized_start=242
+  _globals['_READLOCALSPACEREQUEST']._serialized_end=265
+  _globals['_LOCALSPACE']._serialized_start=267
+  _globals['_LOCALSPACE']._serialized_end=318
+  _globals['_ARRAYDISKMOVES']._serialized_start=321
+  _globals['_ARRAYDISKMOVES']._serialized_end=615
 # @@protoc_insertion_point(module_scope)

@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1f\x63luster/rpc/v1/swap_files.proto\x12\tfusion.v1\"H\n\x0cSwapFileRows\x12\x11\n\tvm_number\x18\x01 \x03(\r\x12\x11\n\tdatastore\x18\x02 \x03(\t\x12\x12\n\nsize_bytes\x18\x03 \x03(\x04\"o\n\x13SetSwapFilesRequest\x12\x12\n\ngeneration\x18\x01 \x01(\x04\x12\x0e\n\x06number\x18\x02 \x01(\x04\x12&\n\x05\x66iles\x18\x03 \x01(\x0b\x32\x17.fusion.v1.SwapFileRows\x12\x0c\n\x04list\x18\x04 \x01(\x08\"\xa1\x01\n\x11SetSwapFilesReply\x12\x36\n\x08refusals\x18\x01 \x03(\x0b\x32$.fusion.v1.SetSwapFilesReply.Refusal\x12&\n\x05\x66iles\x18\x02 \x01(\x0b\x32\x17.fusion.v1.SwapFileRows\x1a,\n\x07Refusal\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\x0e\n\x06reason\x18\x02 \x01(\t2^\n\x0e\x41rraySwapFiles\x12L\n\x0cSetSwapFiles\x12\x1e.fusion.v1.SetSwapFilesRequest\x1a\x1c.fusion.v1.SetSwapFilesReplyb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1f\x63luster/rpc/v1/swap_files.proto\x12\tfusion.v1\"H\n\x0cSwapFileRows\x12\x11\n\tvm_number\x18\x01 \x03(\r\x12\x11\n\tdatastore\x18\x02 \x03(\t\x12\x12\n\nsize_bytes\x18\x03 \x03(\x04\"o\n\x13SetSwapFilesRequest\x12\x12\n\ngeneration\x18\x01 \x01(\x04\x12\x0e\n\x06number\x18\x02 \x01(\x04\x12&\n\x05\x66iles\x18\x03 \x01(\x0b\x32\x17.fusion.v1.SwapFileRows\x12\x0c\n\x04list\x18\x04 \x01(\x08\"\xb5\x01\n\x11SetSwapFilesReply\x12\x36\n\x08refusals\x18\x01 \x03(\x0b\x32$.fusion.v1.SetSwapFilesReply.Refusal\x12&\n\x05\x66iles\x18\x02 \x01(\x0b\x32\x17.fusion.v1.SwapFileRows\x1a@\n\x07Refusal\x12\x11\n\tvm_number\x18\x01 \x01(\r\x12\x0e\n\x06reason\x18\x02 \x01(\t\x12\x12\n\nlacks_room\x18\x03 \x01(\x08\x32^\n\x0e\x41rraySwapFiles\x12L\n\x0cSetSwapFiles\x12\x1e.fusion.v1.SetSwapFilesRequest\x1a\x1c.fusion.v1.SetSwapFilesReplyb\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -36,9 +36,9 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_SETSWAPFILESREQUEST']._serialized_start=120
   _globals['_SETSWAPFILESREQUEST']._serialized_end=231
   _globals['_SETSWAPFILESREPLY']._serialized_start=234
-  _globals['_SETSWAPFILESREPLY']._serialized_end=395
+  _globals['_SETSWAPFILESREPLY']._serialized_end=415
   _globals['_SETSWAPFILESREPLY_REFUSAL']._serialized_start=351
-  _globals['_SETSWAPFILESREPLY_REFUSAL']._serialized_end=395
-  _globals['_ARRAYSWAPFILES']._serialized_start=397
-  _globals['_ARRAYSWAPFILES']._serialized_end=491
+  _globals['_SETSWAPFILESREPLY_REFUSAL']._serialized_end=415
+  _globals['_ARRAYSWAPFILES']._serialized_start=417
+  _globals['_ARRAYSWAPFILES']._serialized_end=511
 # @@protoc_insertion_point(module_scope)

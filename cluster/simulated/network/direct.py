@@ -83,8 +83,11 @@ def at_once(work: Coroutine[Any, Any, T]) -> T:
 class _Context:
     """Part of a gRPC context that handlers may use."""
 
-    async def abort(self, code: grpc.StatusCode, details: str = "") -> NoReturn:
-        raise failure(code, details)
+    async def abort(
+        self, code: grpc.StatusCode, details: str = "", trailing_metadata: Any = ()
+    ) -> NoReturn:
+        trailing = grpc.aio.Metadata(*trailing_metadata)
+        raise grpc.aio.AioRpcError(code, grpc.aio.Metadata(), trailing, details)
 
     def invocation_metadata(self) -> tuple[()]:
         return ()

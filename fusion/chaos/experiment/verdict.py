@@ -39,6 +39,7 @@ from fusion.chaos.experiment.missing_requests import (
     without_errors,
     without_pauses,
 )
+from fusion.chaos.experiment.order_times import failure_without_room
 from fusion.chaos.experiment.service_figures import period_of, worst_of
 from fusion.chaos.experiment.service_outages import SERVICE_GAUGE, exact_looks, missable_s
 from fusion.chaos.experiment.slow_requests import (
@@ -74,7 +75,10 @@ def judge(experiment: Experiment, control: Run, run: Run) -> Verdict:
     unsteady = unsteady_hypotheses(experiment, run.looks)
     findings = [
         *(_of_hypothesis(each, control, run, each in unsteady) for each in experiment.hypotheses),
-        *(_of_expectation(each, control, run) for each in experiment.expectations),
+        *(
+            failure_without_room(each, run.orders) or _of_expectation(each, control, run)
+            for each in experiment.expectations
+        ),
     ]
     judgement, why = _overall(experiment, run, findings, unsteady)
     if (stalls := (*run.stalls, *control.stalls)) and not (run.aborted or run.violations):

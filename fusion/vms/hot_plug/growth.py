@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
+from fusion.base.reasons import LackOfRoom
 from fusion.errors import Refused
 from fusion.hosts.gpus.room import gpus_needed, has_gpu, listed
 from fusion.hosts.gpus.spec import gpu_text
@@ -37,15 +38,19 @@ def check_growth(
     more_mhz = after.cpu.reservation_mhz - before.cpu.reservation_mhz
     if more_mhz > max(0.0, left.cpu_mhz) + ROUNDING_MHZ:
         raise Refused(
-            f"cpu.reservation: host {host.name} can reserve {left.cpu_mhz:g} MHz more, and "
-            f"{more_mhz:g} MHz more are wanted; lower it, or start the VM on another host"
+            LackOfRoom(
+                f"cpu.reservation: host {host.name} can reserve {left.cpu_mhz:g} MHz more, and "
+                f"{more_mhz:g} MHz more are wanted; lower it, or start the VM on another host"
+            )
         )
     new_gpu = after.gpu and (after.gpu, after.gpu_shared) != (before.gpu, before.gpu_shared)
     if new_gpu and after.cluster in listed(cluster) and not has_gpu(host, after):
         wanted = gpu_text(after.gpu, shared=after.gpu_shared)
         raise Refused(f"gpu: host {host.name} does not have {wanted}; start the VM elsewhere")
     if gpus_needed(after) - gpus_needed(before) > max(0, left.gpus):
-        raise Refused(f"gpu: all GPUs of host {host.name} are in use; start the VM elsewhere")
+        raise Refused(
+            LackOfRoom(f"gpu: all GPUs of host {host.name} are in use; start the VM elsewhere")
+        )
     missing = [name for name in after.networks if not attached(host, [name])]
     if missing:
         raise Refused(
@@ -54,24 +59,32 @@ def check_growth(
         )
     if functions_needed(after) - functions_needed(before) > max(0, left.functions):
         raise Refused(
-            f"vnics: the network cards of host {host.name} have no SR-IOV function left; "
-            "migrate the VM, or add --at-restart"
+            LackOfRoom(
+                f"vnics: the network cards of host {host.name} have no SR-IOV function left; "
+                "migrate the VM, or add --at-restart"
+            )
         )
     if after.vcpus > max(host.cpus, before.vcpus):
         raise Refused(
-            f"vcpus: host {host.name} has {host.cpus} cores, and {after.vcpus} vCPUs are wanted; "
-            "migrate the VM to a larger host, or add --at-restart"
+            LackOfRoom(
+                f"vcpus: host {host.name} has {host.cpus} cores, and {after.vcpus} vCPUs are "
+                "wanted; migrate the VM to a larger host, or add --at-restart"
+            )
         )
     frames_bytes, memory_bytes = max(0, left.frames_bytes), max(0, left.memory_bytes)
     if after.reserved_bytes - before.reserved_bytes > frames_bytes:
         raise Refused(
-            f"memory_reservation: host {host.name} has {format_size(frames_bytes)} left "
-            f"to reserve, and the VM needs {format_size(after.reserved_bytes)} instead of "
-            f"{format_size(before.reserved_bytes)}; reserve less, or migrate the VM"
+            LackOfRoom(
+                f"memory_reservation: host {host.name} has {format_size(frames_bytes)} left "
+                f"to reserve, and the VM needs {format_size(after.reserved_bytes)} instead of "
+                f"{format_size(before.reserved_bytes)}; reserve less, or migrate the VM"
+            )
         )
     more_bytes = after.memory_bytes - before.memory_bytes
     if more_bytes > memory_bytes:
         raise Refused(
-            f"memory_bytes: host {host.name} has {format_size(memory_bytes)} free, and "
-            f"{format_size(more_bytes)} more are wanted; migrate the VM, or add --at-restart"
+            LackOfRoom(
+                f"memory_bytes: host {host.name} has {format_size(memory_bytes)} free, and "
+                f"{format_size(more_bytes)} more are wanted; migrate the VM, or add --at-restart"
+            )
         )

@@ -74,8 +74,7 @@ def test_a_refusal_lists_the_hosts_by_failed_check() -> None:
     assert decision.host is None
     assert decision.why == (
         "no other host of cluster production can take VM web-1 "
-        "(memory: cna-2, cna-3, cna-4 and 2 more; host: cna-7); "
-        "use --dry-run with --to HOST to see the reasons"
+        "(memory: cna-2, cna-3, cna-4 and 2 more; host: cna-7)"
     )
 
 

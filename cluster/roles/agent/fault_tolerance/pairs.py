@@ -18,7 +18,7 @@ from cluster.roles.agent.fault_tolerance.stream import METHOD, SERVICE
 from cluster.roles.agent.migration.arrival import read_offer
 from cluster.roles.agent.migration.context import MigrationContext
 from cluster.roles.agent.migration.framing import Data, Receive, add_to_server
-from cluster.rpc.errors import status_of
+from cluster.rpc.errors import details_of, status_of
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import agent_pb2 as pb
 from cluster.rpc.v1 import migration_pb2
@@ -193,7 +193,7 @@ class AgentPairs:
         try:
             await self._receive(context)
         except FusionError as error:
-            await context.abort(status_of(error), str(error))
+            await context.abort(status_of(error), details_of(error))
 
     async def _receive(self, call: Any) -> None:
         begin = await read_offer(call, self._context, "a pair")

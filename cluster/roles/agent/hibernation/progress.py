@@ -6,6 +6,7 @@ import asyncio
 from dataclasses import dataclass, field
 
 from cluster.rpc.v1 import agent_pb2 as pb
+from fusion.base.reasons import is_lack_of_room
 
 
 @dataclass(slots=True, eq=False)
@@ -37,6 +38,7 @@ class OrderProgress:
             outcome=self.outcome,
             epoch=self.epoch,
             reason=self.reason,
+            lacks_room=is_lack_of_room(self.reason),
             done_bytes=self.done_bytes,
             total_bytes=self.total_bytes,
             deciding=self.deciding,

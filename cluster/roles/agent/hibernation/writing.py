@@ -14,11 +14,12 @@ from cluster.roles.agent.hibernation.progress import OrderProgress
 from cluster.roles.agent.migration.context import MigrationContext
 from cluster.roles.agent.migration.handover import RETRY_GAP
 from cluster.roles.agent.vms.vm_copy import VmCopy
-from cluster.rpc.errors import NO_ANSWER
+from cluster.rpc.errors import NO_ANSWER, reason_of
 from cluster.rpc.v1 import images_pb2
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.rpc.v1.images_pb2_grpc import ImagesStub
 from cluster.runtime.network import Stubs
+from fusion.base.reasons import caused_by
 from fusion.errors import Refused
 from fusion.hosts.memory.ram import PageBatch
 from fusion.hosts.memory.spec import PAGE_BYTES
@@ -84,7 +85,7 @@ class MemoryImageWriter:
             except grpc.aio.AioRpcError as failure:
                 why = f"array {array} did not take its memory: {failure.details()}"
                 if failure.code() not in NO_ANSWER or clock.now() >= until_s:
-                    raise Refused(why) from None
+                    raise Refused(caused_by(why, reason_of(failure))) from None
             await clock.sleep(RETRY_GAP * limit_s)
         self._progress.done_bytes += part.stored_bytes
         self._parts += 1

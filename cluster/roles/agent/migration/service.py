@@ -17,7 +17,7 @@ from cluster.roles.agent.migration.incoming import IncomingMigration
 from cluster.roles.agent.migration.outgoing import OutgoingMigration
 from cluster.roles.agent.migration.progress import ProgressFeed
 from cluster.roles.agent.migration.request import MigrationRequest
-from cluster.rpc.errors import status_of
+from cluster.rpc.errors import details_of, status_of
 from cluster.rpc.v1 import agent_pb2
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.runtime.hooks import Event
@@ -157,7 +157,7 @@ class AgentMigrations:
         try:
             await self._receive(context)
         except FusionError as error:
-            await context.abort(status_of(error), str(error))
+            await context.abort(status_of(error), details_of(error))
 
     async def _receive(self, call: Any) -> None:
         begin = await read_offer(call, self._context, "a migration")

@@ -13,11 +13,12 @@ from cluster.roles.agent.hibernation.progress import OrderProgress
 from cluster.roles.agent.migration.context import MigrationContext
 from cluster.roles.agent.migration.handover import RETRY_GAP
 from cluster.roles.agent.vms.vm_copy import VmCopy
-from cluster.rpc.errors import NO_ANSWER
+from cluster.rpc.errors import NO_ANSWER, reason_of
 from cluster.rpc.v1 import storage_pb2, volumes_pb2
 from cluster.rpc.v1 import volume_moves_pb2 as pb
 from cluster.rpc.v1.volume_moves_pb2_grpc import ArrayMovesStub
 from cluster.runtime.network import Stubs
+from fusion.base.reasons import caused_by
 from fusion.errors import NotFound, Refused
 from fusion.spec import VolumeSpec, indexed
 from fusion.storage.attached_volumes import id_of
@@ -110,7 +111,8 @@ class VolumeCopier:
                 if failure.code() is grpc.StatusCode.NOT_FOUND and array == self._source.array:
                     raise NotFound(f"array {array}: {failure.details()}") from None
                 if failure.code() not in NO_ANSWER:
-                    raise Refused(f"array {array} refused: {failure.details()}") from None
+                    why = reason_of(failure)
+                    raise Refused(caused_by(f"array {array} refused: {why}", why)) from None
                 if clock.now() >= until_s:
                     raise Refused(f"array {array} does not answer host {self._copy.host}") from None
             await clock.sleep(RETRY_GAP * surroundings.renewal_s)

@@ -10,10 +10,11 @@ from cluster.rpc.errors import unary
 from cluster.rpc.v1 import pools_pb2 as pb
 from cluster.rpc.v1.pools_pb2_grpc import ArrayPoolsServicer
 from fusion.base.names import some_of
+from fusion.base.reasons import typed_reason
 from fusion.errors import Refused
 from fusion.storage.pool_sentences import rebuild_clause
 from fusion.storage.pool_spec import Condition, Departure
-from fusion.storage.replication import Pool
+from fusion.storage.replication import Pool, RebuildStep
 from fusion.storage.volumes import Volumes
 
 
@@ -125,5 +126,7 @@ def _try_rebuild(name: str, trial: Pool, host: str) -> None:
     trial.rebuild_now(host)
     trial.advance(math.inf)
     if host in trial.missing:
-        why = rebuild_clause(trial, trial.rebuild_of(host))
-        raise Refused(f"host {host} has data of pool {name}, and {why}; keep the host")
+        rebuild = trial.rebuild_of(host)
+        why = rebuild_clause(trial, rebuild)
+        text = f"host {host} has data of pool {name}, and {why}; keep the host"
+        raise Refused(typed_reason(text, lacks_room=rebuild.step is RebuildStep.NO_SPACE))

@@ -8,10 +8,11 @@ from typing import Generic, TypeVar
 import grpc
 
 from cluster.roles.vrm.inventory.records import Vm
-from cluster.rpc.errors import error_of
+from cluster.rpc.errors import error_of, reason_of
 from cluster.rpc.v1 import storage_pb2, storage_pb2_grpc
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Plane, Stubs
+from fusion.base.reasons import typed_reason
 from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 from fusion.spec import ArraySpec
 from fusion.storage.catalog import Catalog
@@ -73,7 +74,10 @@ class ArrayClient(ArrayCalls[storage_pb2_grpc.StorageArrayStub]):
                     if array in self.specs and self.specs[array].on_hosts:
                         request.vm_name.append(vm.name)
         reply = await self._call(array, lambda stub: stub.CreateVolumes, request)
-        return {refusal.vm_number: refusal.reason for refusal in reply.refusals}
+        return {
+            refusal.vm_number: typed_reason(refusal.reason, refusal.lacks_room)
+            for refusal in reply.refusals
+        }
 
     async def delete_volumes(self, array: str, numbers: Sequence[int]) -> None:
         """Delete all volumes on ``array`` of the VMs with ``numbers``."""
@@ -142,7 +146,7 @@ async def answer_of(array: str, call: Awaitable[Reply]) -> Reply:
         if isinstance(error, Refused | NotFound | InvalidInput):
             raise error from None
         if failure.code() is grpc.StatusCode.RESOURCE_EXHAUSTED:
-            raise Refused(failure.details() or f"array {array} is full") from None
+            raise Refused(reason_of(failure) or f"array {array} is full") from None
         raise ArrayUnavailable(f"array {array} does not answer ({error})") from failure
 
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
+from fusion.base.reasons import LackOfRoom
 from fusion.errors import Refused
 from fusion.hosts.states import HostState
 from fusion.policy.availability.admission import (
@@ -95,7 +96,7 @@ class AdmissionControl:
         others = [each for each in self._members(cluster) if each.name != host.name]
         why = shortage(cluster.admission, others, self._loads(cluster))
         if why:
-            raise Refused(f"without {host.name}, {_sentence(cluster, why)}")
+            raise Refused(LackOfRoom(f"without {host.name}, {_sentence(cluster, why)}"))
 
     def shortages(self) -> dict[str, str]:
         """Return the clusters with too little room now, by name, with the reasons.
@@ -165,4 +166,4 @@ def _needs_more(vm: Vm, spec: VmSpec) -> bool:
 
 
 def _sentence(cluster: ClusterSpec, reason: str) -> str:
-    return f"cluster {cluster.name} would not keep enough failover capacity: {reason}"
+    return LackOfRoom(f"cluster {cluster.name} would not keep enough failover capacity: {reason}")

@@ -25,6 +25,7 @@ from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.group_start import summary
 from cluster.runtime.interruption import Interruption
 from fusion.base.names import some_of
+from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, Refused
 from fusion.programs.data import DataStep
 from fusion.storage.attached_volumes import can_be_copied
@@ -163,7 +164,8 @@ class CloneProcedure:
         if not failures:
             self.core.tasks.succeed(task)
             return
-        reason = f"all clones exist, but {summary(failures, len(clones))}"
+        why = summary(failures, len(clones))
+        reason = caused_by(f"all clones exist, but {why}", why)
         self.core.tasks.fail(task, reason)
         self._emit(task, Severity.INFO, reason)
 
@@ -180,7 +182,7 @@ class CloneProcedure:
             if CloneOrder.of(task).cancelled:
                 self.core.tasks.end_cancelled(task)
                 return
-            reason = f"there is no new VM: {reason}"
+            reason = caused_by(f"there is no new VM: {reason}", reason)
             self.core.tasks.fail(task, reason)
             self._emit(task, Severity.ERROR, reason)
 

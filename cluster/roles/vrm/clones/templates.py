@@ -17,6 +17,7 @@ from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.program_check import check_no_program
 from fusion.base.names import some_of
+from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.programs.data import NotWithProgram
 from fusion.vms.rules import label_violations, name_violations
@@ -152,7 +153,9 @@ class Templates:
         self.core.outcomes.succeed(task, f"template {name} has the disks of VM {image.vm.title}")
 
     def _fail(self, task: Task, reason: str) -> None:
-        self.core.outcomes.fail(task, f"template {task.entity} stays as it is: {reason}")
+        self.core.outcomes.fail(
+            task, caused_by(f"template {task.entity} stays as it is: {reason}", reason)
+        )
 
     def _resume(self, task: Task) -> None:
         """End an order that a restart of the VRM interrupted before there was an image."""

@@ -14,6 +14,7 @@ from cluster.roles.vrm.migration.standby_destinations import StandbyDestinations
 from cluster.roles.vrm.tasks.tasks import Task
 from fusion.arrays import places
 from fusion.availability.fault_tolerance.host_limits import ProtectedVms
+from fusion.base.reasons import LackOfRoom
 from fusion.errors import Refused
 from fusion.policy.standby_places import ProtectedVm, StandbyChoice
 
@@ -44,10 +45,10 @@ class StandbyPlacing:
             )
         full = self._full(vm)
         if vm.host.name in full:
-            raise Refused(f"{full[vm.host.name]}; protect fewer VMs there")
+            raise Refused(LackOfRoom(f"{full[vm.host.name]}; protect fewer VMs there"))
         if named is not None:
             if named.name in full:
-                raise Refused(f"{full[named.name]}; choose another host")
+                raise Refused(LackOfRoom(f"{full[named.name]}; choose another host"))
             self.planner.check(vm, named)
             return named
         for left_out in (*self._left_out(vm, avoided, may_crowd=True), ()):
@@ -162,4 +163,4 @@ class StandbyPlacing:
         }
 
 
-_NO_ROOM = "no other host has room for its standby below the limits of protected VMs"
+_NO_ROOM = LackOfRoom("no other host has room for its standby below the limits of protected VMs")

@@ -24,6 +24,7 @@ from cluster.roles.vrm.placement.placer import Placer
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.migration_check import check_not_migrating, check_unprotected
 from cluster.roles.vrm.vms.starter import waits_for
+from fusion.base.reasons import LackOfRoom, caused_by
 from fusion.errors import Refused
 from fusion.policy.cpu_models import has_all_of
 from fusion.policy.placement import place_all
@@ -145,7 +146,7 @@ class Hibernation:
         if not why and host.name in self._lacking(vm):
             why = f"the CPUs of {host.name} may lack instructions that the VM uses"
         if why:
-            raise Refused(f"VM {vm.title} stays hibernated: {why}")
+            raise Refused(caused_by(f"VM {vm.title} stays hibernated: {why}", why))
 
     def _choose_host(self, vm: Vm) -> Host:
         """Return the host that the placement policy prefers.
@@ -155,7 +156,7 @@ class Hibernation:
         restores_vrm = self.core.hooks.restores_vrm(vm)
         if not restores_vrm and (refused := self._admission.refuse([vm])):
             lasting = self._admission.refuse([vm], with_standby=True)
-            why = f"VM {vm.title} stays hibernated: {refused[vm.number]}"
+            why = LackOfRoom(f"VM {vm.title} stays hibernated: {refused[vm.number]}")
             raise Refused(why) if lasting else _NoRoom(why)
         hosts = self.placer.snapshot(self.placer.kept_back(avoided=self._lacking(vm)))
         request = self.placer.request_of(vm.spec)
@@ -164,7 +165,9 @@ class Hibernation:
         if decision.host is None and restores_vrm:
             decision = self.placer.place_as_failover(vm, self._lacking(vm))
         if decision.host is None:
-            raise _NoRoom(f"VM {vm.title} stays hibernated: {decision.why}")
+            raise _NoRoom(
+                caused_by(f"VM {vm.title} stays hibernated: {decision.why}", decision.why)
+            )
         return self.core.inventory.host(decision.host)
 
     def _lacking(self, vm: Vm) -> list[str]:

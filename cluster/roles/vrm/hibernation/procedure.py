@@ -33,6 +33,7 @@ from cluster.roles.vrm.inventory.records import Host, Vm, VmOperation
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import CANCELLING
 from cluster.rpc.v1 import agent_pb2 as pb
+from fusion.base.reasons import typed_reason
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.vms.states import VmAction, VmState
 
@@ -170,7 +171,9 @@ class ImageProcedure:
                 if epoch == order.epoch_after:
                     return _Outcome(_End.IN_IMAGE, epoch)
                 if order not in self._losses and not order.host_lost:  # its answer may be late
-                    return _Outcome(_End.ON_HOST, epoch, progress.reason)
+                    return _Outcome(
+                        _End.ON_HOST, epoch, typed_reason(progress.reason, progress.lacks_room)
+                    )
         return await self._take_from_host(order)
 
     async def _take_from_host(self, order: ImageOrder) -> _Outcome:
@@ -206,7 +209,7 @@ class ImageProcedure:
             elif progress.outcome == pb.IMAGE_ORDER_OUTCOME_DONE:
                 return _Outcome(_End.ON_HOST, order.epoch_after)
             elif progress.outcome == pb.IMAGE_ORDER_OUTCOME_FAILED:
-                reason = progress.reason
+                reason = typed_reason(progress.reason, progress.lacks_room)
                 break
         else:
             await self.core.clock.sleep(self.core.interval_s)  # its last request may be under way

@@ -20,6 +20,7 @@ from cluster.roles.vrm.migration.service import MigrationService
 from cluster.roles.vrm.migration.standby_destinations import StandbyDestinations
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.v1.common_pb2 import NO_CONVERGENCE_GIVE_UP, MigrationSettings
+from fusion.base.reasons import caused_by, explain_room_once
 from fusion.errors import FusionError, Refused
 from fusion.hosts.states import HostState
 from fusion.vms.states import TRANSIENT
@@ -61,7 +62,11 @@ class Evacuation:
         with self.planner.taking_disks(vm for vm in vms if with_disks and vm.spec.local_host):
             _, stay = self._plan(host, vms) if wakes else self.planner.evacuation(host, vms)
         if stay:
-            raise Refused(f"host {host.name} cannot be emptied: {_with_reasons(stay)}")
+            raise Refused(
+                caused_by(
+                    f"host {host.name} cannot be emptied: {_with_reasons(stay)}", *stay.values()
+                )
+            )
 
     def _plan(
         self, host: Host, vms: Sequence[Vm], failed: Collection[str] = ()
@@ -164,7 +169,11 @@ class Evacuation:
             if not missing:  # else the next host on standby has its turn
                 attempts += 1
             if attempts == ATTEMPTS:
-                raise FusionError(f"host {host.name} still holds VMs: {_with_reasons(stay)}")
+                raise FusionError(
+                    caused_by(
+                        f"host {host.name} still holds VMs: {_with_reasons(stay)}", *stay.values()
+                    )
+                )
             await self._settle(host)
 
     async def _attempt(self, host: Host, task: Task) -> tuple[dict[str, str], bool]:
@@ -280,6 +289,6 @@ def _may_have_given_up(migration: Migration) -> bool:
 
 def _with_reasons(why: Mapping[str, str]) -> str:
     """Return names of VMs with reasons; of many, the first ones and their number."""
-    named = [f"{name} ({reason})" for name, reason in list(why.items())[:NAMED]]
+    named = [f"{name} ({reason})" for name, reason in explain_room_once(why.items())[:NAMED]]
     more = [f"{len(why) - NAMED} more"] if len(why) > NAMED else []
     return ", ".join(named + more)

@@ -13,6 +13,7 @@ from cluster.rpc.convert import gpus_to_message
 from cluster.rpc.v1 import common_pb2
 from cluster.rpc.v1 import devices_pb2 as pb
 from cluster.telemetry.metrics.vrm_gpus import GpusInUse
+from fusion.base.reasons import LackOfRoom
 from fusion.errors import InvalidInput, Refused
 from fusion.hosts.gpus.room import listed
 from fusion.hosts.gpus.sharing import fair_shares
@@ -90,8 +91,10 @@ class GpuOrders:
             there = (vm for host in hosts for vm in self._inventory.vms_on(host))
             users = [vm.name for vm in there if vm.spec.passthrough_gpu == model]
             raise Refused(
-                f"gpu: all GPUs {model} of cluster {vm.spec.cluster} are in use by "
-                f"{', '.join(users)}; detach one first, or attach a shared one"
+                LackOfRoom(
+                    f"gpu: all GPUs {model} of cluster {vm.spec.cluster} are in use by "
+                    f"{', '.join(users)}; detach one first, or attach a shared one"
+                )
             )
 
 

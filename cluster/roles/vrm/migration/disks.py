@@ -18,6 +18,7 @@ from cluster.roles.vrm.inventory.records import Host
 from cluster.rpc.v1 import disk_moves_pb2 as pb
 from cluster.rpc.v1.disk_moves_pb2_grpc import ArrayDiskMovesStub
 from cluster.runtime.network import Network
+from fusion.base.reasons import typed_reason
 from fusion.errors import FusionError, Refused
 from fusion.spec import VmSpec
 from fusion.storage.catalog import Catalog
@@ -83,13 +84,14 @@ class MigratingDisks(ArrayCalls[ArrayDiskMovesStub]):
             gap_s=self._core.interval_s,
         )
         if state.failure:
-            raise Refused(state.failure)
+            raise Refused(typed_reason(state.failure, state.lacks_room))
 
     async def failure(self, migration: Migration) -> str:
         """Return why the volumes cannot move any more, if that is known."""
         with suppress(FusionError):
             state = await self._call(LOCAL_ROLE, lambda stub: stub.ReadDiskMove, _id(migration))
-            return "" if state.host == migration.target.name else state.failure
+            if state.host != migration.target.name:
+                return typed_reason(state.failure, state.lacks_room)
         return ""
 
     async def end(self, migration: Migration) -> pb.DiskMoveState:

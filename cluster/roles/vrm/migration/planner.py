@@ -12,6 +12,7 @@ from cluster.roles.vrm.migration.forecasts import MigrationForecasts
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.roles.vrm.placement.ruled_vms import NO_MOVES, Moves
 from cluster.rpc.v1 import registry_pb2
+from fusion.base.reasons import caused_by
 from fusion.errors import Refused
 from fusion.hosts.states import HostState
 from fusion.policy import migration_checks
@@ -159,7 +160,10 @@ class MigrationPlanner:
         hosts = self._inventory.hosts_of(vm.spec.cluster)
         there = self._facts_for(vm, hosts, moving, [host for host in hosts if host.standby])
         cluster = self._inventory.cluster(vm.spec.cluster)
-        return why_nowhere(self.facts(vm), vm.host.spec, there, cluster)
+        why = why_nowhere(self.facts(vm), vm.host.spec, there, cluster)
+        if len(hosts) == 1:
+            return why
+        return caused_by(f"{why}; use --dry-run with --to HOST to see the reasons", why)
 
     def _facts_for(
         self, vm: Vm, hosts: Sequence[Host], moving: Moves, once_on: Collection[Host]

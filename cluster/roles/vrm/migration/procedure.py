@@ -38,6 +38,7 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import CANCELLING
 from cluster.rpc.pauses import paused_s
 from cluster.rpc.v1 import agent_pb2
+from fusion.base.reasons import typed_reason
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.units import format_size
 from fusion.vms.states import VmAction, VmState
@@ -182,7 +183,8 @@ class MigrationProcedure:
             return outcome
         if disks.host == migration.target.name or self._is_source_lost(migration):
             return self._outcome_at(migration, await self._owners.epoch(migration.vm))
-        return replace(outcome, reason=disks.failure or outcome.reason)
+        failure = typed_reason(disks.failure, disks.lacks_room)
+        return replace(outcome, reason=failure or outcome.reason)
 
     async def _end(self, migration: Migration, operation: VmOperation, outcome: _Outcome) -> None:
         if migration.with_disks:

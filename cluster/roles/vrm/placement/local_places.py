@@ -10,6 +10,7 @@ import numpy as np
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.placement.placer import Placer
+from fusion.base.reasons import caused_by
 from fusion.errors import InvalidInput, Refused
 from fusion.policy.disk_hosts import DiskRoom
 from fusion.policy.snapshot import NORMAL
@@ -137,4 +138,6 @@ class LocalPlaces:
             decision = room.choose(spec, request, hosts, policy)
             if decision.host is not None:
                 return decision.host
-        raise Refused(f"the volumes of VM {spec.name} get no host: {decision.why}")
+        raise Refused(
+            caused_by(f"the volumes of VM {spec.name} get no host: {decision.why}", decision.why)
+        )

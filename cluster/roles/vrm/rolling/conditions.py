@@ -13,6 +13,7 @@ from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.rpc.v1.pools_pb2 import PoolStatus
 from fusion.base.names import some_of
+from fusion.base.reasons import LackOfRoom
 from fusion.hosts.states import HostState
 from fusion.policy.availability.failover_room import needs_room, survives_any_failure
 from fusion.policy.availability.quorum import least_hosts
@@ -113,7 +114,7 @@ class RollConditions:
                     f"{why and f' ({why})'}; stop them first"
                 )
         if not use_reserve and (why := self.admission.missing_reserve(cluster, without=host.name)):
-            return (
+            return LackOfRoom(
                 f"while {host.name} is away, the rest of cluster {cluster.name} lacks the failover "
                 f"reserve of its admission control ({why}); --use-reserve accepts that"
             )

@@ -14,6 +14,7 @@ from cluster.roles.vrm.rolling.conditions import RollConditions
 from cluster.roles.vrm.rolling.notes import plan_notes
 from cluster.rpc.rolling import duration_s
 from cluster.rpc.v1 import rolling_pb2 as pb
+from fusion.base.reasons import is_lack_of_room
 from fusion.errors import InvalidInput, NotFound
 from fusion.hosts.states import HostState
 from fusion.policy.migration_facts import HostFacts
@@ -57,9 +58,13 @@ class RollPlanner:
             plan.turns.append(self._turn(host, order.work_s, turns[-1]))
             reason = self._obstacle(host, order)
             if reason and all(reason != each.reason for each in plan.obstacles):
-                plan.obstacles.add(host=host.name, reason=reason)
+                plan.obstacles.add(
+                    host=host.name, reason=reason, lacks_room=is_lack_of_room(reason)
+                )
             for vm, reason in turns[-1].stuck.items():
-                plan.obstacles.add(host=host.name, vm=vm, reason=reason)
+                plan.obstacles.add(
+                    host=host.name, vm=vm, reason=reason, lacks_room=is_lack_of_room(reason)
+                )
             await asyncio.sleep(0)  # noqa: TID251 - no time passes; heartbeats get their turn
         plan.notes.extend(
             plan_notes(

@@ -16,6 +16,7 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import CANCELLING, Task, TaskStatus
 from cluster.rpc.rolling import ROLL, duration_s, figures_phrase, is_patched, summary_phrase
 from cluster.rpc.v1 import rolling_pb2 as pb
+from fusion.base.reasons import caused_by
 from fusion.errors import FusionError
 from fusion.hosts.states import HostState
 from fusion.units import format_duration
@@ -263,7 +264,7 @@ class RollProcedure:
                 text, kind = f"cancelled; {text}", f"{ROLL}.cancelled"  # it clears no alarm
             elif not all(map(is_patched, roll.turns)):
                 text, severity = f"{reason}; {text}", Severity.ERROR
-                tasks.fail(roll.task, text)
+                tasks.fail(roll.task, caused_by(text, reason))
             else:
                 warnings = roll.message.warnings
                 warnings.extend(self._last_warnings(reason))

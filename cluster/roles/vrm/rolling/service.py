@@ -18,6 +18,7 @@ from cluster.rpc.rolling import ROLL
 from cluster.rpc.v1 import rolling_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.rolling_pb2_grpc import RollingMaintenanceServicer
+from fusion.base.reasons import caused_by, explain_room_once, typed_reason
 from fusion.errors import Refused
 
 #: Obstacles that a refusal names at most.
@@ -88,9 +89,13 @@ class RollingMaintenance(RollingMaintenanceServicer):
 
 def _refusal(plan: pb.RollPlan) -> str:
     """Return the first obstacles; of those that no VM causes only one, since they are alike."""
-    general = [it.reason for it in plan.obstacles if not it.vm][:1]
-    of_vms = [f"VM {it.vm} cannot leave {it.host} ({it.reason})" for it in plan.obstacles if it.vm]
+    obstacles = [(it, typed_reason(it.reason, it.lacks_room)) for it in plan.obstacles]
+    general = [reason for it, reason in obstacles if not it.vm][:1]
+    stuck = explain_room_once((it, reason) for it, reason in obstacles if it.vm)
+    of_vms = [f"VM {it.vm} cannot leave {it.host} ({reason})" for it, reason in stuck]
+    # A general obstacle decides: during another roll, for example, room is only taken for a time.
+    causes = general or [reason for _, reason in stuck]
     named = [*general, *of_vms][:NAMED]
     if more := len(plan.obstacles) - len(named):
         named.append(f"--dry-run lists {more} more")
-    return f"the hosts cannot be rolled: {'; '.join(named)}"
+    return caused_by(f"the hosts cannot be rolled: {'; '.join(named)}", *causes)

@@ -12,6 +12,7 @@ from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.v1 import copies_pb2 as pb
 from cluster.rpc.v1.copies_pb2_grpc import GroupCopiesStub
 from cluster.runtime.clock import Clock
+from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 
 #: Time limits of the attempts at a request, each with the pause after it. The first ones are brief,
@@ -86,10 +87,9 @@ async def ask_once(
         return await call
     except grpc.aio.AioRpcError as failure:
         error = error_of(failure)
+        why = caused_by(f"{peer.datacenter}: {error}", error)
         if isinstance(error, _FINAL):
-            raise next(kind for kind in _FINAL if isinstance(error, kind))(
-                f"{peer.datacenter}: {error}"
-            ) from None
+            raise next(kind for kind in _FINAL if isinstance(error, kind))(why) from None
         if failure.code() in NO_ANSWER:
             raise PeerSilent(f"{peer.datacenter} does not answer") from None
-        raise PeerSilent(f"{peer.datacenter}: {error}") from None
+        raise PeerSilent(why) from None

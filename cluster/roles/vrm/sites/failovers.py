@@ -20,6 +20,7 @@ from cluster.roles.vrm.vms.group_start import summary
 from cluster.rpc.errors import MANAGEMENT_DOWN
 from fusion.availability.sites import RecoveryKind
 from fusion.base.names import some_of
+from fusion.base.reasons import caused_by
 from fusion.errors import Refused
 from fusion.policy import sites as rules
 from fusion.policy.sites import SiteRole
@@ -260,7 +261,9 @@ class SiteFailovers:
         if not lacking:
             return ""
         reasons = summary(lacking, len(vms)).replace("did not", "could not", 1)
-        return f"the group stays where it is, since here {reasons}"
+        return caused_by(
+            f"the group stays where it is, since here {reasons}", *(each.reason for each in lacking)
+        )
 
     def _to_start(self, group: SiteGroup) -> list[Vm]:
         stopped = group.settings.stopped

@@ -24,6 +24,7 @@ from cluster.roles.vrm.vms.group_start import summary
 from cluster.rpc.convert import vm_to_message
 from cluster.rpc.v1.recoveries_pb2 import Recovery
 from fusion.availability.sites import RecoveryKind
+from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.policy.sites import SiteRole
 from fusion.vms.clones import CloneSettings
@@ -220,7 +221,9 @@ class RecoveryTests:
             if why and by:
                 self.core.tasks.end_cancelled(task, by=by)
             elif why or recovery is None:
-                self.core.outcomes.fail(task, f"the test of group {task.entity} failed: {why}")
+                self.core.outcomes.fail(
+                    task, caused_by(f"the test of group {task.entity} failed: {why}", why)
+                )
             else:
                 text = (
                     f"group {task.entity} was started from a copy that was "

@@ -21,6 +21,7 @@ from cluster.rpc.v1 import sites_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.sites_pb2_grpc import SitePeerServicer, SitesServicer
 from cluster.telemetry.metrics.sites import site_metrics
+from fusion.base.reasons import is_lack_of_room
 from fusion.policy.site_groups import SILENT_HEARTBEATS
 
 
@@ -128,6 +129,7 @@ class SitesService(SitesServicer):
             copied_bytes=group.copied_bytes,
             late=group.late,
             reason=group.reason or group.loss,
+            lacks_room=is_lack_of_room(group.reason),
             port_groups=group.settings.port_groups,
             order=group.settings.order,
             uncopied=self.replication.uncopied(group),

@@ -16,6 +16,7 @@ from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.v1.recoveries_pb2 import Recovery
 from fusion.availability.sites import RecoveryKind
+from fusion.base.reasons import caused_by
 from fusion.policy.site_groups import silence_bound_s
 from fusion.policy.sites import SiteRole
 
@@ -98,9 +99,10 @@ class GroupServing:
 
         def stuck(why: str) -> None:
             recovery.problem = why
-            text = (
+            text = caused_by(
                 f"group {group.name} is served here, but {why}; task {task.id} keeps trying, and "
-                "later VMs wait unless it is cancelled"
+                "later VMs wait unless it is cancelled",
+                why,
             )
             with self.core.store.transaction():
                 self.recoveries.put(recovery)

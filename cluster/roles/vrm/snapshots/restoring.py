@@ -21,6 +21,7 @@ from cluster.roles.vrm.tasks.tasks import Task, TaskStatus
 from cluster.roles.vrm.vms.migration_check import check_not_migrating, check_unprotected
 from cluster.roles.vrm.vms.sharing_check import NotForMembers, check_no_member
 from cluster.rpc.v1 import common_pb2
+from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, Refused
 from fusion.policy.memory_snapshots import changed_hardware
 from fusion.programs.data import DataStep
@@ -92,7 +93,9 @@ class SnapshotRestores:
         except Refused as refusal:  # it has changed meanwhile
             reason = reason or str(refusal)
         if reason:
-            self.core.outcomes.fail(task, f"VM {vm.title} stays as it is: {reason}", vm)
+            self.core.outcomes.fail(
+                task, caused_by(f"VM {vm.title} stays as it is: {reason}", reason), vm
+            )
             with suppress(FusionError):
                 await self._follow_data(snapshot, DataStep.GIVE_UP)
             return
@@ -174,7 +177,7 @@ class SnapshotRestores:
             reason = str(refusal)
         if reason:
             why = f"VM {vm.title} is as it was in snapshot {snapshot.name}, and did not wake"
-            self.core.outcomes.fail(task, f"{why}: {reason}", vm)
+            self.core.outcomes.fail(task, caused_by(f"{why}: {reason}", reason), vm)
         else:
             text = f"VM {vm.title} continues from snapshot {snapshot.name}"
             self.core.outcomes.succeed(task, text, vm)

@@ -22,6 +22,7 @@ from cluster.roles.vrm.tasks.kinds import RESTARTED
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.migration_check import check_not_migrating, check_unprotected
 from cluster.roles.vrm.vms.sharing_check import NotForMembers, check_no_member
+from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.policy.memory_snapshots import check_size, should_be_idle
 from fusion.vms.rules import check_snapshot_name
@@ -100,7 +101,7 @@ class VmSnapshots:
             vm.holds.drop(task)
         if reason:
             self.release(snapshot, user)
-            raise Refused(f"no snapshot could be taken: {reason}")
+            raise Refused(caused_by(f"no snapshot could be taken: {reason}", reason))
         self.log.complete(snapshot)
         return snapshot
 
@@ -219,7 +220,9 @@ class VmSnapshots:
             if cancelled:
                 self.core.outcomes.end_cancelled(task, f"{snapshot.title} was cancelled", vm)
             else:
-                self.core.outcomes.fail(task, f"there is no {snapshot.title}: {reason}", vm)
+                self.core.outcomes.fail(
+                    task, caused_by(f"there is no {snapshot.title}: {reason}", reason), vm
+                )
         self.core.spawn(self.orders.drop(snapshot))
 
     # After a restart of the VRM

@@ -12,6 +12,7 @@ from cluster.roles.vrm.snapshots.orders import SnapshotOrders
 from cluster.roles.vrm.snapshots.snapshot_log import SnapshotLog, SnapshotState, VmSnapshot
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.v1 import agent_pb2
+from fusion.base.reasons import typed_reason
 from fusion.errors import FusionError, Refused
 from fusion.hosts.states import HostState
 from fusion.programs.data import DataStep
@@ -120,5 +121,5 @@ class SnapshotTaking:
             if progress.outcome == agent_pb2.IMAGE_ORDER_OUTCOME_DONE:
                 return
             if progress.outcome == agent_pb2.IMAGE_ORDER_OUTCOME_FAILED:
-                raise Refused(progress.reason)
+                raise Refused(typed_reason(progress.reason, progress.lacks_room))
         raise Refused(CANCELLED)

@@ -278,4 +278,8 @@ CREATE TABLE host_changes (number INTEGER PRIMARY KEY, change BLOB NOT NULL);
     """
 CREATE TABLE rolls (number INTEGER PRIMARY KEY, roll BLOB NOT NULL);
 """,
+    # Tasks that have failed for lack of room.
+    """
+ALTER TABLE tasks ADD COLUMN lacks_room INTEGER NOT NULL DEFAULT 0;
+""",
 )

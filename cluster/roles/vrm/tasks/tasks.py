@@ -12,6 +12,7 @@ from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.roles.vrm.tasks.table import Table
 from cluster.rpc.v1 import agent_pb2
 from cluster.runtime.clock import Clock
+from fusion.base.reasons import is_lack_of_room, typed_reason
 from fusion.base.retention import KEPT_RECORDS
 from fusion.errors import NotFound, Refused
 
@@ -21,7 +22,7 @@ KEPT = KEPT_RECORDS
 #: Fields that are stored; the others are of one run of the VRM.
 _STORED = (
     *("number", "kind", "entity", "entity_name", "request_id", "status"),
-    *("progress_percent", "reason", "started_s", "ended_s", "mode"),
+    *("progress_percent", "reason", "started_s", "ended_s", "mode", "lacks_room"),
 )
 
 #: Kinds of tasks that supersede all earlier requests for the same VM.
@@ -74,6 +75,7 @@ class Task:
     started_s: float
     ended_s: float = -1.0
     mode: str = ""
+    lacks_room: bool = False  # it has failed for that reason
     cancellable: bool = False
     migration: agent_pb2.MigrationProgress | None = None  # the last progress of a live migration
     changed: Broadcast = field(default_factory=Broadcast)
@@ -104,6 +106,7 @@ class Tasks:
         self._table = Table(store, "tasks", Task, _STORED)
         for task in self._table.read("ORDER BY number"):
             task.cancellable = task.status is TaskStatus.PENDING
+            task.reason = typed_reason(task.reason, task.lacks_room)
             self._remember(task)
 
     # Finding tasks
@@ -244,6 +247,7 @@ class Tasks:
         self._end(task, TaskStatus.SUCCEEDED, warning)
 
     def fail(self, task: Task, reason: str) -> None:
+        task.lacks_room = is_lack_of_room(reason)
         self._end(task, TaskStatus.FAILED, reason)
 
     def cancel(self, task: Task) -> None:

@@ -13,6 +13,7 @@ from cluster.roles.vrm.inventory.records import Desired, Vm, VmOperation
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.starter import START, StartFailure, VmStarter
+from fusion.base.reasons import caused_by
 from fusion.vms.states import VmAction, VmState
 
 #: Different reasons that a summary of failed starts has at most.
@@ -98,4 +99,6 @@ def summary(failures: Sequence[StartFailure], wanted: int) -> str:
     ]
     if len(counts) > REASONS_TOLD:
         reasons.append("…")
-    return f"{len(failures)} of {wanted} VMs did not start ({'; '.join(reasons)})"
+    return caused_by(
+        f"{len(failures)} of {wanted} VMs did not start ({'; '.join(reasons)})", *counts
+    )

@@ -22,6 +22,7 @@ from cluster.roles.vrm.vms.migration_check import check_not_migrating
 from cluster.roles.vrm.vms.starter import START, VmStarter
 from cluster.roles.vrm.vms.volumes import VmVolumes
 from cluster.rpc.v1 import common_pb2
+from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.spec import VmSpec
 from fusion.storage.local_volumes import unbound
@@ -119,7 +120,9 @@ class VmLifecycle:
         """Create the volumes of ``vm``; if that fails, the VM is deleted."""
         refused = await self.volumes.create([vm])
         if refused:
-            reason = f"VM {vm.title} is not created: {refused[vm.number]}"
+            reason = caused_by(
+                f"VM {vm.title} is not created: {refused[vm.number]}", refused[vm.number]
+            )
             self.core.outcomes.fail(task, reason, vm)
             return
         with self.core.store.transaction():
@@ -162,7 +165,7 @@ class VmLifecycle:
                 self.admission.check(vm.spec)
             why = self.starter.placer.why_not_on(vm, only_on) if only_on is not None else ""
             if why:
-                raise Refused(f"VM {vm.title} does not start: {why}")
+                raise Refused(caused_by(f"VM {vm.title} does not start: {why}", why))
         operation = self._begin("vm.start", vm, VmAction.START, request_id, name_of(only_on))
         operation.only_on = only_on
         operation.desired_before = after_failure
@@ -190,7 +193,9 @@ class VmLifecycle:
         vm = operation.vm
         failures = await self.starter.start([operation], lambda _: None)
         if failures:
-            reason = f"VM {vm.title} did not start: {failures[0].reason}"
+            reason = caused_by(
+                f"VM {vm.title} did not start: {failures[0].reason}", failures[0].reason
+            )
             # The event is about the start, also where the task is about the creation.
             self.core.outcomes.fail(operation.task, reason, vm, START)
         else:

@@ -16,6 +16,7 @@ from cluster.roles.vrm.vms.build import VmParts
 from cluster.roles.vrm.vms.configuration import KINDS as CONFIGURATION
 from cluster.roles.vrm.vms.lifecycle import FORCED, STARTED
 from cluster.roles.vrm.vms.starter import START
+from fusion.base.reasons import caused_by
 from fusion.errors import NotFound, Refused
 from fusion.vms.states import VmAction, VmState
 
@@ -142,7 +143,7 @@ class VmRecovery:
         try:
             self.vms.lifecycle.repeat(vm, action, task)
         except Refused as error:
-            self._fail(task, vm, f"{RESTARTED}; {error}")
+            self._fail(task, vm, caused_by(f"{RESTARTED}; {error}", error))
 
     def _fail(self, task: Task, vm: Vm, reason: str) -> None:
         kind = START if task.kind == "vm.create" else ""  # the VM exists

@@ -14,6 +14,7 @@ from cluster.roles.vrm.placement.local_places import LocalPlaces
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.joint_calls import JointCalls
+from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.spec import DEFAULT_VOLUME_BYTES, VmSpec, VolumeSpec
 from fusion.vms.rules import volume_violations
@@ -82,7 +83,9 @@ class VmVolumes:
             )
         self.arrays.catalog.check_admits(volume.datastore)
         for violation in volume_violations(volume, self.arrays.capacity_bytes[volume.datastore]):
-            raise InvalidInput(f"{violation.place(where)}: {violation.sentence}")
+            raise InvalidInput(
+                caused_by(f"{violation.place(where)}: {violation.sentence}", violation.problem)
+            )
         volume = replace(volume, partition_offset=0, partition_bytes=0)
         return replace(volume, array=array, index=0, name="", attachment=0, id=None)
 

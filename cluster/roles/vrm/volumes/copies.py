@@ -26,6 +26,7 @@ from cluster.roles.vrm.volumes.sources import CopySource
 from cluster.roles.vrm.volumes.volume_log import LooseVolume, VolumeLog, VolumeState
 from cluster.runtime.hooks import Event
 from cluster.runtime.interruption import Interruption
+from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, Refused
 from fusion.spec import VolumeSpec
 from fusion.storage.volume_id import VolumeId
@@ -169,7 +170,7 @@ class VolumeCopies:
             if reason == CANCELLED:
                 self.core.outcomes.end_cancelled(task, text)
             else:
-                self.core.outcomes.fail(task, text)
+                self.core.outcomes.fail(task, caused_by(text, reason))
         self.core.spawn(self.procedure.delete(volume, None) if made else self.empty(volume))
 
     async def empty(self, volume: LooseVolume) -> None:

@@ -26,6 +26,7 @@ from cluster.roles.vrm.volumes.room import Room
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, VolumeLog, VolumeState
 from cluster.runtime.interruption import Interruption
 from fusion.base.names import some_of
+from fusion.base.reasons import LackOfRoom, caused_by
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.storage.evacuation import Space, choose_targets
 from fusion.storage.growth import datastore_of
@@ -229,8 +230,13 @@ class Evacuations:
                 continue
             # Moves under way may take less room than is reserved for them.
             unsure = not targets and bool(silence or evacuation.moves)
-            reason = reason or silence or f"no datastore has room for {format_size(size_bytes)}"
-            reason = reason if found.title in reason else f"volume {found.title}: {reason}"
+            reason = (
+                reason
+                or silence
+                or LackOfRoom(f"no datastore has room for {format_size(size_bytes)}")
+            )
+            if found.title not in reason:
+                reason = caused_by(f"volume {found.title}: {reason}", reason)
             if unsure or self._is_busy(found):
                 evacuation.waits.append(reason)
             else:
@@ -333,8 +339,8 @@ class Evacuations:
         """End the task; the datastore stays closed."""
         task, name = evacuation.task, evacuation.datastore
         left = [found.id for found in self._volumes_on(name)]
-        reasons = [evacuation.stays[each] for each in left if each in evacuation.stays]
-        reasons += evacuation.waits
+        causes = [evacuation.stays[each] for each in left if each in evacuation.stays]
+        reasons = [*causes, *evacuation.waits]
         del self._under_way[name]
         with self.core.store.transaction():
             if not reasons and not left:
@@ -350,7 +356,9 @@ class Evacuations:
             others = f" | {more} more in events of the kind {STAYS}" if more > 0 else ""
             count = f"{len(left)} volume{'' if len(left) == 1 else 's'}"
             keeps = f"keeps {count}" if left else "is not empty"
-            self.core.outcomes.fail(task, f"datastore {name} {keeps}: {named}{others}")
+            self.core.outcomes.fail(
+                task, caused_by(f"datastore {name} {keeps}: {named}{others}", *causes)
+            )
 
 
 def _is_unsettled(vm: Vm) -> bool:

@@ -21,6 +21,7 @@ from cluster.roles.vrm.volumes.move_clients import MoveArbiters, MoveHosts
 from cluster.roles.vrm.volumes.move_order import MoveOrder
 from cluster.rpc.v1 import agent_pb2 as pb
 from cluster.runtime.interruption import Interruption
+from fusion.base.reasons import typed_reason
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.spec import VolumeSpec
 
@@ -162,7 +163,7 @@ class LiveMoves:
         if progress.outcome == pb.IMAGE_ORDER_OUTCOME_UNSPECIFIED:
             return None
         epoch = progress.epoch or await self._ask_home(self.arbiters.give_up, vm, task)
-        return _outcome_at(epoch, order, progress.reason)
+        return _outcome_at(epoch, order, typed_reason(progress.reason, progress.lacks_room))
 
     def _publish(self, task: Task, progress: pb.ImageOrderProgress) -> None:
         tasks = self.core.tasks

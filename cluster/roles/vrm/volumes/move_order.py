@@ -7,6 +7,7 @@ from dataclasses import asdict, dataclass, replace
 
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.volumes.volume_log import FoundVolume
+from fusion.base.reasons import LackOfRoom, is_lack_of_room
 from fusion.spec import VolumeSpec
 from fusion.storage.volume_id import VolumeId
 
@@ -40,11 +41,16 @@ class MoveOrder:
 
     @staticmethod
     def of(task: Task) -> MoveOrder:
-        return MoveOrder(**json.loads(task.mode.partition(" ")[2]))
+        fields = json.loads(task.mode.partition(" ")[2])
+        if fields.pop("lacks_room", False):
+            fields["failure"] = LackOfRoom(fields["failure"])
+        return MoveOrder(**fields)
 
     def packed(self) -> str:
         """Return the order as text, for ``of``."""
         fields = {name: it for name, it in asdict(self).items() if it or name != "to_host"}
+        if is_lack_of_room(self.failure):
+            fields["lacks_room"] = True
         return f"{self.volume} {json.dumps(fields)}"
 
     @property

@@ -32,6 +32,7 @@ from cluster.roles.vrm.volumes.snapshots import VolumeSnapshots
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, LooseVolume, VolumeLog, VolumeState
 from cluster.runtime.hooks import Event
 from cluster.runtime.interruption import Interruption
+from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.spec import VolumeSpec
 from fusion.vms.states import VmState
@@ -221,7 +222,7 @@ class VolumeMoves:
             elif order.cancelled:
                 outcomes.end_cancelled(task, f"{stays}: {CANCELLED}", vm)
             else:
-                outcomes.fail(task, f"{stays}: {order.failure}", vm)
+                outcomes.fail(task, caused_by(f"{stays}: {order.failure}", order.failure), vm)
         way = "live" if order.host else "copy" if order.across else "on-array"
         self.totals[way, task.status.value] += 1
         for each in found.vms if found is not None else ():

@@ -21,6 +21,7 @@ from cluster.roles.vrm.volumes.shared_arrays import SharedArrays
 from cluster.roles.vrm.volumes.shared_detachment import SharedDetachment
 from cluster.roles.vrm.volumes.unlinking import Unlinking
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, LooseVolume, VolumeLog, VolumeState
+from fusion.base.reasons import caused_by
 from fusion.errors import FusionError
 from fusion.spec import VmSpec
 from fusion.storage.attached_volumes import with_volume
@@ -59,7 +60,9 @@ class VolumeProcedure:
         except FusionError as failure:
             with self.core.store.transaction():
                 self.log.put(volume.id, volume.spec, VolumeState.DELETING)
-                self.core.outcomes.fail(task, f"volume {volume.title} is not created: {failure}")
+                self.core.outcomes.fail(
+                    task, caused_by(f"volume {volume.title} is not created: {failure}", failure)
+                )
             await self.delete(volume, None)
             return
         with self.core.store.transaction():
@@ -154,7 +157,9 @@ class VolumeProcedure:
         except FusionError as failure:
             with self.core.store.transaction():
                 self.core.outcomes.fail(
-                    task, f"volume {found.title} could not be enlarged: {failure}", vm
+                    task,
+                    caused_by(f"volume {found.title} could not be enlarged: {failure}", failure),
+                    vm,
                 )
         else:
             self.log.configure(found, replace(found.spec, size_bytes=size_bytes))

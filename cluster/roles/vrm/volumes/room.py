@@ -9,6 +9,7 @@ from cluster.roles.vrm.agents.array_client import ArrayClient
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.volumes.clients import VolumeArrays
 from cluster.roles.vrm.volumes.volume_log import FoundVolume
+from fusion.base.reasons import LackOfRoom
 from fusion.errors import Refused
 from fusion.storage.attached_volumes import is_first
 from fusion.storage.evacuation import Space
@@ -52,6 +53,8 @@ class Room:
         for space in await self.spaces(array):
             if space.name == datastore and space.free_bytes < needed_bytes:
                 raise Refused(
-                    f"datastore {datastore} has {format_size(max(space.free_bytes, 0))} free, and "
-                    f"{format_size(needed_bytes)} are needed; expand it, or choose another"
+                    LackOfRoom(
+                        f"datastore {datastore} has {format_size(max(space.free_bytes, 0))} free, "
+                        f"and {format_size(needed_bytes)} are needed; expand it, or choose another"
+                    )
                 )

@@ -19,6 +19,7 @@ from cluster.roles.vrm.volumes.clients import VolumeArrays
 from cluster.roles.vrm.volumes.repetition import Repetition
 from cluster.roles.vrm.volumes.snapshot_log import VolumeSnapshot, VolumeSnapshotLog
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
+from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.programs.data import NotWithProgram
 from fusion.vms.rules import check_snapshot_name
@@ -95,7 +96,9 @@ class VolumeSnapshots:
         except FusionError as failure:
             with self.core.store.transaction():
                 self.log.set_state(snapshot, SnapshotState.DELETING)
-                self.core.outcomes.fail(task, f"there is no {snapshot.title}: {failure}")
+                self.core.outcomes.fail(
+                    task, caused_by(f"there is no {snapshot.title}: {failure}", failure)
+                )
             await self.drop(snapshot, None)
             return
         with self.core.store.transaction():

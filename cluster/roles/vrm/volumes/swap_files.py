@@ -22,6 +22,7 @@ from cluster.rpc.swap_files import files_from_message, files_to_message
 from cluster.rpc.v1 import swap_files_pb2 as pb
 from cluster.rpc.v1.swap_files_pb2_grpc import ArraySwapFilesStub
 from cluster.runtime.network import Network
+from fusion.base.reasons import typed_reason
 from fusion.errors import FusionError, Refused
 from fusion.storage.swap_files import SwapFile, fits, swap_file
 from fusion.vms.states import VmState
@@ -46,7 +47,10 @@ class SwapArrays(ArrayCalls[ArraySwapFilesStub]):
     async def set(self, array: str, files: Mapping[int, SwapFile | None]) -> dict[int, str]:
         """Replace the files of VMs; return the reasons of those that stay as they were."""
         reply = await self._send(array, pb.SetSwapFilesRequest(files=files_to_message(files)))
-        return {refusal.vm_number: refusal.reason for refusal in reply.refusals}
+        return {
+            refusal.vm_number: typed_reason(refusal.reason, refusal.lacks_room)
+            for refusal in reply.refusals
+        }
 
     async def _send(self, array: str, request: pb.SetSwapFilesRequest) -> pb.SetSwapFilesReply:
         request.generation, request.number = self._generation, next(self._numbers)

@@ -97,7 +97,7 @@ class OrderEntry(Entry):
     """Time since the first measurement at which the request is made."""
     may_fail: bool = False
     """Allows the request to be refused, to fail or not to end. Otherwise that makes the experiment
-    inconclusive."""
+    inconclusive; a lack of room fails an upper limit on ``orders_s``."""
     do: str | None = None
     """Any command that changes a running datacenter, as in a terminal, such as `vm stop web-01`. An
     order has `do`, or one of the keys for an action."""
