@@ -71,6 +71,7 @@ def test_probes_and_their_service_show_the_hang(evidence: Evidence) -> None:
         assert outcomes[f"longest_gap_s@{probe}"] > 2.0
         assert 0.0 < outcomes[f"availability@{probe}"] < 1.0
     assert outcomes["availability@name"] > 0.0 == outcomes["availability@absent"]
+    assert evidence.run.clients[0].unsent > 0
     assert outcomes["service_lost_s"] > 2.0
     assert "lost_entries" not in outcomes
 

@@ -127,7 +127,7 @@ def _figures(outcome: RunOutcome) -> Iterator[tuple[str, list[float]]]:
     yield "failovers", [*sorted(seen.failover_s), seen.gave_up]
     yield "longest gap", [seen.longest_gap_s]
     yield "lost entries", [seen.read_back.lost, seen.read_back.lost_durable, seen.read_back.unread]
-    yield "requests", [seen.requests, seen.answered]
+    yield "requests", [seen.counts.requests, seen.counts.answered, seen.counts.due]
     yield "time lost by services", [service.lost_s for service in outcome.services]
     for cluster in outcome.clusters:
         vms = sum(cluster.vm_seconds.values()) / outcome.simulated_s

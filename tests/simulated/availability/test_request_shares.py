@@ -109,6 +109,16 @@ def test_unsent_turns_outlive_a_crash_of_the_gateway_and_a_resume(tmp_path):
         assert of_db(dc)[0].unsent >= unsent
 
 
+def test_the_metric_has_the_unsent_turns_of_a_client(tmp_path):
+    with Datacenter.simulate(written(tmp_path)) as dc:
+        dc.run("5s")
+        dc.fault("partition", "h1", planes="service")
+        dc.run("15s")
+        (collector,) = dc._driver.world.gateway.collectors("lab")
+        (metric,) = [it for it in collector.collect() if it.name == "fusion_client_unsent_requests"]
+        assert [it.value for it in metric.samples] == [of_db(dc)[0].unsent, 0] != [0, 0]
+
+
 def test_a_client_that_cannot_locate_its_vm_misses_its_turns(tmp_path):
     with Datacenter.simulate(written(tmp_path)) as dc:
         dc.run("30s")

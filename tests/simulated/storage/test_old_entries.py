@@ -93,7 +93,7 @@ def test_a_return_to_an_old_snapshot_is_no_loss() -> None:
         (before,) = verified(there)
         assert (before.lost, there.finish()) == (0, [])
         assert before.rolled_back >= 60
-        assert measure(there.world, ReadBack()).answered >= before.answered > before.summed
+        assert measure(there.world, ReadBack()).counts.answered >= before.answered > before.summed
 
 
 TRIALS: dict[str, Callable[[int], Trial]] = {
