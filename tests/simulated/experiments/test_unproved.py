@@ -92,7 +92,8 @@ def test_orders_that_fail_after_they_were_accepted_are_told(allowed: bool, tmp_p
     assert "memory" in start.refused
     assert "datastore d is full" in hibernate.refused
     assert evidence.verdict.judgement is (Judgement.PASS if allowed else Judgement.INCONCLUSIVE)
-    assert allowed or evidence.verdict.why.startswith("The order to start late failed: VM late")
+    beginning = "The order to start late failed for lack of room: VM late"
+    assert allowed or evidence.verdict.why.startswith(beginning)
 
 
 def test_an_order_that_is_under_way_at_the_end_proves_nothing(tmp_path: Path) -> None:
