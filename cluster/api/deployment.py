@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from cluster.live.run.libvirt_places import LibvirtPlaces
     from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
     from cluster.runtime.clock import Clock
+    from fusion.availability.guest_record.record import GuestRecord
     from fusion.base.time_status import TimeStatus
     from fusion.spec import PresentDatacenter
 
@@ -68,6 +69,10 @@ class Deployment(ABC):
 
         Raises ``Unreachable`` where ``question`` raises ``TimeoutError``.
         """
+
+    @abstractmethod
+    async def guest_record(self) -> GuestRecord:
+        """Return the outages of its guests up to now; only to be read."""
 
     @abstractmethod
     def box_files(self, host: str) -> ReadBlackBoxesReply:

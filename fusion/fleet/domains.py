@@ -64,6 +64,8 @@ class Domains:
         self.room = Room(hosts, self.vms, self.processors)
         #: Number of changes of VMs and of the power of hosts.
         self.revision = 0
+        #: VMs whose guests have changed their phases or have left, by host row and number.
+        self.changed_guests: dict[tuple[int, int], None] = {}
         self.layout: ViewLayout | None = None
         self.occupancy: Occupancy | None = None
         self._next_timer_s: float | None = None  # None: not computed yet
@@ -155,6 +157,7 @@ class Domains:
     def remove(self, host_row: int, number: int) -> None:
         """Remove a VM with all its state. Other VMs may change their rows."""
         row = self.rows[host_row].pop(number)
+        self.changed_guests[host_row, number] = None
         del self.specs[host_row, number]
         self.suspended.pop((host_row, number), None)
         self.memories.pop((host_row, number), None)
@@ -234,8 +237,9 @@ class Domains:
 
         A guest that hangs or has crashed does not work again before it boots.
         """
+        key = int(self.vms.host_row[row]), int(self.vms.number[row])
+        self.changed_guests[key] = None
         if self.faulty:
-            key = int(self.vms.host_row[row]), int(self.vms.number[row])
             left_s = float(self.vms.timer_s[row]) - self.now_s
             if key in self.faulty and self.vms.guest[row] == Guest.HUNG and 0 < left_s < math.inf:
                 # Otherwise regular pauses, as for copies to another site, would hide a hang.
@@ -301,6 +305,8 @@ class Domains:
         vms.booted_s[booted] = vms.timer_s[booted]
         vms.timer_s[booted] = math.inf
         self.mark_changed(vms.host_row[booted])
+        keys = zip(vms.host_row[booted].tolist(), vms.number[booted].tolist(), strict=True)
+        self.changed_guests.update(dict.fromkeys(keys))
         # Guests shut down on request only, so these are few.
         for row in shut_down.tolist():
             if self.state_of(row) is VmState.STOPPING:

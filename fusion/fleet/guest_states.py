@@ -1,4 +1,4 @@
-"""States of the guests of a fleet, as programs within them would experience them."""
+"""States of the guests of a fleet, for programs within them and for the guest record."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import math
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from fusion.availability.guest_record.entries import DownCause
 from fusion.fleet.domains import Domains
 from fusion.hosts.compute.processors import Guest
 from fusion.programs.facts import GuestState
@@ -46,6 +47,22 @@ def hosted_guests(domains: Domains) -> Iterator[HostedGuest]:
                 arrived=vms.booted_s.item(row) == math.inf,
                 leaves=bool(suspension and suspension.handed_over and suspension.state in _LEAVING),
             )
+
+
+def down_cause(domains: Domains, host: str, number: int) -> DownCause | None:
+    """Return why the guest of a VM that ``host`` has, or had, does not work; None if it does."""
+    host_row = domains.host_row(host)
+    row = domains.rows[host_row].get(number)
+    if row is None:
+        return DownCause.LEFT_HOST if domains.on[host_row] else DownCause.HOST_DEAD
+    if faulty := domains.faulty.get((host_row, number)):
+        return DownCause.GUEST_CRASH if faulty.fault is GuestFault.CRASH else DownCause.GUEST_HANG
+    match domains.vms.guest.item(row):
+        case Guest.WORKING:
+            return None
+        case Guest.BOOTING:
+            return DownCause.BOOTING
+    return DownCause.STOPPED if domains.state_of(row) is VmState.STOPPED else DownCause.PAUSED
 
 
 def _state_of(domains: Domains, key: tuple[int, int], row: int) -> tuple[GuestState, str]:

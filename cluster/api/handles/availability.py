@@ -49,6 +49,11 @@ class Failover(Record):
     #: ``under way``, ``running``, or ``gave up`` with the reason.
     outcome: str
     attempts: int
+    #: First failure of the guest's outage, by the guest record; None where that lacks it.
+    down_since_s: float | None
+    #: Time from then until the guest worked again.
+    down_for_s: float | None
+    #: Last sign of life that reached the VRM.
     last_seen_s: float | None
     detected_s: float | None
     fenced_s: float | None

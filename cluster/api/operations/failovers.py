@@ -20,6 +20,8 @@ from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import service_pb2 as service
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from fusion.availability.guest_record.failovers import outages_of
+from fusion.availability.guest_record.outages import GuestOutage
 
 LEAST_SILENCE_S = 1.5
 _WITHOUT_REPORTS = (common.HOST_STATE_POWERED_OFF, common.HOST_STATE_BOOTING)
@@ -60,7 +62,11 @@ async def list_failovers(connection: Connection) -> FailoverList:
         clients, silence = await read_clients(connection, gaps=True), None
     except Unreachable as problem:
         clients, silence = [], problem
-    rows = [failover_row(failover, gap_of(failover, clients)) for failover in found]
+    record = await connection.deployment.guest_record()
+    rows = [
+        failover_row(each, gap_of(each, clients), outages_of(record, each.vm_name, each))
+        for each in found
+    ]
     return FailoverList(rows, silence, gaps_unknown_until_s(found, clients))
 
 
@@ -140,8 +146,11 @@ def phases_of(failover: vrm.Failover, gap: ClientGap | None) -> dict[str, float 
     return phases
 
 
-def failover_row(failover: vrm.Failover, gap: ClientGap | None) -> Row:
+def failover_row(
+    failover: vrm.Failover, gap: ClientGap | None, outages: Sequence[GuestOutage] = ()
+) -> Row:
     """Return a failover as ``--json`` prints it; figures that do not exist are null."""
+    has_recovered = bool(outages) and failover.started_s >= 0 and not outages[-1].is_open
     return {
         "number": failover.number,
         "vm": failover.vm,
@@ -151,6 +160,8 @@ def failover_row(failover: vrm.Failover, gap: ClientGap | None) -> Row:
         "cause": failover.cause,
         "outcome": failover.outcome,
         "attempts": failover.attempts,
+        "down_since_s": outages[0].down_since_s if outages else None,
+        "down_for_s": max(each.recovery_s for each in outages) if has_recovered else None,
         **{f"{name}_s": _instant(getattr(failover, f"{name}_s")) for name in _INSTANTS},
         "client": gap.client if gap else None,
         "last_answer_s": gap.from_s if gap else None,

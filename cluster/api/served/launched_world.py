@@ -13,6 +13,7 @@ from cluster.api.errors import SimulationFailed
 from cluster.api.served.box_files import BoxFiles
 from cluster.api.served.entrance import LoopEntrance
 from cluster.api.served.folder_disk import keep_power, use_folder
+from cluster.api.served.guest_journal import keep_guest_record
 from cluster.api.served.record import ServedRecord
 from cluster.api.served.serving import Serving
 from cluster.api.served.site import ServedSite
@@ -21,6 +22,7 @@ from cluster.api.worlds.outside_channel import OutsideNetwork
 from cluster.api.worlds.simulating import launch_steps
 from cluster.api.worlds.simulation import Simulation
 from cluster.live.actors.stores import LiveStores
+from cluster.live.guest_record.folder import read_record
 from cluster.live.launch.preparation import PreparedLaunch
 from cluster.live.run.disk import has_room
 from cluster.live.run.origin import Origin
@@ -55,7 +57,7 @@ class LaunchedWorld:
         for site, record in zip(world.sites, records, strict=True):
             use_folder(site, record.folder)
         if first.record.resumed_from:
-            world.resume_at(first.record.began_s)
+            world.resume_at(first.record.began_s, read_record(records[0].folder))
             restore_power(world, LiveStores(records[0].folder))
         simulation = self._simulation = Simulation(world, alone=True)
         simulation.report_failure = self._note_failure
@@ -72,6 +74,7 @@ class LaunchedWorld:
                 served.open_libvirt(state.libvirt)
             served.world.fabric.endpoints = partial(_endpoint, served)
             keep_power(simulation, served.world, record.folder)
+            keep_guest_record(simulation, served.world, record.folder)
             record.follow(served)
             for party in state.metrics_urls.keys() - state.nodes.keys():
                 create_private(record.folder / "logs" / f"{party}.jsonl")  # some never log

@@ -8,6 +8,7 @@ from contextlib import ExitStack, suppress
 from dataclasses import asdict, replace
 from pathlib import Path
 
+from cluster.api.served.guest_journal import keep_guest_record
 from cluster.api.served.ports import free_port
 from cluster.api.served.record import ServedRecord
 from cluster.api.served.serving import Serving
@@ -133,6 +134,7 @@ class Publication:
         with self._serving.simulation.turn():
             site.changed.follow(copy_certificate)
             copy_certificate()
+            keep_guest_record(self._serving.simulation, site.world, folder)
         return ServedRecord(state)
 
     def _write_stores(self) -> None:

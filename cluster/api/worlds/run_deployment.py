@@ -35,6 +35,7 @@ from fusion.errors import FusionError
 if TYPE_CHECKING:
     from cluster.live.network.run_files import Wanted
     from cluster.rpc.v1.black_boxes_pb2 import ReadBlackBoxesReply
+    from fusion.availability.guest_record.record import GuestRecord
     from fusion.spec import PresentDatacenter
 
 T = TypeVar("T")
@@ -111,6 +112,11 @@ class RunDeployment(Deployment):
             ) from None
         finally:
             await network.close()
+
+    async def guest_record(self) -> GuestRecord:
+        from cluster.live.network.guest_journals import record_of_run
+
+        return await asyncio.to_thread(record_of_run, self._run)
 
     def box_files(self, host: str) -> ReadBlackBoxesReply:
         from cluster.live.network.run_files import BOXES, on_all_machines

@@ -21,6 +21,7 @@ from cluster.simulated.network.names import names_of
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.telemetry.black_boxes.journal import Source, copies_in
 from cluster.telemetry.black_boxes.run_folder import read_stored
+from fusion.availability.guest_record.record import GuestRecord
 from fusion.base.time_status import TimeStatus
 from fusion.errors import Refused
 from fusion.hosts.chassis import chassis_of
@@ -116,6 +117,9 @@ class _Deployment(Deployment):
             return [await question(self._network.channel(GATEWAY, Plane.SERVICE))]
         except TimeoutError:
             raise Unreachable(f"the gateway of {self.spec().name} does not answer") from None
+
+    async def guest_record(self) -> GuestRecord:
+        return self._world.guests.record
 
     def box_files(self, host: str) -> ReadBlackBoxesReply:
         found = ReadBlackBoxesReply()

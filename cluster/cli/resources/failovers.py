@@ -31,6 +31,7 @@ def list_failovers(datacenter: DatacenterName = None, json: Json = False) -> Non
     """List the HA failovers, oldest first, with the duration of each phase.
 
     The phases add up to the gap: the downtime during which a client of the VM got no response.
+    DOWN is the time for which the guest did not work, from its first failure.
     """
 
     async def question(client: RemoteConnection) -> tuple[operations.FailoverList, list[str]]:
@@ -82,6 +83,7 @@ def _columns(rows: Sequence[Row]) -> list[Column]:
         Column("AT", [tables.clock(row["detected_s"] or 0.0) for row in rows], dispensable=5),
         *phases,
         Column("GAP", [_length(row["gap_s"]) for row in rows], right=True),
+        Column("DOWN", [_length(row["down_for_s"]) for row in rows], right=True, dispensable=1),
         Column("OUTCOME", [row["outcome"] for row in rows]),
     ]
 

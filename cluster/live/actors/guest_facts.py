@@ -1,4 +1,4 @@
-"""Ways of roles to the program supervisor: for the facts of guests, and for their folders."""
+"""Ways of roles beside the emulated network: to the guest record and the program supervisor."""
 
 from __future__ import annotations
 
@@ -7,12 +7,28 @@ import time
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from cluster.live.guest_record.writer import JournalWriter
+from cluster.live.timing.clock import LiveClock
 from cluster.programs.places import ProgramPlaces
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from cluster.runtime.program_data import ProgramData
 
 if TYPE_CHECKING:
     from cluster.roles.agent.agent import Agent
+
+log = Logger(__name__)
+
+
+def feed_record(agent: Agent, run_folder: Path, name: str, clock: LiveClock) -> None:
+    """Write the journal of the process ``name`` from the event loop of its ``agent``."""
+    try:
+        journal = JournalWriter(run_folder, name, clock)
+    except OSError as error:  # the hosts run all the same, and their outages are unmeasured
+        log.warning("guest record not written", reason=str(error))
+        return
+    agent.record_guests(journal.source, journal.append)
+    journal.keep_alive()
 
 
 def feed_facts(agent: Agent, run_folder: Path) -> None:

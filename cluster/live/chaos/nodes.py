@@ -8,8 +8,9 @@ from collections.abc import Iterator, Sequence
 from cluster.live.actors.power import LivePower
 from cluster.live.chaos.book import Book
 from cluster.live.chaos.process_lookup import ProcessLookup
+from cluster.live.network.guest_journals import keep_journals
 from cluster.live.run.fault_registry import WrittenFault
-from cluster.live.run.machines import RAYLET, SUPERVISOR
+from cluster.live.run.machines import RAYLET, SUPERVISOR, far_machine_of
 from cluster.live.run.run_state import RecordedProcess
 from cluster.runtime.injector import Health
 from cluster.runtime.network import Network
@@ -50,6 +51,7 @@ class NodeLosses:
         return (*found, *carried)
 
     async def begin(self, written: WrittenFault) -> None:
+        await self._keep_journals(written.fault)
         await self._book.strike(written)
         # Ray may report the death of a role only when it has restarted it, which can take long.
         of_hosts = {each for each in written.victims if any(self._hosts_in(each))}
@@ -74,6 +76,15 @@ class NodeLosses:
         if any(map(self._lookup.alive, written.victims)):
             return Health(False, f"the node of {names} lives")
         return Health(True, f"the node of {names} is lost")
+
+    async def _keep_journals(self, fault: Fault) -> None:
+        """Fetch the guest record from the machines of the targets, whose relays end with them."""
+        run = self._lookup.run
+        machines = {far_machine_of(run, host) for host in fault.targets} - {""}
+        try:
+            await asyncio.to_thread(keep_journals, run, machines, fault.at_s)
+        except OSError as error:
+            raise FusionError(f"the guest record cannot be copied: {error}") from error
 
     async def _switch_on(self, host: str) -> None:
         """Retry until ``host`` is on: for some time Ray still sends processes to the lost node."""

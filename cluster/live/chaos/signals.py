@@ -7,9 +7,11 @@ import signal
 from collections.abc import Collection, Sequence
 from pathlib import Path
 
+from cluster.live.guest_record.journal import note_strike
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.live.run.process_table import gone, send
 from cluster.live.run.run_state import RecordedProcess
+from fusion.availability.guest_record.entries import DownCause
 
 #: Wall time in which a killed process ends.
 _END_S = 5.0
@@ -25,7 +27,9 @@ def strike(
     """Stop or kill ``victims`` of this machine. Those named in ``disks`` also lose their stores."""
     for process in victims:
         send(process, signal.SIGSTOP if is_hang(written) else signal.SIGKILL)
+    cause = DownCause.HOST_HANG if is_hang(written) else DownCause.HOST_DEAD
     for process in victims:
+        note_strike(run, process, cause, written.fault.at_s)
         if process.what in disks and gone([process], _END_S):
             shutil.rmtree(run / process.what, ignore_errors=True)
             if not (run / process.what).exists():

@@ -1,4 +1,4 @@
-"""Logs, black boxes and stores of a run on several machines, gathered in one folder.
+"""Logs, black boxes, guest record and stores of a run on several machines, in one folder.
 
 Each relay serves those of its machine directly, so that no supervisor is needed. Nothing else in
 the folder of a run can be asked for, and so no credentials leave it.
@@ -20,6 +20,8 @@ from urllib.parse import urlsplit
 
 import grpc
 
+from cluster.files.guest_record import RECORD_FILE
+from cluster.live.guest_record import journal as guest_journal
 from cluster.live.network.network import CHANNEL_OPTIONS
 from cluster.live.network.run_token import check_call, token_metadata
 from cluster.live.network.tls import COMMON_NAME, Tls
@@ -37,6 +39,7 @@ from fusion.errors import FusionError, Refused
 #: Patterns of the files of which each machine has its own, and of the stores.
 BOXES = ("black-boxes/*.box",)
 LOGS = ("logs/*", *BOXES)
+GUEST_RECORD = (RECORD_FILE, guest_journal.JOURNALS)
 STORES = ("*.sqlite", "*/*.sqlite")
 
 #: Folder in that of a run that has ended, with the stores of its VRM from other machines.
@@ -183,7 +186,7 @@ def _parts_from(run: RunState, machine: str, request: CopyFilesRequest) -> Itera
 
 
 def _parts_of(run: Path, patterns: Iterable[str]) -> Iterator[FilePart]:
-    offered = (file for each in (*LOGS, *STORES) for file in sorted(run.glob(each)))
+    offered = (file for each in (*LOGS, *GUEST_RECORD, *STORES) for file in sorted(run.glob(each)))
     rooted = [f"/{pattern}" for pattern in patterns]
     for file in offered:
         path = file.relative_to(run).as_posix()
@@ -201,6 +204,10 @@ def _parts_of_file(file: Path, path: str) -> Iterator[FilePart]:
     with tempfile.TemporaryDirectory() as drafts:
         if file.suffix == ".sqlite":
             copy_store(file, file := Path(drafts, file.name))
+        elif file.suffix == guest_journal.ENDING:  # only this machine can look at its process
+            entries = guest_journal.read_journal(file)
+            file = Path(drafts, file.name)
+            file.write_bytes(guest_journal.sealed(entries))
         with file.open("rb") as opened:
             while content := opened.read(_PART_BYTES):
                 yield FilePart(path=path, content=content, age_s=age_s)

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from cluster.files.saved_states.folder import store_file
 from cluster.live.actors.stores import LiveStores
+from cluster.live.network.guest_journals import gather_record
 from cluster.live.network.run_files import COPIES, all_stores, gather
 from cluster.live.resume.inputs import policy_files
 from cluster.live.resume.saving import make_room, save_run
@@ -59,6 +60,7 @@ def halt_and_save(run: RunState, folder: Path) -> None:
             _drop_incomplete(run, failures, Path(stores))
             if lost := roles_without_data(load_datacenter(own), LiveStores(Path(stores))):
                 raise FusionError(f"no machine that answers has the data of {', '.join(lost)}")
+            gather_record(run, Path(stores))
             # A machine whose folder had to be copied may have lost its power.
             save_run(own, folder, Path(stores), complete=not any(own.glob(f"{COPIES}/*")))
         except (FusionError, OSError, KeyboardInterrupt) as error:

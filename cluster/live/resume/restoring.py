@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import os
 import shutil
 import sqlite3
@@ -11,19 +12,24 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from cluster.files.folder_copies import remove_folder
+from cluster.files.guest_record import read_record_text, record_from_text
 from cluster.files.saved_states.folder import damaged, flush, newer, read_state, store_file
 from cluster.files.saved_states.manifest import LaunchInputs, LaunchOptions, Moment
 from cluster.live.actors.stores import LiveStores
+from cluster.live.guest_record.folder import read_record, write_record
 from cluster.live.resume import runs
 from cluster.live.resume.inputs import changes_since, digests_of, policy_files
 from cluster.live.resume.origin import ResumeOrigin
 from cluster.live.resume.places import locked
 from cluster.live.run.launch_record import LaunchRecord
 from cluster.live.run.machine import boot_identity
+from cluster.live.run.machines import machines_of
 from cluster.live.run.run_state import home
 from cluster.programs.data.saved import resume_run, resume_state
 from cluster.roles.resume.catalog import stores_of
 from cluster.roles.resume.preparation import DamagedStore, NewerStore, prepare_resume
+from fusion.availability.guest_record.entries import RecordGap
+from fusion.availability.guest_record.record import GuestRecord
 from fusion.errors import Refused
 from fusion.spec import Datacenter
 
@@ -65,6 +71,9 @@ def restored(origin: ResumeOrigin, options: LaunchOptions) -> Iterator[Restored]
                 complete=moment.complete,
                 boot=boot_identity(),
             )
+            guests = _guest_record_of(origin, moment)
+            guests.resume_at(resume.at_s)
+            write_record(draft, guests)
             for path in draft.rglob("*"):
                 if _is_plain(path):
                     flush(path)  # the new run replaces its origin as the one to resume
@@ -103,6 +112,16 @@ def _copy(origin: ResumeOrigin, draft: Path) -> Moment:
             shutil.copyfile(store_file(origin.folder, name), store_file(draft, name))
         resume_state(origin.folder, draft)
     return manifest.moment
+
+
+def _guest_record_of(origin: ResumeOrigin, moment: Moment) -> GuestRecord:
+    if origin.state is not None:
+        return record_from_text(read_record_text(origin.folder), moment.at_s)
+    record = read_record(origin.folder)
+    is_on_one_machine = machines_of(origin.folder) is None
+    if not (record.hosts_of and is_on_one_machine and moment.complete):
+        record.add(RecordGap(-math.inf, moment.at_s, "journals of the former run are missing"))
+    return record
 
 
 @contextmanager

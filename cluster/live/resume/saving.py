@@ -9,6 +9,7 @@ from pathlib import Path
 from cluster.files.output_files import Unwritten, reported
 from cluster.files.saved_states.folder import store_file, write_state
 from cluster.files.saved_states.manifest import Manifest, Moment
+from cluster.live.guest_record.folder import read_record, write_record
 from cluster.live.resume import runs
 from cluster.live.resume.places import locked
 from cluster.live.run.disk import LEAST_FREE_BYTES, free_bytes
@@ -52,8 +53,9 @@ def save_run(
 ) -> Manifest:
     """Save a run that is paused or has ended as the state in ``folder``.
 
-    Its ``stores`` may be in a folder of their own, and may lack their last commits unless they are
-    ``complete``. Raises ``FusionError``; a former state in ``folder`` then remains.
+    Its ``stores`` and its guest record may be in a folder of their own. The stores may lack their
+    last commits unless they are ``complete``. Raises ``FusionError``; a former state in ``folder``
+    then remains.
     """
     check_single_site(run)
     datacenter = runs.datacenter_of(run)
@@ -61,6 +63,7 @@ def save_run(
     def copy_stores(draft: Path) -> Moment:
         runs.copy_stores(stores or run, stores_of(datacenter), draft)
         save_data(run, draft)
+        write_record(draft, read_record(run, stores))
         moment = runs.moment_of(run)  # afterwards, so that no store has a later instant
         return replace(moment, complete=moment.complete and complete)
 

@@ -10,7 +10,7 @@ import grpc
 import numpy as np
 
 from cluster.roles.vrm.api.inspection import VrmInspection
-from cluster.roles.vrm.inventory.failover_log import RUNNING
+from cluster.roles.vrm.inventory.failover_log import RUNNING, Failover
 from cluster.roles.vrm.volumes.procedure import DETACH
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1 import service_pb2_grpc
@@ -18,6 +18,7 @@ from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY
 from cluster.simulated.invariants.durable import LEDGER
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.availability.guest_record.failovers import outages_of
 from fusion.availability.services.clients import own_clients
 from fusion.base.request_counts import RequestCounts
 from fusion.policy.availability.failover_times import failover_bound
@@ -63,19 +64,30 @@ class Availability:
 
 
 class FailoverTimes:
-    """Durations of the failovers that ended with a running VM, also of those deleted since."""
+    """Recovery times of the failovers that ended with a running VM, also of those deleted since."""
 
     def __init__(self, world: SimulatedWorld) -> None:
         self._world = world
         self._spent_s: dict[int, float] = {}  # by number
+        self._final: set[int] = set()
 
     def read(self) -> tuple[float, ...]:
         """Add the new failovers in the VRM's records, and return the durations of all."""
         facts = self._world.vrm_facts
         for each in facts.failovers() if facts is not None else ():
-            if each.outcome == RUNNING and each.number not in self._spent_s:
-                self._spent_s[each.number] = sum(spent_s for _, spent_s in each.phases())
+            if each.outcome == RUNNING and each.number not in self._final:
+                self._measure(each)
         return tuple(self._spent_s[number] for number in sorted(self._spent_s))
+
+    def _measure(self, failover: Failover) -> None:
+        now_s = self._world.loop.now_s
+        outages = outages_of(self._world.guests.record, failover.vm.name, failover)
+        times_s = [min(outage.to_s, now_s) - outage.down_since_s for outage in outages]
+        # A saved state can have failovers from before its guest record began.
+        by_vrm_s = sum(spent_s for _, spent_s in failover.phases())
+        self._spent_s[failover.number] = max(times_s, default=by_vrm_s)
+        if not any(outage.is_open for outage in outages):
+            self._final.add(failover.number)
 
 
 def measure(

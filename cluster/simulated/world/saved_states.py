@@ -7,6 +7,7 @@ from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
 
+from cluster.files.guest_record import RECORD_FILE, read_record_text, record_to_text, resumed_record
 from cluster.files.saved_states.folder import read_state, store_file, write_state
 from cluster.files.saved_states.manifest import LaunchInputs, Moment
 from cluster.programs.data.saved import save_data
@@ -28,6 +29,7 @@ class WorldState:
     datacenter: Datacenter
     moment: Moment
     images: Mapping[str, bytes]
+    guest_record: str = ""  # as text; older states have none
 
     @staticmethod
     def of(world: SimulatedWorld) -> WorldState:
@@ -41,14 +43,15 @@ class WorldState:
             for name in stores_of(world.datacenter)
         }
         written = {name: image for name, image in images.items() if image}
-        return WorldState(world.datacenter, Moment(world.loop.now_s), written)
+        guest_record = record_to_text(world.guests.record)
+        return WorldState(world.datacenter, Moment(world.loop.now_s), written, guest_record)
 
     @staticmethod
     def read(folder: Path) -> WorldState:
         """Return the state in ``folder``. Raises ``Refused`` if it is damaged or newer."""
         state = read_state(folder)
         images = {name: store_file(folder, name).read_bytes() for name in state.manifest.stores}
-        return WorldState(state.datacenter, state.manifest.moment, images)
+        return WorldState(state.datacenter, state.manifest.moment, images, read_record_text(folder))
 
     def write(self, folder: Path, run_folder: Path | None = None) -> None:
         """Write it to ``folder``, with the folders of a run's programs. Raises ``Unwritten``."""
@@ -57,6 +60,7 @@ class WorldState:
             for name, image in self.images.items():
                 store_file(draft, name).parent.mkdir(exist_ok=True)
                 store_file(draft, name).write_bytes(image)
+            (draft / RECORD_FILE).write_text(self.guest_record, encoding="utf-8")
             if run_folder is not None:
                 save_data(run_folder, draft)
             return self.moment
@@ -81,7 +85,7 @@ class WorldState:
             boot=stores.boot,
         )
         world = SimulatedWorld(resume.datacenter, seed)
-        world.resume_at(resume.at_s)
+        world.resume_at(resume.at_s, resumed_record(self.guest_record, resume.at_s))
         for name, image in disk.images.items():
             party, store = _place_of(name)
             world.disk(party).images[store], world.disk(party).boots = image, boots

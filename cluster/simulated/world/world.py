@@ -40,12 +40,14 @@ from cluster.simulated.time.loop import VirtualLoop
 from cluster.simulated.time.trace import Trace
 from cluster.simulated.world.active_standby import SimulatedPair
 from cluster.simulated.world.arrays import SimulatedArrays
+from cluster.simulated.world.guest_record import SimulatedGuestFeed
 from cluster.simulated.world.policies import WorldPolicies
 from cluster.simulated.world.power import SimulatedPower, SimulatedPowerSupply
 from cluster.simulated.world.process import SimulatedProcess
 from cluster.simulated.world.program_data import WorldData
 from cluster.simulated.world.stores import MemoryDisk
 from cluster.simulated.world.watchdog import Watchdog
+from fusion.availability.guest_record.record import GuestRecord
 from fusion.availability.sites import SecondSite
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.spans import FaultSpan
@@ -139,6 +141,7 @@ class SimulatedWorld:
         for chassis in chassis_of(datacenter):
             for host in chassis.hosts:
                 self.fabric.place(host.name, chassis.name)
+        self.guests = SimulatedGuestFeed(self.supply, self.loop)
         self.supply.hosts_changed.follow(self._change_hosts)
         self.host_watchdogs = Watchdogs(
             datacenter, self.supply, HardwareClock(self.loop), self.spawn
@@ -198,9 +201,10 @@ class SimulatedWorld:
         for site in self.sites:
             site.spawn(site._start_roles())
 
-    def resume_at(self, instant_s: float) -> None:
+    def resume_at(self, instant_s: float, guests: GuestRecord) -> None:
         """Let time begin at ``instant_s``, before the launch of roles whose disks have stores."""
         self.loop.now_s = instant_s
+        self.guests.record = guests
         self.resumed = self._resuming = True
 
     def run_until(self, instant_s: float) -> None:
@@ -242,6 +246,8 @@ class SimulatedWorld:
         if self.loop.is_closed():
             return
         self.closing()
+        for site in self.sites:
+            site.guests.close()
         for process in [process for site in self.sites for process in site._processes]:
             process.kill()
         self.loop.end_party(self.loop.world)

@@ -34,14 +34,12 @@ class Surroundings:
     process_of: Mapping[str, str] = field(default_factory=dict)  # by host
     guest_clusters: tuple[GuestClusterSpec, ...] = ()
     quorums: tuple[ClusterSpec, ...] = ()  # clusters that have one
-    pools: tuple[str, ...] = ()  # those of the arrays that are on the disks of hosts
 
     @staticmethod
     def of(datacenter: Datacenter) -> Surroundings:
         """Return the settings that the hosts of ``datacenter`` need."""
         return Surroundings(
             arrays=tuple(array.name for array in datacenter.arrays),
-            pools=tuple(array.name for array in datacenter.arrays if array.on_hosts),
             lease_s=datacenter.lease_s,
             renewal_s=datacenter.renewal_s,
             heartbeat_misses=datacenter.heartbeat_misses,

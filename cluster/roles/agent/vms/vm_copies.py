@@ -13,6 +13,7 @@ from cluster.roles.agent.vms.waiting_volumes import WaitingVolumes
 from cluster.runtime.clock import Clock
 from cluster.runtime.hooks import Event
 from fusion.arrays import Codes
+from fusion.availability.guest_record.entries import DownCause
 from fusion.fleet.fleet import Fleet
 from fusion.spec import VolumeSpec
 from fusion.vms.states import VmState
@@ -38,6 +39,10 @@ class VmCopies:
         self.changed = Event[[]]()
         #: Called for a copy that was frozen, and runs again.
         self.resumed = Event[[VmCopy]]()
+        #: Called for a copy that has got a later epoch.
+        self.reclaimed = Event[[VmCopy]]()
+        #: Called for a copy that ends or boots because of a failure, which the model does not keep.
+        self.failed = Event[[VmCopy, DownCause]]()
         self.waiting = WaitingVolumes()
 
     def add(self, copy: VmCopy) -> None:
@@ -186,6 +191,7 @@ class VmCopies:
             for copy in void:
                 self._drop(fleet, copy)
                 if copy in active:
+                    self.failed(copy, DownCause.HALTED)
                     what = f"was discarded as a stale copy (epoch {copy.epoch}), because {why}"
                     self._notices.add_about_vm("vm.discarded", copy, what, severe=True)
 
@@ -217,6 +223,7 @@ class VmCopies:
         self._states = None  # compute the newest epochs again
         if copy.leased(self._clock.now()):
             self.unfreeze([copy], FreezeCause.LEASE, "its lease was renewed")
+        self.reclaimed(copy)
         self.changed()
 
     def drop_handed_over(self, copy: VmCopy) -> None:

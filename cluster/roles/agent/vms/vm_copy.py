@@ -49,6 +49,7 @@ class VmCopy:
     causes: FreezeCause = NOT_FROZEN
     gate: OutputGate | None = None  # while its output waits for a standby
     beginning: Beginning = Beginning.BOOT
+    written_s: float = -math.inf  # last write of its guest that an array has acknowledged
     lease_until_s: float = field(init=False)  # end of the first lease, or infinity
 
     def __post_init__(self) -> None:

@@ -65,7 +65,7 @@ class Bench:
         async def scenario() -> None:
             clock = SimulatedClock(virtual_loop())
             renewals = LeaseRenewals(
-                surroundings=Mock(lease_s=LEASE_S, renewal_s=INTERVAL_S, arrays=["san"], pools=()),
+                surroundings=Mock(lease_s=LEASE_S, renewal_s=INTERVAL_S, arrays=["san"]),
                 arrays={"san": Mock(Renew=self._renew)},
                 host_group=self,
                 copies=self,

@@ -124,6 +124,9 @@ class JointAppends:
         request = storage_pb2.WriteTogetherRequest(
             vm_number=vm_number, epoch=epoch, offset=offset, size_bytes=size_bytes, data=data
         )
+        now_s = self.clock.now()
+        for memory in memories:
+            memory.sent_s = min(memory.sent_s, now_s)
         try:
             reply = await self.arrays[array].WriteTogether(request, timeout=self.time_limit_s)
             refused = reply.refused[:]

@@ -36,6 +36,7 @@ class LedgerMemory:
     full: bool = False  # the last write found no room
     io_error: str = ""  # with which it has ended
     used_s: float = -math.inf  # instant of the last new entry
+    sent_s: float = math.inf  # first attempt of the write that is under way
     write_by_s: float = math.inf  # when the pending entries are written
     late: int = 0  # writes in a row that exceeded their time limit
     logged: object = None  # status of the last failure since a write succeeded

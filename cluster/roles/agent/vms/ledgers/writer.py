@@ -15,11 +15,13 @@ from cluster.roles.agent.vms.ledgers.entry_limits import EntryLimits
 from cluster.roles.agent.vms.ledgers.memories import ANSWERING, LedgerMemories
 from cluster.roles.agent.vms.ledgers.memory import LedgerMemory
 from cluster.roles.agent.vms.ledgers.refusals import ArrayRefusals
+from cluster.roles.agent.vms.storage_waits import LEAST_WAIT_S
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
 from cluster.rpc.errors import TOO_LATE
 from cluster.rpc.v1 import storage_pb2
 from cluster.runtime.clock import Clock
+from cluster.runtime.hooks import Event
 from fusion.errors import Refused
 from fusion.vms.guest.ledger import LedgerBlock
 from fusion.vms.states import EXECUTING, VmState, vm_id
@@ -74,6 +76,10 @@ class LedgerWriter:
     time_limit_s: float
     clock: Clock
     background: Background
+
+    def __post_init__(self) -> None:
+        #: Called after a write for which a guest waited, with the instant of the first attempt.
+        self.waited = Event[[VmCopy, float]]()
 
     def start(self, memory: LedgerMemory) -> None:
         """Start the task that writes a new ledger."""
@@ -192,6 +198,7 @@ class LedgerWriter:
         for offset, size_bytes, _, data in blocks:
             request.blocks.add(offset=offset, size_bytes=size_bytes, data=data)
         array = memory.volume.array
+        memory.sent_s = min(memory.sent_s, self.clock.now())
         memory.writing = True
         try:
             time_limit_s = self.time_limit_s * (1 << memory.late)
@@ -208,6 +215,10 @@ class LedgerWriter:
     def note_written(self, memory: LedgerMemory, blocks: Sequence[LedgerBlock]) -> None:
         """Note that the oldest blocks are on the volume."""
         copy = memory.copy
+        now_s = copy.written_s = self.clock.now()
+        if now_s - memory.sent_s >= LEAST_WAIT_S:
+            self.waited(copy, memory.sent_s)
+        memory.sent_s = math.inf
         memory.late, memory.full, memory.logged = 0, False, None
         memory.ledger.written(blocks)
         if memory.waiters:
@@ -216,6 +227,5 @@ class LedgerWriter:
         memory.write_by_s = math.inf
         if memory.ledger.pending:
             more = memory.waiters or len(blocks) == BATCH or self.limits.applies(memory)
-            now_s = self.clock.now()
             memory.write_by_s = now_s if more else next_flush_s(copy.vm, now_s)
         self.refusals.unfreeze_unless_full(copy)

@@ -1,0 +1,123 @@
+"""Writes the changes of the guests of a process to the guest record."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from cluster.roles.agent.host.core import AgentCore
+from cluster.roles.agent.vms.build import VmStorage
+from cluster.roles.agent.vms.vm_copies import VmCopies
+from cluster.roles.agent.vms.vm_copy import NOT_FROZEN, FreezeCause, VmCopy
+from fusion.availability.guest_record.entries import OFF_HOST, DownCause, GuestChange
+
+_FREEZES = {
+    FreezeCause.LEASE: DownCause.LEASE_ENDED,
+    FreezeCause.SPACE: DownCause.DATASTORE_FULL,
+    FreezeCause.MEMORY: DownCause.STORAGE_WAIT,
+}
+
+
+@dataclass(slots=True)
+class _Written:
+    """The last entry about a copy."""
+
+    copy: VmCopy
+    epoch: int
+    cause: DownCause | None
+    at_s: float
+
+
+class GuestRecorder:
+    """Calls ``write`` for each change of a guest. It sets no timer and sends no message.
+
+    A process cannot write its own hang or death, so its world does that.
+    """
+
+    def __init__(
+        self,
+        core: AgentCore,
+        copies: VmCopies,
+        storage: VmStorage,
+        source: str,
+        write: Callable[[GuestChange], None],
+    ) -> None:
+        self._host_group = core.host_group
+        self._clock = core.clock
+        self._copies = copies
+        self._waits = storage.renewals.waits
+        self._source = source
+        self._write = write
+        self._written: dict[tuple[str, int], _Written] = {}  # by host and number of the VM
+        self._host_group.viewed.follow(lambda _: self._check_changed())
+        self._waits.changed.follow(self._check_all)
+        copies.reclaimed.follow(lambda copy: self._check(copy.host, copy.vm))
+        copies.failed.follow(self._note_failure)
+        storage.ledgers.writer.waited.follow(self._note_slow_write)
+
+    def _check_changed(self) -> None:
+        for host, number in self._host_group.take_changed_guests():
+            self._check(host, number)
+
+    def _check_all(self) -> None:
+        for host, number in list(self._written):
+            self._check(host, number)
+
+    def _check(self, host: str, number: int) -> None:
+        """Write an entry if the guest of a VM has changed since the last one."""
+        cause = self._host_group.down_cause(host, number)
+        if cause in OFF_HOST:
+            if last := self._written.get((host, number)):
+                self._note(last.copy, cause, self._clock.now())
+        elif copy := self._copies.get(host, number):
+            self._note(copy, *self._with_storage(copy, cause))
+
+    def _with_storage(
+        self, copy: VmCopy, of_model: DownCause | None
+    ) -> tuple[DownCause | None, float]:
+        """Return the cause and its beginning. The model has no leases and no silent arrays."""
+        now_s = self._clock.now()
+        if copy.causes is not NOT_FROZEN:
+            for freeze, cause in _FREEZES.items():
+                if freeze in copy.causes:
+                    return cause, min(now_s, copy.lease_until_s)
+        needs_storage = of_model in (None, DownCause.BOOTING)
+        if needs_storage and (wait := self._waits.wait_of(copy)):
+            return wait
+        return of_model, now_s
+
+    def _note_failure(self, copy: VmCopy, cause: DownCause) -> None:
+        self._note(copy, cause, min(self._clock.now(), copy.lease_until_s))
+
+    def _note_slow_write(self, copy: VmCopy, sent_s: float) -> None:
+        """Write a wait that fell between two renewals, and has ended now."""
+        last = self._written.get((copy.host, copy.vm))
+        if last is not None and last.cause is None and last.at_s <= sent_s:
+            self._note(copy, DownCause.STORAGE_WAIT, sent_s)
+            self._check(copy.host, copy.vm)
+
+    def _note(self, copy: VmCopy, cause: DownCause | None, since_s: float) -> None:
+        key = copy.host, copy.vm
+        last = self._written.get(key)
+        if last is not None and (last.copy, last.epoch, last.cause) == (copy, copy.epoch, cause):
+            return
+        now_s = self._clock.now()
+        if cause in OFF_HOST:
+            self._written.pop(key, None)
+            self._waits.forget(copy)
+        else:
+            self._written[key] = _Written(copy, copy.epoch, cause, now_s)
+        since_s = now_s if last is None else max(since_s, last.at_s)
+        skipped_s = self._clock.skipped_s
+        self._write(
+            GuestChange(
+                at_s=now_s + skipped_s,
+                source=self._source,
+                vm=copy.name,
+                number=copy.vm,
+                host=copy.host,
+                epoch=copy.epoch,
+                since_s=since_s + skipped_s,
+                cause=cause,
+            )
+        )

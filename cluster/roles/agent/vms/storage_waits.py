@@ -1,0 +1,82 @@
+"""Guests that execute, and cannot use their storage. Only the guest record reads this."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Collection, Sequence
+
+from cluster.roles.agent.vms.vm_copy import VmCopy
+from cluster.runtime.hooks import Event
+from fusion.availability.guest_record.entries import DownCause
+
+#: Time without an answer from which a guest waits for its storage, and is not just slow.
+LEAST_WAIT_S = 1.0
+
+
+class StorageWaits:
+    """Finds silent arrays and unserved volumes from the lease renewals of a process.
+
+    A wait counts from the last answer, so it can begin up to one renewal too early, and never late.
+    """
+
+    def __init__(self) -> None:
+        self._answered_s: dict[str, float] = {}  # last answer, by array
+        self._asked_s: dict[str, float] = {}  # first request after that answer
+        self._silent: set[str] = set()
+        #: Beginning of each wait for a volume, by pool.
+        self._unserved_s: dict[str, dict[VmCopy, float]] = {}
+        #: Called when ``wait_of`` may return something else.
+        self.changed = Event[[]]()
+
+    def note_request(self, array: str, now_s: float) -> None:
+        self._check_silence(array, now_s)
+        self._asked_s.setdefault(array, now_s)
+
+    def note_answer(
+        self, array: str, now_s: float, asked: Sequence[VmCopy], unserved: Collection[int]
+    ) -> None:
+        """Note an answer about the copies ``asked``; ``unserved`` has numbers of their VMs."""
+        self._check_silence(array, now_s)
+        is_change = array in self._silent
+        if unserved or self._unserved_s.get(array):
+            is_change |= self._note_unserved(array, asked, set(unserved))
+        self._silent.discard(array)
+        self._asked_s.pop(array, None)
+        self._answered_s[array] = now_s
+        if is_change:
+            self.changed()
+
+    def wait_of(self, copy: VmCopy) -> tuple[DownCause, float] | None:
+        """Return what the guest of ``copy`` waits for and since when; None if it does not wait."""
+        for array in copy.until_s:
+            if array in self._silent:
+                return DownCause.STORAGE_WAIT, self._last_served_s(copy, array)
+            if copy in self._unserved_s.get(array, ()):
+                return DownCause.VOLUME_UNSERVED, self._unserved_s[array][copy]
+        return None
+
+    def forget(self, copy: VmCopy) -> None:
+        for waiting in self._unserved_s.values():
+            waiting.pop(copy, None)
+
+    def _check_silence(self, array: str, now_s: float) -> None:
+        is_overdue = now_s - self._asked_s.get(array, now_s) >= LEAST_WAIT_S
+        if is_overdue and array not in self._silent:
+            self._silent.add(array)
+            self.changed()
+
+    def _note_unserved(self, pool: str, asked: Sequence[VmCopy], unserved: set[int]) -> bool:
+        """Return whether other copies wait for ``pool`` than before."""
+        waiting = self._unserved_s.setdefault(pool, {})
+        before = set(waiting)
+        for copy in asked:
+            if copy.vm in unserved:
+                waiting.setdefault(copy, self._last_served_s(copy, pool))
+            else:
+                waiting.pop(copy, None)
+        return waiting.keys() != before
+
+    def _last_served_s(self, copy: VmCopy, array: str) -> float:
+        answered_s = self._answered_s.get(array, -math.inf)
+        # A write shows nothing about the other volumes of its guest.
+        return max(answered_s, copy.written_s) if len(copy.volumes) == 1 else answered_s

@@ -1,0 +1,36 @@
+"""The outages that belong to a failover of the VRM."""
+
+from __future__ import annotations
+
+import math
+from typing import Protocol
+
+from fusion.availability.guest_record.outages import GuestOutage
+from fusion.availability.guest_record.record import GuestRecord
+
+
+class FailoverInstants(Protocol):
+    """Instants of a failover; those that it has not reached are negative."""
+
+    @property
+    def detected_s(self) -> float: ...
+
+    @property
+    def fenced_s(self) -> float: ...
+
+    @property
+    def started_s(self) -> float: ...
+
+
+def outages_of(record: GuestRecord, vm: str, failover: FailoverInstants) -> list[GuestOutage]:
+    """Return the outages of ``vm`` from the detection to its last start; none if not all are known.
+
+    There is none yet while the guest works on an isolated host. There are several if it has worked
+    in between, without a report to the VRM.
+    """
+    reached_s = (at_s for at_s in (failover.started_s, failover.fenced_s) if at_s >= 0)
+    outages = record.outages_during(vm, failover.detected_s, next(reached_s, math.inf))
+    if not outages:
+        return []
+    from_s = min(outages[0].down_since_s, failover.detected_s)
+    return [] if record.why_incomplete(from_s, outages[-1].to_s) else outages

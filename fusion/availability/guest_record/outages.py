@@ -1,0 +1,74 @@
+"""Outages of guests: periods in which they did not work, step by step."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass
+
+from fusion.availability.guest_record.entries import DownCause
+
+
+@dataclass(frozen=True, slots=True)
+class OutageStep:
+    """Cause of an outage from an instant until the next step."""
+
+    from_s: float
+    cause: DownCause
+    host: str
+
+
+@dataclass(frozen=True, slots=True)
+class GuestOutage:
+    """Period in which a guest worked on no host; ``to_s`` is infinite while it lasts."""
+
+    vm: str
+    steps: tuple[OutageStep, ...]
+    to_s: float = math.inf
+
+    @property
+    def from_s(self) -> float:
+        return self.steps[0].from_s
+
+    @property
+    def is_open(self) -> bool:
+        return self.to_s == math.inf
+
+    @property
+    def failures(self) -> list[OutageStep]:
+        """The steps that nobody has ordered."""
+        return [step for step in self.steps if step.cause.is_failure]
+
+    @property
+    def down_since_s(self) -> float:
+        """Instant of its first failure, or without one its beginning.
+
+        A VM that is lost between two hosts has no failure, since neither host has it then.
+        """
+        return (self.failures or self.steps)[0].from_s
+
+    @property
+    def recovery_s(self) -> float:
+        """Time from its first failure until the guest worked again."""
+        return self.to_s - self.down_since_s
+
+    def time_in_s(self, causes: Collection[DownCause]) -> float:
+        """Return the total length of the steps with these ``causes``."""
+        return sum(to_s - step.from_s for step, to_s in self._periods() if step.cause in causes)
+
+    def within(self, zero_s: float, lasts_s: float) -> GuestOutage | None:
+        """Return its part in a run of ``lasts_s``, with instants that count from ``zero_s``."""
+        end_s = zero_s + lasts_s
+        steps = tuple(
+            OutageStep(max(step.from_s - zero_s, 0.0), step.cause, step.host)
+            for step, to_s in self._periods()
+            if to_s >= zero_s and step.from_s <= end_s
+        )
+        if not steps:
+            return None
+        return GuestOutage(self.vm, steps, self.to_s - zero_s if self.to_s <= end_s else math.inf)
+
+    def _periods(self) -> Iterator[tuple[OutageStep, float]]:
+        """Return each step with its end."""
+        ends_s = [*(step.from_s for step in self.steps[1:]), self.to_s]
+        return zip(self.steps, ends_s, strict=True)
