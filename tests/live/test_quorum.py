@@ -53,15 +53,15 @@ def test_the_survivor_of_two_hosts_resets(packed):
 
 def test_an_experiment_that_ends_before_a_reset_is_inconclusive(tmp_path):
     experiment = {
-        "question": "Does the VRM stay up?",
+        "question": "Does the other VM stay up?",
         "datacenter": "dc.yaml",
         "duration": "20s",
         "faults": [{"kind": "host_crash", "at": "2s", "targets": "h1"}],
-        "hypotheses": ["vrm_up = 1"],
+        "hypotheses": ["vms_running of vm-2 = 1"],
     }
     (tmp_path / "dc.yaml").write_text(json.dumps(estate("proxmox", 2)))
     (file := tmp_path / "x.yaml").write_text(json.dumps(experiment))
-    code, output = fusion("chaos", "run", str(file), "--world", "live", "--speed", "4", "--json")
+    code, output = fusion("chaos", "run", str(file), "--world", "live", "--speed", "10", "--json")
     effects = json.loads(output)["run"]["quorum_effects"]
     assert (code, [each["targets"] for each in effects]) == (3, [["h2"]])
 

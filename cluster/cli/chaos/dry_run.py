@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from typing import Any
 
@@ -10,9 +11,11 @@ from cluster.cli.terminal.text import paragraph
 from cluster.tools.chaos.blast_radius import planned_radius, vms_on_planned_hosts
 from cluster.tools.chaos.consent import command_lines
 from cluster.tools.chaos.expected_targets import ExpectedTargets, expected_targets
+from cluster.tools.chaos.faults import all_planned_faults
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from cluster.tools.chaos.file.writing import selector_entry
+from fusion.chaos.experiment.epilogue import explain_too_long, planned_epilogue_s
 from fusion.chaos.experiment.formatting import format_count
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.experiment.spec import Selector
@@ -20,8 +23,8 @@ from fusion.chaos.faults.kinds import PartyRole
 from fusion.units import format_duration
 
 
-def plan_lines(loaded: Loaded) -> Iterator[str]:
-    """Yield the planned faults, their targets and the blast radius."""
+def plan_lines(loaded: Loaded, speed: float = math.inf) -> Iterator[str]:
+    """Yield the planned faults, their targets and the blast radius, for a run at ``speed``."""
     experiment = loaded.experiment
     yield from paragraph(experiment.question)
     lasts = format_duration(experiment.duration_s)
@@ -32,6 +35,7 @@ def plan_lines(loaded: Loaded) -> Iterator[str]:
         whom = "VMs" if order.vms else f"{order.role.replace('_', ' ')}s"
         words = [order.action.replace("_", " "), *[whom] * order.has_targets, *order.arguments]
         yield f"  at {format_duration(order.at_s)}: {' '.join(words)}"
+    yield from _epilogue_lines(epilogue_of(loaded), speed)
     if commands := [*command_lines(loaded)]:
         yield "with --run-programs, it runs:"
         yield from (f"  {line}" for line in commands)
@@ -39,6 +43,22 @@ def plan_lines(loaded: Loaded) -> Iterator[str]:
     for line in _radius_lines(loaded):
         yield from paragraph(line, "  ", indent=4)
     yield "nothing was started or changed"
+
+
+def epilogue_of(loaded: Loaded) -> float:
+    """Return the planned length of its epilogue."""
+    faults = all_planned_faults(loaded.experiment, loaded.datacenter)
+    return planned_epilogue_s(loaded.experiment, loaded.datacenter, faults)
+
+
+def _epilogue_lines(epilogue_s: float, speed: float) -> Iterator[str]:
+    if why := explain_too_long(epilogue_s, speed):
+        yield from paragraph(f"unless it fails, it will be inconclusive. {why}", "  ", indent=4)
+    elif epilogue_s:
+        line = f"  then, unless it has failed: an epilogue of {format_duration(epilogue_s)}"
+        if math.isfinite(speed):
+            line += f" ({format_duration(epilogue_s / speed)} of real time)"
+        yield line
 
 
 def _radius_lines(loaded: Loaded) -> Iterator[str]:

@@ -135,6 +135,13 @@ def check_runs_in(name: str, loaded: Loaded, options: LiveOptions) -> None:
         )
 
 
+def speed_of(loaded: Loaded, options: LiveOptions) -> float:
+    """Return the speed of the datacenter in which ``loaded`` would run."""
+    if run := _place_of(loaded, options).run:
+        return status_of(clock_of(run)).speed
+    return options.speed or loaded.datacenter.speed
+
+
 def check_launch(loaded: Loaded, options: LiveOptions) -> None:
     """Raise ``FusionError`` where ``loaded`` cannot run in its datacenter, be it a running one or
     one still to be launched.

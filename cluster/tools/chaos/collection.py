@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from functools import partial
+from operator import attrgetter
 from typing import TypeVar
 
 from cluster.rpc.v1 import vrm_pb2
@@ -16,20 +17,22 @@ from cluster.tools.chaos.balancing_outcomes import (
 )
 from cluster.tools.chaos.client_results import client_results
 from cluster.tools.chaos.faults import all_planned_faults
-from cluster.tools.chaos.measurements import ClientRequests
-from cluster.tools.chaos.observer import ONCE_S, Observer
+from cluster.tools.chaos.observer import ONCE_S, Observer, Snapshot
 from cluster.tools.chaos.outcomes import (
     alarms,
     client_outcomes,
     events_of,
-    failover_of,
-    failover_outcomes,
     migration_of,
     migration_outcomes,
 )
+from cluster.tools.chaos.recoveries import (
+    Recoveries,
+    ended_by_other_site,
+    failovers_until,
+    failures_in,
+)
 from cluster.tools.chaos.retries import retry_until_answered
 from cluster.tools.chaos.sites import recovery_outcomes
-from cluster.tools.chaos.unreported_faults import UnreportedFaults
 from cluster.tools.chaos.vm_traffic import traffic_outcomes
 from fusion.chaos.experiment.classes import (
     all_classes,
@@ -55,6 +58,7 @@ from fusion.chaos.experiment.service_outages import (
 from fusion.chaos.experiment.spec import Experiment
 from fusion.chaos.experiment.split_majorities import split_majorities
 from fusion.errors import FusionError
+from fusion.policy.availability.failover_times import storage_limit_s
 
 R = TypeVar("R")
 
@@ -64,57 +68,49 @@ async def collect_run(
     observer: Observer,
     clock: Clock,
     *,
+    snapshot: Snapshot,
     looks: tuple[Measurement, ...],
     faults: tuple[ObservedFault, ...],
     orders: tuple[OperatorRequest, ...],
 ) -> Run:
     """Return the evidence of the observed run, without data of parties that do not respond."""
-    lasts_s = looks[-1].at_s if looks else 0.0
-    failovers = await _request(observer.failovers, clock)
-    migrations = await _request(observer.migrations, clock)
-    moves = await _request(observer.recommendations, clock)
-    events = await _request(observer.events, clock)
+    lasts_s = snapshot.lasts_s
+    has_vrm = await _request(observer.read_cover, clock) is not None
+
+    async def ask_vrm(question: Callable[[], Awaitable[R]]) -> R | None:
+        return await _request(question, clock) if has_vrm else None
+
+    failovers = await ask_vrm(observer.failovers)
+    migrations = await ask_vrm(observer.migrations)
+    moves = await ask_vrm(observer.recommendations)
+    events = await ask_vrm(observer.events)
+    of_guests = await _of_guests(observer, snapshot, failovers)
     events, site_recoveries = await _of_sites(observer, clock, events)
-    # Totals keep growing, and ledgers can take long to read, so traffic comes first.
-    traffic = await _request(lambda: observer.traffic_results(lasts_s), clock) or ()
-    clients, outcomes = await _clients(experiment, observer, clock, lasts_s)
+    traffic = snapshot.traffic or await ask_vrm(lambda: observer.traffic_results(lasts_s)) or ()
+    clients, outcomes = await _clients(experiment, observer, clock, snapshot)
     outcomes.update(recovery_outcomes(site_recoveries))
-    protection = await _request(lambda: observer.protection(lasts_s), clock) or ()
+    protection = await ask_vrm(lambda: observer.protection(lasts_s)) or ()
     for pattern in ("", *all_classes(experiment, sorted(observer.wanted))) if traffic else ():
         outcomes.update(traffic_outcomes(traffic, pattern))
-    lost = observer.lost.without_failover(failovers or (), faults, observer.vrm_zero_s)
-    if failovers is not None:
-        resumed_s = observer.lost.resumed_after_s(failovers, observer.vrm_zero_s)
-        unreported = UnreportedFaults(
-            datacenter=observer.datacenter,
-            faults=faults,
-            orders=orders,
-            events=events or (),
-            requests=ClientRequests.joined(observer.requests),
-            vrm_zero_s=observer.vrm_zero_s,
-            gateway_zero_s=observer.gateway_zero_s,
-        )
-        failovers = [*unreported.backdated(failovers)]
-        outcomes.update(failover_outcomes(failovers, lost, resumed_s))
+    outcomes.update(of_guests.outcomes)
     if migrations is not None:
         outcomes.update(migration_outcomes(migrations))
     if migrations is not None and moves is not None:
         outcomes.update(move_outcomes(moves, migrations, observer.datacenter))
-    outcomes.update(observer.loads.outcomes(lasts_s))
+    outcomes.update(snapshot.load_outcomes)
     move_of = {move.task: move for move in moves or () if move.task}
     zero_s, patterns = observer.vrm_zero_s, ("", *requested_alarms(experiment))
     if events is not None:
         for pattern in patterns:
             outcomes[str(FigureKey("alarms", pattern))] = float(alarms(events, pattern))
-    run = Run(
+    run = replace(
+        of_guests,
         looks=looks,
         began_s=observer.zero_s,
         outcomes=outcomes,
-        states=observer.spans.until(lasts_s),
+        states=snapshot.states,
         faults=faults,
         orders=orders,
-        recoveries=tuple(failover_of(each, zero_s) for each in failovers or ()),
-        lost_vms=lost,
         migrations=tuple(
             migration_of(each, zero_s, lasts_s, move_of.get(each.task)) for each in migrations or ()
         ),
@@ -134,13 +130,56 @@ async def collect_run(
     if services:
         planned = replace(experiment, faults=all_planned_faults(experiment, observer.datacenter))
         splits = split_majorities(
-            planned, observer.datacenter.services, run, observer.host_of, observer.probes
+            planned, observer.datacenter.services, run, snapshot.host_of, observer.probes
         )
         services = with_doubts(services, observer.datacenter, run, splits)
         looks = with_final_gauges(looks, services, requested_services(experiment))
     for pattern in ("", *service_classes(experiment, [each.name for each in services])):
         outcomes.update(service_outcomes(services, pattern))
     return replace(run, looks=looks, outcomes=outcomes, services=services)
+
+
+async def _of_guests(
+    observer: Observer, snapshot: Snapshot, failovers: list[vrm_pb2.Failover] | None
+) -> Run:
+    """Return a run with only the evidence on outages of guests; ``failovers`` may be unknown."""
+    datacenter = observer.datacenter
+    record, missing = await observer.guests.read_checked()
+    recoveries = Recoveries(
+        record=record,
+        failovers=failovers_until(failovers or (), observer.vrm_zero_s + snapshot.lasts_s),
+        cover=observer.cover,
+        zero_s=observer.vrm_zero_s,
+        lasts_s=snapshot.lasts_s,
+    )
+    missing = recoveries.why_unrecorded() or missing
+    zero_s = observer.vrm_zero_s
+    lasts_s = snapshot.lasts_s
+    outages = failures_in(record, zero_s, lasts_s)
+    if (sites := observer.sites) is not None:
+        second = await observer.guests.read_site(sites.sites[1])
+        second_s = sites.second_zero_s
+        missing = missing or second.why_incomplete(second_s, second_s + lasts_s)
+        there = failures_in(second, second_s, lasts_s)
+        outages = [ended_by_other_site(each, second, second_s, lasts_s) for each in outages]
+        outages += [ended_by_other_site(each, record, zero_s, lasts_s) for each in there]
+    lost = [] if missing else recoveries.lost_vms()
+    lost = [each for each in lost if each.vm not in snapshot.elsewhere]
+    outcomes: dict[str, float] = {}
+    # Without a failure there was no failover, which is known also while the VRM is away.
+    if failovers is not None or not (outages or missing):
+        outcomes.update(recoveries.counts(lost))
+    if failovers is not None and not missing:
+        limit_s = storage_limit_s(lease_s=datacenter.lease_s, renewal_s=datacenter.renewal_s)
+        outcomes.update(recoveries.times(limit_s))
+    return Run(
+        looks=(),
+        outcomes=outcomes,
+        recoveries=recoveries.observed(),
+        lost_vms=tuple(sorted(lost, key=attrgetter("vm"))),
+        guest_outages=tuple(sorted(outages, key=attrgetter("down_since_s"))),
+        unrecorded=missing and f"the guest record is incomplete ({missing})",
+    )
 
 
 async def _of_sites(
@@ -165,14 +204,15 @@ def _time_s(event: vrm_pb2.Event) -> float:
 
 
 async def _clients(
-    experiment: Experiment, observer: Observer, clock: Clock, lasts_s: float
+    experiment: Experiment, observer: Observer, clock: Clock, snapshot: Snapshot
 ) -> tuple[tuple[ClientResult, ...], dict[str, float]]:
     """Return the results of clients, and the outcomes of all of them and of each class."""
+    lasts_s = snapshot.lasts_s
     ledgers = await _request(observer.read_back, clock) or []
     read_back = {ledger.name: ledger for ledger in ledgers if ledger.verified}
     seen = client_results(
         observer.clients,
-        ClientRequests.joined(observer.requests),
+        snapshot.requests,
         observer.gateway_zero_s,
         lasts_s,
         read_back,

@@ -12,14 +12,14 @@ import numpy as np
 from cluster.roles.faults.inventory import Inventory
 from cluster.runtime.injector import Health, Injector
 from cluster.tools.chaos.file.contradictions import excludes
-from cluster.tools.chaos.lost_vms import unnoticed_s
 from fusion.base.seeds import generator
+from fusion.chaos.experiment.epilogue import longest_epilogue_s
 from fusion.chaos.experiment.evidence import ObservedFault
 from fusion.chaos.experiment.selection import Parties, candidates, select, size_of
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.drawing import draw
 from fusion.chaos.faults.kinds import ENDS, FaultKind, FaultSort
-from fusion.chaos.faults.late_effects import acts_after_s
+from fusion.chaos.faults.late_effects import acts_after_s, unnoticed_s
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.plan import random_plan
 from fusion.chaos.faults.reach import why_empty
@@ -155,6 +155,7 @@ class RunFaults:
         self._seed = experiment.seed
         self._moves_volumes = any(order.may_place_volumes for order in experiment.orders)
         self._present = present
+        self._after_end_s = 2 * _READING_S + longest_epilogue_s(experiment, present())
         self._injector = injector
         self._episodes: dict[str, _Episode] = {}
 
@@ -311,7 +312,7 @@ class RunFaults:
             parameters = replace(
                 parameters, peers=self._peers(planned, targets, parties, host_of, rng)
             )
-        lasts_s = planned.lasts_s + (_READING_S if planned.to_the_end else 0.0)
+        lasts_s = planned.lasts_s + (self._after_end_s if planned.to_the_end else 0.0)
         return Fault(planned.kind, planned.at_s, lasts_s, targets, parameters)
 
     def _peers(

@@ -1,4 +1,4 @@
-"""Effects of a lost quorum. They come long after their fault, so a run can end too early."""
+"""Resets for lack of a quorum. They fill a released key of reports, and decide nothing."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from cluster.rpc.v1.power_pb2_grpc import WatchdogsStub
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Plane
 from cluster.runtime.parties import BMC
-from cluster.tools.chaos.lost_vms import unnoticed_s
 from fusion.chaos.experiment.evidence import ObservedFault, Run
 from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.late_effects import unnoticed_s
 from fusion.hosts.states import HostState
 from fusion.policy.availability.failover_times import counting_s
 from fusion.spec import Datacenter

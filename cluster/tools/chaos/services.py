@@ -127,10 +127,9 @@ class ObservedServices:
         meter.note_clients(zip(*(column.tolist() for column in columns), strict=True))
         meter.advance(now_s)
 
-    def end(self) -> None:
-        """Take the time after the last results for unmeasured."""
-        for history in dict.fromkeys(self._histories.values()):
-            history.interrupt()
+    def final_states(self) -> dict[str, Sequence[ServiceState]]:
+        """Return ``states``, with the time after the last results as unmeasured."""
+        return {name: history.interrupted(name) for name, history in self._histories.items()}
 
     def leader_of(self, service: str) -> str:
         """Return the VM that leads ``service`` now; empty if that is unknown."""

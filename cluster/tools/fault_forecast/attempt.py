@@ -162,7 +162,7 @@ class Attempt:
             # Until its first answer, a restarted VM would look as if it stayed down.
             return all_answered(looks, earliest_end_s) and looks[-1].at_s > restarting_s + _ANSWER_S
 
-        run = settled.run(experiment, disturbed=True, finished=finished).run
+        run = settled.run(experiment, disturbed=True, finished=finished, has_epilogue=False).run
         if run.aborted:
             return Effects(phase, problem=run.aborted, failed=True)
         if refused := next((each for each in run.orders if each.refused), None):

@@ -54,10 +54,22 @@ class ServiceHistory:
         """End all states at ``now_s``, until a later part has more; return the changed services."""
         changed = []
         for name, own in self.states.items():
-            if (unknown := own[-1].unmeasured_from(self.now_s)) != own[-1].at(self.now_s):
-                own.append(unknown)
+            if end := self._unknown_end(own):
+                own.extend(end)
                 changed.append(name)
         return changed
+
+    def interrupted(self, name: str) -> list[ServiceState]:
+        """Return the states of a service as they would be after ``interrupt``."""
+        own = self.states.get(name, [])
+        return [*own, *self._unknown_end(own)]
+
+    def _unknown_end(self, own: list[ServiceState]) -> list[ServiceState]:
+        """Return the state that ends ``own`` at ``now_s``; none if it is unknown already."""
+        if not own:
+            return []
+        unknown = own[-1].unmeasured_from(self.now_s)
+        return [] if unknown == own[-1].at(self.now_s) else [unknown]
 
     def since(self, from_s: float) -> HistoryPart:
         """Return the part that a reader lacks whose history has settled at ``from_s``."""

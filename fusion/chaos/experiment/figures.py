@@ -130,7 +130,10 @@ FIGURES: dict[str, Figure] = {
             "age of the oldest copy of a group at the other site",
         ),
         Figure(
-            "rto_s", FigureKind.OUTCOME, "s", "the longest failover that ended with its VM running"
+            "rto_s",
+            FigureKind.OUTCOME,
+            "s",
+            "the longest outage of a guest that a failover has ended",
         ),
         Figure("detection_s", FigureKind.OUTCOME, "s", "the longest time to detect a VM's failure"),
         Figure("failovers", FigureKind.OUTCOME, "failovers", "VMs restarted after a failure"),

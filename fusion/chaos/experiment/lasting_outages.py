@@ -8,7 +8,7 @@ from fnmatch import fnmatchcase
 from itertools import chain
 
 from fusion.availability.services.clients import own_clients
-from fusion.chaos.experiment.evidence import UNDER_WAY, ClientResult, Run, TrafficResult
+from fusion.chaos.experiment.evidence import RUNNING, UNDER_WAY, ClientResult, Run, TrafficResult
 from fusion.chaos.experiment.order_times import least_duration_s
 from fusion.chaos.experiment.service_figures import OF_OUTAGES, matching
 from fusion.chaos.experiment.spec import Condition
@@ -48,8 +48,8 @@ def lasting_outage(condition: Condition, run: Run) -> LastingOutage | None:
 
 
 def _failovers(run: Run, lasts_s: float) -> Iterator[LastingOutage]:
-    for each in run.recoveries:
-        if each.outcome == UNDER_WAY:
+    for each in () if run.unrecorded else run.recoveries:
+        if each.outcome in (UNDER_WAY, RUNNING) and not each.has_recovered:
             yield LastingOutage(lasts_s - each.began_s, f"{each.vm} did not run again")
 
 
@@ -63,9 +63,8 @@ def _orders(run: Run, lasts_s: float) -> Iterator[LastingOutage]:
 
 def _before_failovers(run: Run, lasts_s: float) -> Iterator[LastingOutage]:
     for each in run.lost_vms:
-        if each.down_s is not None:
-            sentence = f"{each.vm} was down and its failover had not begun"
-            yield LastingOutage(lasts_s - each.down_s, sentence)
+        sentence = f"{each.vm} was down and its failover had not begun"
+        yield LastingOutage(lasts_s - each.down_s, sentence)
 
 
 def why_incomplete(condition: Condition, run: Run) -> str:
@@ -75,17 +74,14 @@ def why_incomplete(condition: Condition, run: Run) -> str:
         return next((f"no end of the migration of {vm} was reported" for vm in vms), "")
     if condition.figure not in _OF_FAILOVERS:
         return ""
-    reasons = [
-        f"{each.vm} is {'unknown' if each.down_s is None else 'down'} "
-        "and its failover has not begun"
-        for each in run.lost_vms
-        if each.down_s is None or condition.figure != "given_up"
-    ]
+    if run.unrecorded:
+        return run.unrecorded
+    lost = () if condition.figure == "given_up" else run.lost_vms
+    reasons = [f"{each.vm} is down and its failover has not begun" for each in lost]
     if condition.figure == "failovers":
         waiting = (each.vm for each in run.recoveries if each.outcome == UNDER_WAY)
         reasons += [f"the failover of {vm} has not ended" for vm in waiting]
-    last = [look.values for look in run.looks[-2:]]
-    if last and all(each.get("vrm_up") == 0 and "hosts_normal" not in each for each in last):
+    if run.looks and run.outcomes.keys().isdisjoint(_OF_FAILOVERS):
         reasons.append("the VRM did not answer at the end")
     return f"{reasons[0]}; {run.advice_on_time}" if reasons else ""
 

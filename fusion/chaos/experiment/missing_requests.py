@@ -126,9 +126,14 @@ def unanswered(condition: Condition, run: Run, *, at_end: bool) -> str:
     return f"at the end, {format_names(away, NAMED)} still had no answer" if away else ""
 
 
+def is_of_requests(condition: Condition) -> bool:
+    """Return whether its figure comes from the requests of clients, or from those between VMs."""
+    return FIGURES[condition.figure].by is FigureScope.VM and condition.figure not in _OF_STATES
+
+
 def parties_of(condition: Condition, run: Run) -> Sequence[ClientResult | TrafficResult]:
     """Return the clients, or the VMs that send to others, behind the figure of ``condition``."""
-    if FIGURES[condition.figure].by is not FigureScope.VM or condition.figure in _OF_STATES:
+    if not is_of_requests(condition):
         return ()
     pattern = condition.pattern or "*"
     if condition.figure.startswith("traffic_"):

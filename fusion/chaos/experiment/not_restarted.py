@@ -46,7 +46,7 @@ def _reasons(run: Run) -> Iterator[tuple[str, str]]:
 def why_not_restarted(run: Run) -> dict[str, str]:
     """Return these VMs, each with the reason."""
     too_early = f"the failover has not ended; {run.advice_on_time}"
-    found = {each.vm: too_early for each in run.lost_vms if each.down_s is not None}
+    found = {each.vm: too_early for each in run.lost_vms}
     silent = {each.vm for each in run.clients if run.ends_in_gap(each)}
     for left in (_LEFT_DOWN.match(event.message) for event in run.events):
         if left and left["vm"] in silent:

@@ -93,7 +93,8 @@ def exact_looks(run: Run, pattern: str) -> tuple[Measurement, ...]:
     instants_s = {at_s for step in steps for at_s in (step.from_s, step.to_s)}
     instants_s |= {at_s for fault in run.faults for at_s in (fault.began_s, fault.ended_s)}
     instants_s |= {look.at_s for look in run.looks}
-    looks = [Measurement(at_s, {}) for at_s in sorted(instants_s) if at_s <= run.looks[-1].at_s]
+    within_s = (at_s for at_s in instants_s if run.looks[0].at_s <= at_s <= run.lasted_s)
+    looks = [Measurement(at_s, {}) for at_s in sorted(within_s)]
     return with_final_gauges(looks, run.services, [pattern])
 
 

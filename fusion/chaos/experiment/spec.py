@@ -49,6 +49,14 @@ class Condition:
     bound: float
     pattern: str = ""
 
+    @property
+    def is_upper_limit(self) -> bool:
+        """Whether a value can be too large for it."""
+        return not self.comparison.wants_more
+
+    def holds(self, value: float) -> bool:
+        return self.comparison.holds(value, self.bound)
+
     def __str__(self) -> str:
         of = f" of {self.pattern}" if self.pattern else ""
         return f"{self.figure}{of} {self.comparison} {self.bound:g}"
@@ -228,6 +236,11 @@ class Experiment:
     @property
     def has_faults(self) -> bool:
         return self.random_faults or bool(self.faults)
+
+    @property
+    def conditions(self) -> tuple[Condition, ...]:
+        """Those of its hypotheses, and its expectations."""
+        return (*(each.condition for each in self.hypotheses), *self.expectations)
 
     def for_live_world(self) -> Experiment:
         """Return a copy in which live expectations replace others on their figures and VMs."""

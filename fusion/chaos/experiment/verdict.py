@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from fusion.chaos.experiment.order_times import failure_without_room
 import math
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
@@ -30,7 +31,6 @@ from fusion.chaos.experiment.lasting_outages import (
     lasting_outage,
     why_incomplete,
 )
-from fusion.chaos.experiment.late_faults import explain_late_fault
 from fusion.chaos.experiment.missing_requests import (
     OF_LATENCY,
     missing_requests,
@@ -39,7 +39,11 @@ from fusion.chaos.experiment.missing_requests import (
     without_errors,
     without_pauses,
 )
-from fusion.chaos.experiment.order_times import failure_without_room
+from fusion.chaos.experiment.recovery_times import (
+    explain_nothing_to_recover,
+    had_nothing_to_recover,
+    why_no_recovery_time,
+)
 from fusion.chaos.experiment.service_figures import period_of, worst_of
 from fusion.chaos.experiment.service_outages import SERVICE_GAUGE, exact_looks, missable_s
 from fusion.chaos.experiment.slow_requests import (
@@ -74,12 +78,13 @@ def judge(experiment: Experiment, control: Run, run: Run) -> Verdict:
     """Return the verdict on ``experiment`` from its ``run`` and the ``control`` without faults."""
     unsteady = unsteady_hypotheses(experiment, run.looks)
     findings = [
-        *(_of_hypothesis(each, control, run, each in unsteady) for each in experiment.hypotheses),
         *(
-            failure_without_room(each, run.orders) or _of_expectation(each, control, run)
-            for each in experiment.expectations
+            judge_hypothesis(each, control, run, unsteady=each in unsteady)
+            for each in experiment.hypotheses
         ),
+        *(failure_without_room(each, run.orders) or judge_expectation(each, control, run) for each in experiment.expectations),
     ]
+    findings = [_with_epilogue(each, run) for each in findings]
     judgement, why = _overall(experiment, run, findings, unsteady)
     if (stalls := (*run.stalls, *control.stalls)) and not (run.aborted or run.violations):
         judgement, why = (
@@ -90,6 +95,11 @@ def judge(experiment: Experiment, control: Run, run: Run) -> Verdict:
     if any(doubts) and not (run.aborted or run.violations):
         judgement, why = INCONCLUSIVE, next(filter(None, doubts))
     return Verdict(judgement, why, tuple(findings))
+
+
+def _with_epilogue(finding: Finding, run: Run) -> Finding:
+    late = next((each for each in run.late_findings if each.of == finding.of), finding)
+    return replace(late, control=finding.control)
 
 
 def unsteady_hypotheses(experiment: Experiment, before: Sequence[Measurement]) -> list[Hypothesis]:
@@ -103,6 +113,15 @@ def unsteady_hypotheses(experiment: Experiment, before: Sequence[Measurement]) -
         for hypothesis in experiment.hypotheses
         if hypothesis.when in AT_START and _at_last(hypothesis, early).failed is not False
     ]
+
+
+def is_tolerating(
+    hypothesis: Hypothesis, looks: Sequence[Measurement], faults: Sequence[ObservedFault]
+) -> bool:
+    """Return whether ``hypothesis`` fails at the last of ``looks``, and still tolerates that."""
+    last = _at_last(hypothesis, looks)
+    fails = last.value is not None and not hypothesis.condition.holds(last.value)
+    return fails and not last.failed and _covers_end(hypothesis, faults)
 
 
 def meets_abort_condition(condition: Condition, look: Measurement) -> bool:
@@ -252,7 +271,10 @@ def _covers_end(hypothesis: Hypothesis, faults: Sequence[ObservedFault]) -> bool
     return hypothesis.when is not When.START
 
 
-def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: bool) -> Finding:
+def judge_hypothesis(
+    hypothesis: Hypothesis, control: Run, run: Run, *, unsteady: bool = False
+) -> Finding:
+    """Return the finding on ``hypothesis``; an ``unsteady`` one failed before the first fault."""
     condition = hypothesis.condition
     faults = until_requests_end(condition, key_of(condition), run)
     found, beside = _found(hypothesis, run, faults), _found(hypothesis, control, faults)
@@ -277,10 +299,11 @@ def _of_hypothesis(hypothesis: Hypothesis, control: Run, run: Run, unsteady: boo
         if rare_s and found.lasted_s + rare_s > hypothesis.tolerance_s:
             missing = missing or _too_rare(rare_s)
         missing = missing or _why_senders_wait(hypothesis, run, faults)
-        if hypothesis.when is not When.START:
+        # An epilogue has waited for open requests and tolerances.
+        if hypothesis.when is not When.START and not run.epilogue_s:
             last = _at_last(hypothesis, run.looks).value or 0.0
             missing = missing or open_requests(condition, run, last)
-        if found.fails_at_end:
+        if found.fails_at_end and not run.epilogue_s:
             missing = (
                 "it still failed at the end, and may exceed its tolerance; lengthen the duration"
             )
@@ -328,7 +351,7 @@ def _at_what(hypothesis: Hypothesis, found: _Found) -> str:
     return " at the end" if hypothesis.when in AT_END else ""
 
 
-def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
+def judge_expectation(condition: Condition, control: Run, run: Run) -> Finding:
     key, figure = key_of(condition), FigureKey.of(condition)
     value, beside = run.outcomes.get(key), control.outcomes.get(key)
     if value is None and _proves_no_alarm(condition, run):
@@ -345,20 +368,12 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
         if value is None or not _decides(condition, value):
             return Finding(condition, INCONCLUSIVE, f"{UNMEASURED}: {still}.", value, beside)
     if value is None:
-        missing = (
-            missing_requests(condition, run)
-            or unread_ledgers(condition, run)
-            or _problem_of_check(condition, run)
-            or why_incomplete(condition, run)
-            or f"the run has no value for it ({figure.meaning})"
-        )
-        sentence = f"{UNMEASURED}: {missing}."
-        return Finding(condition, INCONCLUSIVE, sentence, None, beside)
+        return _without_value(condition, run, beside)
     sentence = format_outcome(f"{shown} {period_of(figure.figure, run)}".rstrip(), condition)
     if condition.comparison.holds(value, condition.bound):
         if not _decides(condition, value) and (why := why_incomplete(condition, run)):
             return Finding(condition, INCONCLUSIVE, f"{UNMEASURED}: {why}.", value, beside)
-        if why := open_requests(condition, run, value):
+        if not run.epilogue_s and (why := open_requests(condition, run, value)):
             return Finding(condition, INCONCLUSIVE, f"{UNMEASURED}: {why}.", value, beside)
         rare_s = missable_s(condition, run)
         missed = len(run.faults) + len(run.orders)  # each may hide an outage
@@ -374,6 +389,21 @@ def _of_expectation(condition: Condition, control: Run, run: Run) -> Finding:
         sentence += f", but {format_measured(beside, condition)} without faults."
         return Finding(condition, INCONCLUSIVE, sentence, value, beside)
     return Finding(condition, FAIL, f"{sentence}.", value, beside)
+
+
+def _without_value(condition: Condition, run: Run, beside: float | None) -> Finding:
+    if had_nothing_to_recover(condition, run):
+        return Finding(condition, PASS, explain_nothing_to_recover(condition, run), None, beside)
+    missing = (
+        missing_requests(condition, run)
+        or unread_ledgers(condition, run)
+        or _problem_of_check(condition, run)
+        or why_incomplete(condition, run)
+        or why_no_recovery_time(condition, run)
+        or f"the run has no value for it ({FigureKey.of(condition).meaning})"
+    )
+    sentence = f"{UNMEASURED}: {missing}."
+    return Finding(condition, INCONCLUSIVE, sentence, None, beside)
 
 
 def _too_rare(every_s: float) -> str:
@@ -418,8 +448,8 @@ def _overall(
         if decided:
             more = f" ({len(decided) - 1} more did not hold.)" if len(decided) > 1 else ""
             return judgement, explain_finding(decided[0]) + (more if judgement is FAIL else "")
-    if why := explain_late_fault(experiment, run):
-        return INCONCLUSIVE, why
+    if run.why_no_epilogue:
+        return INCONCLUSIVE, run.why_no_epilogue
     if len(findings) == 1:
         return PASS, explain_finding(findings[0])
     return PASS, f"All {len(findings)} conditions held."

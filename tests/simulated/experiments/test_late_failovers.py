@@ -56,43 +56,45 @@ def test_a_vm_that_is_down_counts_before_its_failover_begins(tmp_path: Path) -> 
     assert evidence.run.looks[-1].values["vms_waiting"] == 1
 
 
-def test_a_vm_without_a_client_may_be_down(tmp_path: Path) -> None:
+def test_a_vm_without_a_client_is_known_to_be_down(tmp_path: Path) -> None:
     evidence = run(tmp_path, LONG_LEASE, faults=CRASH, expect="given_up == 0")
-    assert judgements(evidence) == [INCONCLUSIVE]
-    assert "db is unknown and its failover has not begun" in evidence.verdict.findings[0].sentence
-    assert "vms_waiting" not in evidence.run.looks[-1].values
+    assert judgements(evidence) == [FAIL]
+    assert evidence.run.lost_vms[0].down_s == pytest.approx(2, abs=0.1)
+    assert evidence.run.looks[-1].values["vms_waiting"] == 1
 
 
 @pytest.mark.parametrize(
     ("faults", "db", "expected"),
     [
-        (CRASH, "ha: false", PASS),
+        (CRASH, "ha: false", [PASS, PASS]),
         (
             "{kind: partition, targets: h1, planes: management, at: 2s, lasts: 17s}",
             "ha: true",
-            PASS,
+            [PASS, PASS],
         ),
-        ("{kind: host_hang, targets: h1, at: 18s, lasts: 1500ms}", "ha: true", INCONCLUSIVE),
+        ("{kind: host_hang, targets: h1, at: 18s, lasts: 1500ms}", "ha: true", [PASS, PASS]),
         (
             "{kind: guest_hang, targets: db, at: 2s}",
             "on_guest_fault: failover",
-            INCONCLUSIVE,
+            [FAIL, INCONCLUSIVE],
         ),
+        ("{kind: guest_hang, targets: db, at: 2s}", "on_guest_fault: leave", [PASS, PASS]),
     ],
 )
 def test_only_vms_that_need_a_restart_count(
-    faults: str, db: str, expected: Judgement, tmp_path: Path
+    faults: str, db: str, expected: list[Judgement], tmp_path: Path
 ) -> None:
     expect = "given_up == 0, failovers == 0"
     evidence = run(tmp_path, LONG_LEASE, CLIENT, faults=faults, expect=expect, db=db)
-    assert judgements(evidence) == [expected] * 2
+    assert judgements(evidence) == expected
 
 
 @pytest.mark.parametrize(("cluster", "expected"), [(DELAY, FAIL), ("", PASS)])
 def test_a_vm_without_storage_counts_if_it_is_to_restart(
     cluster: str, expected: Judgement, tmp_path: Path
 ) -> None:
-    evidence = run(tmp_path, cluster, faults=NO_STORAGE % 17, expect="given_up == 0")
+    lasting = "{kind: partition, targets: h1, planes: storage, at: 2s}"
+    evidence = run(tmp_path, cluster, faults=lasting, expect="given_up == 0")
     assert judgements(evidence) == [expected]
 
 
@@ -136,7 +138,6 @@ SNAPSHOT = "{at: 12s, do: vm snapshot create db s --memory}, "
 SNAPSHOT += "{at: 25s, do: vm snapshot restore db s}"
 
 
-@pytest.mark.parametrize("client", [CLIENT, ""], ids=["client", "no-client"])
 @pytest.mark.parametrize(
     ("faults", "response", "order", "began_s"),
     [
@@ -172,12 +173,12 @@ SNAPSHOT += "{at: 25s, do: vm snapshot restore db s}"
     ],
 )
 def test_a_failover_counts_from_a_fault_of_the_guest_that_lasted_until_its_host_died(
-    tmp_path, *, faults, response, order, began_s, client
+    tmp_path, *, faults, response, order, began_s
 ):
     db = f"boot: 2s, on_guest_fault: {response}"
     faults += LATE_CRASH
     evidence = run(
-        tmp_path, client, faults=faults, expect="rto_s <= 20s", lasts_s=70, db=db, orders=order
+        tmp_path, faults=faults, expect="rto_s <= 20s", lasts_s=70, db=db, orders=order
     )
     (failover,) = evidence.run.recoveries
     assert failover.began_s == pytest.approx(began_s, abs=1.5)
@@ -192,11 +193,10 @@ def test_a_stop_that_waits_for_a_migration_does_not_end_a_fault(tmp_path):
     assert evidence.run.recoveries[0].began_s == pytest.approx(10, abs=1.5)
 
 
-@pytest.mark.parametrize(("client", "began_s"), [(CLIENT, 35), ("", 10)], ids=["client", "none"])
-def test_only_clients_show_that_a_reboot_without_an_answer_took_place(tmp_path, client, began_s):
+def test_a_reboot_counts_although_the_vrm_has_no_answer_to_it(tmp_path):
     faults, order = GUEST % "hang" + CUT % 15.5 + LATE_CRASH, "{at: 15s, do: vm reboot db}"
-    evidence = run(tmp_path, client, faults=faults, expect="rto_s <= 20s", lasts_s=70, orders=order)
-    assert evidence.run.recoveries[0].began_s == pytest.approx(began_s, abs=1.5)
+    evidence = run(tmp_path, faults=faults, expect="rto_s <= 20s", lasts_s=70, orders=order)
+    assert evidence.run.recoveries[0].began_s == pytest.approx(35, abs=1.5)
 
 
 @pytest.mark.parametrize(

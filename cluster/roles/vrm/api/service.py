@@ -15,7 +15,7 @@ from cluster.roles.vrm.alarms.alarm_log import AlarmLog
 from cluster.roles.vrm.api.host_memory import HostMemoryClient
 from cluster.roles.vrm.api.shared_memory import SharedMemoryClient
 from cluster.roles.vrm.api.vm_lists import VmLists
-from cluster.roles.vrm.availability.pending_losses import LATE, endangered_rows
+from cluster.roles.vrm.availability.pending_losses import LATE, add_ha_rows, endangered_rows
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.hibernation.orders import Hibernation
 from cluster.roles.vrm.hibernation.plans.client_requests import ClientRequests
@@ -140,6 +140,8 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         silent, down = endangered_rows(self._inventory, now_s - self._late_s)
         answer.silent_ha_vm.extend(silent)
         answer.down_ha_vm.extend(down)
+        if request.with_ha:
+            add_ha_rows(self._inventory, answer)
         answer.task_changes = self._tasks.changes
         answer.alarm_changes = self._alarms.revision
         answer.service_changes = self._services.changes

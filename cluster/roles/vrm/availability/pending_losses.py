@@ -16,8 +16,10 @@ from numpy.typing import NDArray
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import Desired, Vm
+from cluster.rpc.v1.vrm_pb2 import States
 from fusion.hosts.states import HostState
 from fusion.spec import StorageFault
+from fusion.vms.guest_faults.faults import GuestFaultResponse
 from fusion.vms.states import VmState
 
 #: Heartbeat intervals without a report after which a host is in doubt.
@@ -105,6 +107,18 @@ def endangered_rows(inventory: Inventory, late_s: float) -> tuple[list[int], lis
         elif vm.state is VmState.UNKNOWN or (vm.host is not None and late[vm.host.row]):
             silent.append(row)
     return silent, down
+
+
+def add_ha_rows(inventory: Inventory, states: States) -> None:
+    """Add the rows of the VMs that HA restarts, for each kind of failure."""
+    for row, vm in enumerate(inventory.vms.values()):
+        if why_not_restarted(inventory, vm):
+            continue
+        states.ha_vm.append(row)
+        if inventory.cluster(vm.spec.cluster).storage_fault is StorageFault.RESTART:
+            states.storage_ha_vm.append(row)
+        if vm.spec.on_guest_fault is GuestFaultResponse.FAILOVER:
+            states.monitored_ha_vm.append(row)
 
 
 def why_not_restarted(inventory: Inventory, vm: Vm) -> str:

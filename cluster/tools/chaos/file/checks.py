@@ -22,6 +22,7 @@ from fusion.chaos.experiment.figures import (
 )
 from fusion.chaos.experiment.links import check_links
 from fusion.chaos.experiment.missing_requests import OF_LEDGERS
+from fusion.chaos.experiment.recovery_times import limits_recovery
 from fusion.chaos.experiment.selection import Parties, candidates, size_of
 from fusion.chaos.experiment.spec import (
     DATASTORE_ACTIONS,
@@ -406,7 +407,7 @@ class _Conditions:
             return " measures load balancing, but no cluster uses it; add drs to one"
         if figure == "energy_kwh" and not self._metered:
             return " needs the power consumption of all hosts; add the key power to them"
-        if figure in OF_FAILOVERS and not self._loses_hosts():
+        if figure in OF_FAILOVERS and not (limits_recovery(condition) or self._loses_hosts()):
             return " needs failovers, and no fault affects a host or its links; leave it out"
         if figure == "alarm_s" and not self._faults():
             return " needs a fault, and there is none; leave it out"

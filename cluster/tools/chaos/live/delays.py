@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import heapq
+import math
 from collections.abc import Iterable, Iterator, Mapping
 
 import grpc
@@ -56,7 +57,8 @@ async def delays_of_processes(state: RunState) -> dict[str, Delays]:
 def silences_in(run: Run, silences: Iterable[Silence]) -> Iterator[str]:
     """Yield a sentence for each time in which a machine did not answer during ``run``."""
     for machine, from_s, until_s in silences:
-        if from_s - run.began_s < run.lasted_s and (until_s is None or until_s > run.began_s):
+        is_before_end = from_s - run.began_s < run.lasted_s + run.epilogue_s
+        if is_before_end and (until_s is None or until_s > run.began_s):
             end = "on" if until_s is None else f"to {_instant(until_s - run.began_s)}"
             yield f"machine {machine} did not answer from {_instant(from_s - run.began_s)} {end}"
 
@@ -104,14 +106,18 @@ def _holds_without(added_s: float, finding: Finding) -> bool:
 
 def _unexplained(run: Run, delays: Delays, heartbeat_s: float) -> Iterator[tuple[float, float]]:
     """Yield the beginning and the length of each delay within ``run`` that no hang explains."""
-    hangs = [(each.began_s, each.ended_s) for each in run.faults if each.kind in HANGS]
+    hangs = [
+        (each.began_s, math.inf if each.to_the_end else each.ended_s)
+        for each in run.faults
+        if each.kind in HANGS
+    ]
     for until_s, late_s in delays:
         from_s, to_s = until_s - run.began_s - late_s, until_s - run.began_s
         is_explained = any(
             began_s - heartbeat_s <= from_s and to_s <= ended_s + heartbeat_s
             for began_s, ended_s in hangs
         )
-        if to_s > 0 and from_s < run.lasted_s and not is_explained:
+        if to_s > 0 and from_s < run.lasted_s + run.epilogue_s and not is_explained:
             yield from_s, late_s
 
 

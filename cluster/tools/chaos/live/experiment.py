@@ -56,6 +56,7 @@ from cluster.tools.chaos.runner import (
 )
 from fusion.availability.sites import sites_of
 from fusion.availability.timers import timers_and_storage
+from fusion.chaos.experiment.epilogue import longest_epilogue_s
 from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, ObservedAlert, Run, World
 from fusion.chaos.experiment.verdict import judge
 from fusion.errors import FusionError
@@ -137,6 +138,7 @@ async def carry_out(
                 interrupted=interrupted,
                 client_rows=rows,
                 programs=programs,
+                speed=lambda: status_of(clock).speed,
             )
             then = loaded
             if not loaded.experiment.has_faults:
@@ -188,6 +190,7 @@ async def carry_out(
 def _longest_s(loaded: Loaded) -> float:
     """Return a time after which both runs have ended in any case."""
     lasts_s = loaded.experiment.settle_s + loaded.experiment.duration_s
+    lasts_s += longest_epilogue_s(loaded.experiment, loaded.datacenter)
     ready_s = ready_limit_s(loaded.datacenter)
     return 2 * (2 * ready_s + lasts_s + sum(it.timeout_s for it in loaded.checks) + PATIENCE_S * 10)
 

@@ -33,6 +33,7 @@ def to_json(evidence: Evidence) -> dict[str, Any]:
         "alarmed_after_s": alarmed_after_s(evidence.run),
         "alerted_after_s": alerted_after_s(evidence.run),
         "recovered_after_s": recovered_after_s(evidence.run),
+        "epilogue_s": evidence.run.epilogue_s,
         "findings": plain(findings),
         **plain(facts),
     }

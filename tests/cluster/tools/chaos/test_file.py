@@ -465,7 +465,7 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
         ),
         (
             {
-                "expectations": ["rto_s <= 20s"],
+                "expectations": ["rto_s >= 20s"],
                 "faults": [a_fault(kind="load_burst", targets="web-01", percent=50)],
             },
             "expectations[0]: rto_s needs failovers, and no fault affects a host or its links",

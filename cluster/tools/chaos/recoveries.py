@@ -1,0 +1,179 @@
+"""Figures of failovers. Their times come from the guest record, and their steps from the VRM."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Iterator, Sequence
+from copy import deepcopy
+from dataclasses import dataclass, replace
+
+from cluster.rpc.v1 import vrm_pb2
+from fusion.availability.guest_record.entries import DownCause
+from fusion.availability.guest_record.failovers import outages_of
+from fusion.availability.guest_record.outages import GuestOutage
+from fusion.availability.guest_record.record import GuestRecord
+from fusion.chaos.experiment.evidence import RUNNING, UNDER_WAY, LostVm, ObservedFailover
+
+_OF_HOSTS = (DownCause.HOST_DEAD, DownCause.HOST_HANG, DownCause.HALTED)
+_OF_GUESTS = (DownCause.GUEST_CRASH, DownCause.GUEST_HANG)
+_OF_ARRAYS = (DownCause.STORAGE_WAIT, DownCause.LEASE_ENDED)
+
+
+@dataclass(frozen=True, slots=True)
+class HaCover:
+    """The VMs that HA restarts after each kind of failure, as the VRM has decided."""
+
+    host_loss: frozenset[str] = frozenset()
+    storage_loss: frozenset[str] = frozenset()
+    guest_fault: frozenset[str] = frozenset()
+    #: Those whose hosts are silent or have lost their storage now.
+    endangered: frozenset[str] = frozenset()
+
+    @staticmethod
+    def of(states: vrm_pb2.States) -> HaCover:
+        def names(rows: Iterable[int]) -> frozenset[str]:
+            return frozenset(states.vm[row] for row in rows)
+
+        return HaCover(
+            host_loss=names(states.ha_vm),
+            storage_loss=names(states.storage_ha_vm),
+            guest_fault=names(states.monitored_ha_vm),
+            endangered=names([*states.silent_ha_vm, *states.down_ha_vm]),
+        )
+
+    def restarts(self, outage: GuestOutage) -> bool:
+        """Return whether HA is to end an open ``outage`` that has a failure."""
+        cause = outage.failures[-1].cause
+        if outage.steps[-1].cause is DownCause.BOOTING:
+            return False
+        if outage.vm in self.endangered:
+            return True
+        if cause in _OF_GUESTS:
+            return outage.vm in self.guest_fault
+        return cause in _OF_HOSTS and outage.vm in self.host_loss
+
+
+def failovers_until(failovers: Sequence[vrm_pb2.Failover], end_s: float) -> list[vrm_pb2.Failover]:
+    """Return the failovers as they were at ``end_s``. They can be read much later."""
+    begun = [deepcopy(each) for each in failovers if each.detected_s <= end_s]
+    for failover in begun:
+        if failover.running_s > end_s:
+            failover.outcome = UNDER_WAY
+        for instant in ("fenced_s", "queued_s", "started_s", "running_s", "ended_s"):
+            if getattr(failover, instant) > end_s:
+                setattr(failover, instant, -1.0)
+    return begun
+
+
+def failures_in(record: GuestRecord, zero_s: float, lasts_s: float) -> list[GuestOutage]:
+    """Return the outages with a failure in a run that began at ``zero_s``, by its own clock."""
+    parts = (outage.within(zero_s, lasts_s) for own in record.outages.values() for outage in own)
+    return [part for part in parts if part is not None and part.failures]
+
+
+def ended_by_other_site(
+    outage: GuestOutage, other: GuestRecord, zero_s: float, lasts_s: float
+) -> GuestOutage:
+    """Return an outage of ``failures_in``, ended when its VM had booted at the ``other`` site."""
+    ends_s = (each.to_s - zero_s for each in other.outages.get(outage.vm, ()))
+    worked_s = (at_s for at_s in ends_s if outage.down_since_s <= at_s <= lasts_s)
+    to_s = min([outage.to_s, *worked_s])
+    return GuestOutage(outage.vm, tuple(step for step in outage.steps if step.from_s <= to_s), to_s)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Recoveries:
+    """The failovers of a run of ``lasts_s``, which began at ``zero_s`` by the clock of the VRM."""
+
+    record: GuestRecord
+    failovers: Sequence[vrm_pb2.Failover]
+    cover: HaCover
+    zero_s: float
+    lasts_s: float
+
+    def observed(self) -> tuple[ObservedFailover, ...]:
+        return tuple(map(self._observed, self.failovers))
+
+    def why_unrecorded(self) -> str:
+        """Return a clause on what the record lacks of the run; empty if it is complete."""
+        if why := self.record.why_incomplete(self.zero_s, self.zero_s + self.lasts_s):
+            return why
+        restarted = (each for each in self.failovers if each.outcome == RUNNING)
+        missing = (each.vm_name for each in restarted if not self._outages(each))
+        return next((f"it lacks the outage of {vm}" for vm in missing), "")
+
+    def lost_vms(self) -> list[LostVm]:
+        """Return the VMs that are down at the end, and wait for a failover that has not begun."""
+        handled = {each.vm_name for each in self.failovers if each.ended_s < 0}
+        return [
+            LostVm(outage.vm, outage.down_since_s)
+            for outage in failures_in(self.record, self.zero_s, self.lasts_s)
+            if outage.is_open and outage.vm not in handled and self.cover.restarts(outage)
+        ]
+
+    def counts(self, lost: Sequence[LostVm]) -> Iterator[tuple[str, float]]:
+        outcomes = [each.outcome for each in self.failovers]
+        yield "failovers", float(outcomes.count(RUNNING))
+        # A failover ends without a restart only if none was wanted: HA is off, or it was stopped.
+        yield "given_up", float(outcomes.count(UNDER_WAY) + len(lost))
+
+    def times(self, storage_limit_s: float) -> Iterator[tuple[str, float]]:
+        """Yield the recovery and the detection time, if there are any.
+
+        A VM that has lacked its array for ``storage_limit_s`` waits for its failover. That outage
+        also counts if the array returns first.
+        """
+        started = (each for each in self.failovers if each.started_s >= 0)
+        outages = [outage for each in started for outage in self._outages(each)]
+        outages += [
+            outage
+            for outage in failures_in(self.record, self.zero_s, self.lasts_s)
+            if outage.vm in self.cover.storage_loss
+            and outage.time_in_s(_OF_ARRAYS) > storage_limit_s
+        ]
+        if recoveries_s := [outage.recovery_s for outage in outages if not outage.is_open]:
+            yield "rto_s", max(recoveries_s)
+        if detections_s := [each.detected_s - self._began_s(each) for each in self.failovers]:
+            # The VRM detects an isolated host while its guests still work.
+            yield "detection_s", max(0.0, *detections_s)
+
+    def _outages(self, failover: vrm_pb2.Failover) -> list[GuestOutage]:
+        """Return its outages as they were at the end of the run."""
+        end_s = self.zero_s + self.lasts_s
+        return [
+            outage if outage.to_s <= end_s else replace(outage, to_s=math.inf)
+            for outage in outages_of(self.record, failover.vm_name, failover)
+            if outage.down_since_s <= end_s
+        ]
+
+    def _began_s(self, failover: vrm_pb2.Failover) -> float:
+        outages = self._outages(failover)
+        return outages[0].down_since_s if outages else failover.detected_s
+
+    def _observed(self, failover: vrm_pb2.Failover) -> ObservedFailover:
+        outages = self._outages(failover)
+        has_recovered = failover.started_s >= 0 and bool(outages) and not outages[-1].is_open
+        ends_s = {
+            "detect": failover.detected_s,
+            "fence": failover.fenced_s,
+            "queue": failover.queued_s,
+            "place": failover.started_s,
+            "boot": outages[-1].to_s if has_recovered else failover.running_s,
+        }
+        began_s = self._began_s(failover)
+        reached_s = began_s
+        phases = []
+        for phase, end_s in ends_s.items():
+            if end_s >= 0:
+                phases.append((phase, max(end_s - reached_s, 0.0)))
+                reached_s = max(end_s, reached_s)
+        return ObservedFailover(
+            vm=failover.vm_name,
+            from_host=failover.from_host,
+            to_host=failover.to_host,
+            cause=failover.cause,
+            began_s=began_s - self.zero_s,
+            phases=tuple(phases),
+            outcome=failover.outcome,
+            has_recovered=has_recovered,
+        )

@@ -1,0 +1,80 @@
+"""The length of the epilogue: the time for which a run goes on after its duration.
+
+The effect of a late fault may wait for a timer. The epilogue lets that happen, so that no rule has
+to predict it. ``late_findings`` judges what it shows.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from fusion.chaos.experiment.evidence import NO_CONTROL, Judgement, Measurement, Run
+from fusion.chaos.experiment.formatting import format_seconds
+from fusion.chaos.experiment.horizon import horizon_s, request_s
+from fusion.chaos.experiment.missing_requests import parties_of
+from fusion.chaos.experiment.spec import Experiment, PlannedFault
+from fusion.chaos.experiment.verdict import is_tolerating, judge, unsteady_hypotheses
+from fusion.spec import Datacenter
+
+#: Longest epilogue in real time.
+LONGEST_REAL_S = 600.0
+
+
+def planned_epilogue_s(
+    experiment: Experiment, datacenter: Datacenter, faults: Iterable[PlannedFault]
+) -> float:
+    """Return the length of the epilogue if orders take no time, and nothing is open at the end."""
+    changes_s = [each.at_s if each.to_the_end else each.at_s + each.lasts_s for each in faults]
+    changes_s += [order.at_s for order in experiment.orders]
+    return _until_horizon_s(experiment, datacenter, changes_s, experiment.duration_s)
+
+
+def needed_epilogue_s(experiment: Experiment, datacenter: Datacenter, run: Run) -> float:
+    """Return for how long ``run`` has to go on, apart from open tolerances."""
+    changes_s = [each.began_s if each.to_the_end else each.ended_s for each in run.faults]
+    changes_s += [run.lasted_s if each.ended_s is None else each.ended_s for each in run.orders]
+    parties = (party for each in experiment.conditions for party in parties_of(each, run))
+    open_s = request_s(experiment, datacenter) if any(party.pending for party in parties) else 0.0
+    return max(_until_horizon_s(experiment, datacenter, changes_s, run.lasted_s), open_s)
+
+
+def longest_epilogue_s(experiment: Experiment, datacenter: Datacenter) -> float:
+    """Return a time within which the epilogue of any run has ended."""
+    return horizon_s(experiment, datacenter) + longest_tolerance_s(experiment)
+
+
+def longest_tolerance_s(experiment: Experiment) -> float:
+    """Return the time within which measurements decide on each failure that is tolerated now."""
+    tolerances_s = (each.tolerance_s for each in experiment.hypotheses)
+    return max(tolerances_s, default=0.0) + experiment.look_s
+
+
+def has_open_tolerance(experiment: Experiment, run: Run, looks: Sequence[Measurement]) -> bool:
+    """Return whether a hypothesis fails at the last of ``looks``, and that is still tolerated."""
+    return any(is_tolerating(each, looks, run.faults) for each in experiment.hypotheses)
+
+
+def is_decided(experiment: Experiment, run: Run) -> bool:
+    """Return whether ``run`` has ended early or has failed, so that it needs no epilogue."""
+    if run.aborted or unsteady_hypotheses(experiment, run.looks):
+        return True
+    return judge(experiment, NO_CONTROL, run).judgement is Judgement.FAIL
+
+
+def explain_too_long(epilogue_s: float, speed: float) -> str:
+    """Return a sentence if an epilogue would take too much real time at ``speed``; else empty."""
+    if epilogue_s / speed <= LONGEST_REAL_S:
+        return ""
+    return (
+        f"Late effects need an epilogue of {format_seconds(epilogue_s)}, which would take over "
+        f"{format_seconds(LONGEST_REAL_S)} of real time; lengthen the duration by that much."
+    )
+
+
+def _until_horizon_s(
+    experiment: Experiment, datacenter: Datacenter, changes_s: Sequence[float], end_s: float
+) -> float:
+    if not changes_s:
+        return 0.0
+    quiet_s = max(end_s - max(changes_s), 0.0)
+    return max(horizon_s(experiment, datacenter) - quiet_s, 0.0)

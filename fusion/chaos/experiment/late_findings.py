@@ -1,0 +1,121 @@
+"""Conditions that hold at the end of a run, and that its epilogue breaks or leaves undecided.
+
+The run with its epilogue is judged like any run of that length.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from fusion.chaos.experiment.evidence import NO_CONTROL, Finding, Judgement, Run
+from fusion.chaos.experiment.figures import SERVICE_AVAILABILITY
+from fusion.chaos.experiment.formatting import UNMEASURED, format_seconds
+from fusion.chaos.experiment.missing_requests import open_requests, parties_of
+from fusion.chaos.experiment.recovery_times import OF_RECOVERY, first_failure
+from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis, When
+from fusion.chaos.experiment.verdict import (
+    AT_END,
+    is_tolerating,
+    judge,
+    judge_expectation,
+    judge_hypothesis,
+    key_of,
+)
+
+#: Figures that grow with the duration, whatever happens.
+_TOTALS = frozenset({"energy_kwh"})
+
+#: Shares of the duration, which rise in an epilogue without outages.
+_SHARES = frozenset({"availability", "traffic_availability", SERVICE_AVAILABILITY})
+
+#: Figures that get worse for as long as a VM stays down. Their limits are meant for the duration.
+_REQUEST_COUNTS = frozenset({"availability", "errors", "traffic_availability", "traffic_errors"})
+
+#: Figures that are undecided during any migration, which DRS may begin at any time.
+_OF_MIGRATIONS = frozenset({"migration_downtime_s", "migration_throttle_share"})
+
+
+def late_findings(experiment: Experiment, run: Run, longer: Run) -> Iterator[Finding]:
+    """Yield a finding in place of each pass of ``run`` that the ``longer`` run does not confirm."""
+    epilogue = f"in the epilogue of {format_seconds(run.epilogue_s)}"
+    for finding in judge(experiment, NO_CONTROL, run).findings:
+        if finding.judgement is not Judgement.PASS:
+            continue
+        if isinstance(finding.of, Hypothesis):
+            doubt = _doubt_of_hypothesis(finding.of, run, longer)
+        else:
+            doubt = _doubt_of_expectation(finding.of, finding.value, run, longer)
+        if doubt:
+            sentence = f"Held until the end, but {epilogue}, {doubt}."
+            yield replace(finding, judgement=Judgement.INCONCLUSIVE, sentence=sentence)
+
+
+def _doubt_of_hypothesis(hypothesis: Hypothesis, run: Run, longer: Run) -> str:
+    if hypothesis.when is When.START:
+        return ""
+    if hypothesis.when in AT_END:
+        throughout = _judge_from_end(hypothesis, run, longer)
+        if throughout.judgement is Judgement.FAIL:
+            return f"it {_clause_of(throughout)}"
+    later = judge_hypothesis(hypothesis, NO_CONTROL, longer)
+    if later.judgement is not Judgement.PASS:
+        return f"it {_clause_of(later)}"
+    if is_tolerating(hypothesis, longer.looks, longer.faults):
+        return "a failure did not end, and may exceed its tolerance"
+    return ""
+
+
+def _judge_from_end(hypothesis: Hypothesis, run: Run, longer: Run) -> Finding:
+    """Judge a hypothesis for the end at all measurements since it last held in ``run``."""
+    condition = hypothesis.condition
+    values = (look.values.get(key_of(condition)) for look in run.looks)
+    held = [row for row, value in enumerate(values) if value is not None and condition.holds(value)]
+    tail = replace(longer, looks=longer.looks[max(held, default=0) :])
+    return judge_hypothesis(replace(hypothesis, when=When.CONTINUOUS), NO_CONTROL, tail)
+
+
+def _doubt_of_expectation(condition: Condition, value: float | None, run: Run, longer: Run) -> str:
+    figure = condition.figure
+    if figure in _TOTALS or (figure in _SHARES and not condition.holds(1.0)):
+        return ""
+    if figure in _REQUEST_COUNTS and value is not None:
+        return _doubt_of_counts(condition, value, run, longer)
+    if figure in OF_RECOVERY and value is None:  # it has passed since no guest had failed
+        return first_failure(longer)
+    return _doubt_of_longer(condition, longer)
+
+
+def _doubt_of_longer(condition: Condition, longer: Run) -> str:
+    later = judge_expectation(condition, NO_CONTROL, longer)
+    if later.judgement is Judgement.FAIL:
+        return f"it broke: {_clause_of(later)}"
+    if later.judgement is Judgement.PASS or condition.figure in _OF_MIGRATIONS:
+        return ""
+    return _clause_of(later).removeprefix(f"{UNMEASURED.lower()}: ")
+
+
+def _doubt_of_counts(condition: Condition, value: float, run: Run, longer: Run) -> str:
+    """Return a doubt that comes from open requests or new outages, and not from those that last."""
+    if condition.figure not in _SHARES and not condition.is_upper_limit:
+        return ""
+    needs_open_ones = bool(open_requests(condition, run, value))
+    has_new_outage = False
+    parties = zip(parties_of(condition, run), parties_of(condition, longer), strict=True)
+    for before, after in parties:
+        has_new_errors = after.counts.failed > before.counts.failed
+        if needs_open_ones and before.pending and has_new_errors:
+            return f"the request of {after.name} that was open at the end failed"
+        has_new_gap = len(after.gaps) > len(before.gaps)
+        if has_new_gap and longer.ends_in_gap(after):
+            lasting = f"an outage of {after.name} began, and did not end"
+            return _doubt_of_longer(condition, longer) or lasting
+        has_stopped = before.complete and not after.complete
+        is_new = has_new_errors and not run.ends_in_gap(before)
+        has_new_outage |= has_new_gap or has_stopped or is_new
+    return _doubt_of_longer(condition, longer) if has_new_outage else ""
+
+
+def _clause_of(finding: Finding) -> str:
+    sentence = finding.sentence.removesuffix(".")
+    return sentence[:1].lower() + sentence[1:]
