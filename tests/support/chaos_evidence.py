@@ -5,6 +5,8 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
+from fusion.availability.guest_record.entries import DownCause
+from fusion.availability.guest_record.outages import GuestOutage, OutageStep
 from fusion.availability.services.error_budget import error_budget
 from fusion.availability.services.outages import Step
 from fusion.chaos.experiment.evidence import (
@@ -126,6 +128,7 @@ def passed() -> Evidence:
             ),
         ),
         recoveries=tuple(recovery(number) for number in range(5)),
+        guest_outages=(guest_outage("web-01", STRUCK_S, 40.7),),
         migrations=(
             ObservedMigration("build-02", "cna-01", "cna-05", 88.0, 97.5, 0.21, "moved"),
             ObservedMigration("db-01", "cna-02", "cna-03", 90.0, 104.0, 0.0, "cancelled"),
@@ -374,6 +377,10 @@ ALL = {
     "violated": violated,
     "with_services": with_services,
 }
+
+
+def guest_outage(vm: str, from_s: float, to_s: float, cause: str = "host-dead") -> GuestOutage:
+    return GuestOutage(vm, (OutageStep(from_s, DownCause(cause), "h1"),), to_s)
 
 
 def recovery(number: int) -> ObservedFailover:

@@ -59,7 +59,7 @@ _STYLES = {
 }
 #: Explanations of states whose names are not clear.
 _EXPLAINED = {
-    LOST: "stopped, not yet detected",
+    LOST: "down, not detected",
     UNMEASURED: "not measured: the VRM did not answer",
     UNKNOWN: "unknown to the VRM",
     "disconnected": "silent",

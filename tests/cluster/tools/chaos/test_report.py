@@ -30,8 +30,6 @@ from fusion.chaos.experiment.evidence import (
     Measurement,
     ObservedAlert,
     ObservedEvent,
-    ObservedFault,
-    Run,
     Span,
 )
 from fusion.chaos.experiment.formatting import FigureKey, format_bound, format_count, format_share
@@ -300,7 +298,6 @@ class TestOutages:
 
     def test_begin_when_the_vm_stopped(self) -> None:
         run = chaos_evidence.passed().run
-        run = replace(run, faults=(replace(run.faults[0], vms=("web-01",)),))
         states = [(span.entity, span.state, span.from_s, span.to_s) for span in outages(run)]
         assert states == [
             ("web-01", "lost", STRUCK_S, 23.0),
@@ -308,40 +305,31 @@ class TestOutages:
             ("web-01", "starting", 30.6, 40.7),
         ]
 
-    def test_without_a_fault_of_its_own_count_from_the_last_sign_of_life(self) -> None:
-        run = replace(chaos_evidence.passed().run, faults=(), clients=())
-        assert outages(run)[0] == Span("web-01", "lost", STRUCK_S - 0.3, 23.0)
-
     def test_are_none_of_a_vm_that_only_migrates_later(self) -> None:
         run = chaos_evidence.passed().run
         moved = Span("web-01", "migrating", 88.0, 97.5)
         assert moved not in outages(replace(run, states=(*run.states, moved)))
 
-    def test_are_none_where_clients_were_answered_all_the_time(self) -> None:
-        run = chaos_evidence.passed().run
-        clients = (chaos_evidence.client(0, missed=False),)
-        assert (
-            outages(replace(run, recoveries=(), faults=(), clients=clients))[0].state != "unknown"
-        )
+    @pytest.mark.parametrize(("unrecorded", "first"), [("", "starting"), ("a gap", "unknown")])
+    def test_are_none_where_the_guest_is_known_to_have_worked(self, unrecorded, first) -> None:
+        run = replace(chaos_evidence.passed().run, guest_outages=(), unrecorded=unrecorded)
+        assert outages(run)[0].state == first
 
     @given(
         st.lists(st.tuples(st.sampled_from(["unknown", "starting", "migrating", "stopped"]),
                            st.floats(0.1, 30), st.floats(0, 5)), max_size=8),
-        st.lists(st.floats(0, 120), max_size=4),
-        st.sampled_from(["host_crash", "guest_crash", "load_burst"]),
+        st.lists(st.sampled_from(range(0, 120, 20)), max_size=4, unique=True),
     )  # fmt: skip
     def test_never_overlap_and_lose_no_state(
-        self, seen: list[tuple[str, float, float]], struck_s: list[float], kind: str
+        self, seen: list[tuple[str, float, float]], struck_s: list[float]
     ) -> None:
         states, at_s = [], 0.0
         for state, lasts_s, pause_s in seen:
             states.append(Span("vm", state, at_s + pause_s, at_s + pause_s + lasts_s))
             at_s = states[-1].to_s
-        faults = tuple(
-            ObservedFault(f"fault {n}", kind, ("vm",), (), began_s, began_s + 1, observed=True)
-            for n, began_s in enumerate(struck_s)
-        )
-        found = outages(Run((), {}, states=tuple(states), faults=faults))
+        recorded = tuple(chaos_evidence.guest_outage("vm", it, it + 15) for it in struck_s)
+        run = replace(chaos_evidence.passed().run, states=tuple(states), unrecorded="a gap")
+        found = outages(replace(run, guest_outages=recorded))
         assert all(one.to_s <= other.from_s for one, other in pairwise(found))
         assert [each for each in found if each.state != "lost"] == [
             each for each in states if each.state != "migrating"

@@ -6,7 +6,8 @@ import pytest
 
 from cluster.tools.chaos.report.host_states import host_states
 from cluster.tools.chaos.report.outages import outages
-from fusion.chaos.experiment.evidence import Measurement, ObservedEvent, ObservedFault, Run, Span
+from fusion.chaos.experiment.evidence import Measurement, ObservedFault, Run, Span
+from tests.support.chaos_evidence import guest_outage
 
 CRASH = ObservedFault("crash", "host_crash", ("h1",), (), 4.0, 20.0, True, vms=("db",))
 
@@ -15,7 +16,13 @@ def without_vrm(**values):
     """Return a run of 10 s in which ``vrm_up`` is 0 from the second 2."""
     looks = tuple(Measurement(at_s, {"vrm_up": at_s < 2, **values}) for at_s in range(11))
     states = tuple(Span(host, "normal", 0, 10) for host in ("h1", "h2"))
-    return Run(looks=looks, outcomes={}, states=states, faults=(CRASH,))
+    return Run(
+        looks=looks,
+        outcomes={},
+        states=states,
+        faults=(CRASH,),
+        guest_outages=(guest_outage("db", 4, 20),),
+    )
 
 
 def test_a_host_and_its_vms_stop_although_no_vrm_reports_it():
@@ -35,6 +42,6 @@ def test_hosts_are_measured_while_only_management_is_down():
 
 @pytest.mark.parametrize(("vm", "state"), [("db", "frozen"), ("db-2", "paused")])
 def test_a_vm_is_frozen_if_its_host_has_suspended_it(vm, state):
-    event = ObservedEvent(1.0, "error", "vm.held", f"VM i-00000001 ({vm}) on host h1 is frozen")
-    run = replace(without_vrm(), faults=(), states=(Span("db", "paused", 1, 2),), events=(event,))
-    assert [span.state for span in outages(run)] == [state]
+    freeze = guest_outage(vm, 1, 2, "lease-ended")
+    run = replace(without_vrm(), states=(Span("db", "paused", 1, 2),), guest_outages=(freeze,))
+    assert [span.state for span in outages(run) if span.entity == "db"] == [state]
