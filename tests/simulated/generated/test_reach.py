@@ -28,6 +28,7 @@ PLANS = {
     "resume": (Check.NONE, STOP, Step(15, resume=True)),
     "outage": (Check.EXPERIMENT, CRASH),
     "no outage": (Check.EXPERIMENT, Step(3, fault="vrm_crash", lasts_s=2)),
+    "longer": (Check.LONGER_RUN, Step(3, fault="gateway_crash")),
     "record": (Check.RECORD, CRASH),
     "export": (Check.EXPORT, Step(3, fault="vrm_crash", lasts_s=20)),
     "skip": (Check.EXACT_RUN, STOP, Step(15, skip_s=120)),
@@ -37,8 +38,9 @@ PLANS = {
 #: Patterns of the oracles that each plan has to reach.
 REACHED = {
     "resume": ("run", "launch", "resume.*", "healed.*", "metrics.*"),
-    "outage": ("report.lost", "report.rto", "lost.*", "clients.*", "state.*", "leader"),
+    "outage": ("report.lost", "report.rto*", "lost.*", "clients.*", "state.*", "leader"),
     "no outage": ("report.verdict", "report.gauges", "report.leaders", "unmeasured.*"),
+    "longer": ("report.longer",),
     "record": ("record.*", "console.*", "read-back"),
     "export": ("export", "views.*"),
     "skip": ("skip.*", "order"),

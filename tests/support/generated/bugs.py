@@ -16,10 +16,12 @@ from cluster.roles.gateway.services.senders import SenderRequests
 from cluster.roles.vrm.api import observation
 from cluster.tools.chaos.services import ObservedServices
 from cluster.tools.fault_forecast import program
+from fusion.availability.guest_record import record as guest_record
+from fusion.availability.guest_record.outages import GuestOutage
 from fusion.availability.services.meter import ServiceMeter
 from fusion.availability.services.silences import ClientSilences
 from fusion.availability.services.states import ServiceState
-from fusion.chaos.experiment import service_outages
+from fusion.chaos.experiment import epilogue, service_outages
 from tests.simulated.bugs.replacing import replaced
 
 Bug = AbstractContextManager[object]
@@ -108,6 +110,23 @@ def metrics_keep_removed_hosts() -> Bug:
     return replaced(observation, "Census", wrong)
 
 
+def outage_begins_at_its_last_failure() -> Bug:
+    """So it does for the VRM, which counts from the loss of the host's power."""
+    last = property(lambda outage: (outage.failures[::-1] or outage.steps)[0].from_s)
+    return mock.patch.object(GuestOutage, "down_since_s", last)
+
+
+def boot_ends_no_outage() -> Bug:
+    return replaced(guest_record, "_continues", lambda _: lambda outage, step: True)
+
+
+def horizon_is_four_heartbeats() -> Bug:
+    def horizon_s(experiment, datacenter):
+        return 4 * datacenter.heartbeat_interval_s
+
+    return replaced(epilogue, "horizon_s", lambda _: horizon_s)
+
+
 @contextmanager
 def partition_is_not_read_back() -> Iterator[None]:
     """Readers are cached, so the block has caches of its own."""
@@ -149,6 +168,9 @@ BUGS: dict[str, Callable[[], Bug]] = {
         skip_invents_lost_time,
         report_has_own_leader,
         metrics_keep_removed_hosts,
+        outage_begins_at_its_last_failure,
+        boot_ends_no_outage,
+        horizon_is_four_heartbeats,
         partition_is_not_read_back,
         forecast_revives_hosts,
     )

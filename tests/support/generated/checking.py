@@ -12,6 +12,7 @@ from tests.support.generated.findings import Findings
 from tests.support.generated.library_run import LibraryRun
 from tests.support.generated.oracles.exports import check_export
 from tests.support.generated.oracles.forecasts import check_forecast
+from tests.support.generated.oracles.lengthening import check_longer_run
 from tests.support.generated.oracles.records import check_record
 from tests.support.generated.oracles.skipping import check_exact_run
 from tests.support.generated.plans import Check, Plan
@@ -31,6 +32,9 @@ def check(plan: Plan) -> Findings:
     with TemporaryDirectory() as folder, recording() as truths, findings.expecting_no_error("run"):
         if plan.check is Check.EXPERIMENT:
             run_experiment(plan, findings, truths, Path(folder))
+            return findings
+        if plan.check is Check.LONGER_RUN:
+            check_longer_run(plan, findings, Path(folder))
             return findings
         try:
             run = LibraryRun(plan, findings, truths, Path(folder))

@@ -25,7 +25,7 @@ from tests.support.generated.oracles.reports import (
     check_report,
     span_of,
 )
-from tests.support.generated.plans import Plan
+from tests.support.generated.plans import Plan, Step
 from tests.support.generated.truth import Truth
 from tests.support.generated.views import Reading
 
@@ -48,7 +48,10 @@ def run_experiment(
         inspector = Inspector(findings, truth)
         before = inspector.views.reading()
         with sampled(settled.world, [_Observer(inspector)], first_tick=1):
-            completed = settled.run(loaded.experiment, disturbed=True, history_file=folder / "run")
+            # Views are compared at the end of the duration. Longer runs check the epilogue.
+            completed = settled.run(
+                loaded.experiment, disturbed=True, history_file=folder / "run", has_epilogue=False
+            )
         run = completed.run
         findings.expect(
             "run", not (run.aborted or run.violations), f"{run.aborted}{run.violations}"
@@ -80,9 +83,7 @@ def _experiment_of(plan: Plan, *, overlapping: bool) -> dict[str, Any]:
         at_s += step.after_s
         if step.fault:
             at_s = at_s if overlapping else max(at_s, ends_s + 1)
-            targets = {"leader_of": step.leader_of} if step.leader_of else step.target
-            keys = {"kind": step.fault, "at": at_s, "targets": targets, "lasts": step.lasts_s}
-            faults.append({key: it for key, it in keys.items() if it} | step.options)
+            faults.append(fault_entry(step, at_s))
         else:
             at_s = max(at_s, orders[-1]["at"] + _ORDER_S) if orders else at_s
             orders.append({"at": at_s, "do": step.order, "may_fail": True})
@@ -98,6 +99,13 @@ def _experiment_of(plan: Plan, *, overlapping: bool) -> dict[str, Any]:
         "orders": orders,
         "expectations": [expected],
     }
+
+
+def fault_entry(step: Step, at_s: float) -> dict[str, Any]:
+    """Return the fault of ``step`` as an experiment file has it."""
+    targets = {"leader_of": step.leader_of} if step.leader_of else step.target
+    keys = {"kind": step.fault, "at": at_s, "targets": targets, "lasts": step.lasts_s}
+    return {key: it for key, it in keys.items() if it} | step.options
 
 
 class _Observer:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from random import Random
 
 from tests.support.generated.capabilities import Selection, capabilities
@@ -25,6 +26,13 @@ _SORTS = (
     (1, Check.NONE, (_RESUME, _LONG_SKIP)),
 )
 
+_ITS_HOST = {"targets": {"host_of": "db-1"}}
+_FIRST_FAILURES = (
+    Step(3, "guest_hang", "db-1"),
+    Step(3, "guest_crash", "db-1"),
+    Step(3, "partition", lasts_s=25, options=_ITS_HOST),
+)
+
 
 def generate(seed: int, *wanted: str) -> Plan:
     """Return a plan with few capabilities, since one capability can hide the defect of another."""
@@ -42,4 +50,17 @@ def generate(seed: int, *wanted: str) -> Plan:
     for capability in capabilities().values():
         if random.random() < capability.share:
             selection.add(capability)
-    return Plan(draw_file(selection.capabilities, random), tuple(script), check)
+    plan = Plan(draw_file(selection.capabilities, random), tuple(script), check)
+    return _vary_experiment(plan, random) if check is Check.EXPERIMENT else plan
+
+
+def _vary_experiment(plan: Plan, random: Random) -> Plan:
+    """Lengthen some experiments. End others with two failures of one VM, which are rare."""
+    chance = random.random()
+    if chance < 0.35 and any(step.fault for step in plan.script):
+        return replace(plan, check=Check.LONGER_RUN)
+    if chance < 0.7:
+        return plan
+    first = random.choice(_FIRST_FAILURES)
+    death = Step(random.choice([5, 8, 20]), "host_crash", lasts_s=12, options=_ITS_HOST)
+    return replace(plan, script=(*plan.script, first, death))

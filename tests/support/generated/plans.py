@@ -18,6 +18,7 @@ class Check(StrEnum):
 
     NONE = "none"
     EXPERIMENT = "experiment"
+    LONGER_RUN = "longer-run"
     FORECAST = "forecast"
     EXPORT = "export"
     RECORD = "record"

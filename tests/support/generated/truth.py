@@ -6,6 +6,7 @@ They are read from the hosts. Nothing here depends on the gateway or the VRM, wh
 from __future__ import annotations
 
 import math
+from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
 from itertools import pairwise
@@ -13,6 +14,7 @@ from typing import NamedTuple
 from unittest import mock
 
 from cluster.roles.agent.networks.host_switches import HostSwitches
+from cluster.roles.agent.vms.vm_copy import FreezeCause
 from cluster.runtime.parties import GATEWAY
 from cluster.simulated.invariants.pools import unserved_vms
 from cluster.simulated.invariants.scene import Scene
@@ -52,6 +54,9 @@ class Truth:
         self.resumed_s = world.loop.now_s if world.resumed else -math.inf
         self._changes = [(-math.inf, Guests())]
         self._by_site: dict[Scene, Guests] = {}
+        #: Host of each VM, and the instants at which each was found to have failed.
+        self._host_of: dict[str, str] = {}
+        self._failed_s: dict[str, list[float]] = defaultdict(list)
         self._followed: set[HostSwitches] = set()
 
     @property
@@ -69,11 +74,40 @@ class Truth:
 
     def read(self, scene: Scene) -> None:
         self._follow_ports(scene)
+        if scene.world is self.world:
+            self._note_failures(scene)
         self._by_site[scene] = _guests_of(scene)
         by_field = zip(*self._by_site.values(), strict=True)
         guests = Guests(*(frozenset().union(*names) for names in by_field))
         if guests != self.now:
             self._changes.append((self.world.loop.now_s, guests))
+
+    def _note_failures(self, scene: Scene) -> None:
+        host_of, working_hosts, failed = {}, set(), set()
+        for process in scene.processes():
+            agent, view = process.agent, process.view
+            if agent is None or view is None or not process.answers:
+                continue
+            working_hosts.update(agent.powered)
+            faulty = agent._host_group.guest_faults._domains.faulty
+            for row, name in enumerate(view.vms.names):
+                host, number = int(view.vms.host_row[row]), int(view.vms.number[row])
+                state = view.vms.state_of(row)
+                if state is VmState.STOPPED:
+                    continue
+                host_of[name] = view.hosts.names[host]
+                copy = agent.copies.get(host_of[name], number)
+                is_frozen = copy is not None and copy.causes & ~FreezeCause.HAND_OVER
+                if is_frozen or (host, number) in faulty or state is VmState.FAULT_RESUMING:
+                    failed.add(name)
+        failed.update(vm for vm, host in self._host_of.items() if host not in working_hosts)
+        self._host_of = host_of
+        for vm in failed:
+            self._failed_s[vm].append(self.world.loop.now_s)
+
+    def failures_in(self, vm: str, period: Period) -> list[float]:
+        """Return when a guest was found crashed, hung or frozen, or had just lost its host."""
+        return [at_s for at_s in self._failed_s[vm] if period[0] <= at_s <= period[1]]
 
     def _follow_ports(self, scene: Scene) -> None:
         """A port can be open for less than a heartbeat, and let one answer through."""

@@ -9,11 +9,11 @@ from cluster.tools.chaos import report
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.repetition import read_repetition, write_repetition
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Run
-from fusion.chaos.faults.kinds import FaultKind
-from tests.support.generated.bounds import BLINDING, DELAYING, ServiceBounds, disturbed, notice_s
+from tests.support.generated.bounds import ServiceBounds, notice_s
 from tests.support.generated.findings import Findings
+from tests.support.generated.oracles.recovery import check_recovery_time
 from tests.support.generated.oracles.services import check_gap, check_lost_time
-from tests.support.generated.periods import Period, longest_s, within
+from tests.support.generated.periods import Period, within
 from tests.support.generated.truth import Truth
 
 #: Lost time that generated experiments allow.
@@ -38,7 +38,7 @@ def check_report(findings: Findings, truth: Truth, evidence: Evidence) -> None:
     for client in run.clients:
         if client.longest_gap_s is not None:
             check_gap(findings, truth, client.name, client.longest_gap_s, span)
-    _check_recovery_time(findings, truth, run)
+    check_recovery_time(findings, truth, run)
     _check_gauges(findings, truth, run)
     if evidence.verdict.judgement is Judgement.PASS:
         missed = [it.name for it in run.faults if it.missed or not it.observed]
@@ -56,38 +56,6 @@ def check_read_back(findings: Findings, loaded: Loaded, evidence: Evidence, fold
         findings.expect("read-back", again.experiment == loaded.experiment, str(again.experiment))
         is_same = to_json(again.datacenter) == to_json(loaded.datacenter)
         findings.expect("read-back", is_same, "the report has another datacenter")
-
-
-def _check_recovery_time(findings: Findings, truth: Truth, run: Run) -> None:
-    if (rto_s := run.outcomes.get("rto_s")) is None:
-        return
-    stops, of_guests = [], truth.faults({FaultKind.GUEST_CRASH, FaultKind.GUEST_HANG})
-    for failover in (it for it in run.recoveries if it.outcome == "running"):
-        phases_s = [length_s for phase, length_s in failover.phases if "answer" not in phase]
-        booting_s = run.began_s + failover.began_s + sum(phases_s) - 1.0
-        # A fault of a guest waits until that has booted, and stops it again in the same instant.
-        again_s = [to_s for from_s, to_s in of_guests if from_s < booting_s < to_s]
-        for from_s, to_s in truth.stops(failover.vm):
-            if from_s < booting_s < to_s:
-                stops.append((from_s, min([to_s, *again_s])))
-    # A VM that was booting or paused is lost only when a fault strikes it.
-    struck_s = [run.began_s + it.began_s for it in run.faults]
-    struck_s += [to_s for _, to_s in of_guests]
-    # A slow link delays the last sign of life on its way to the VRM.
-    slow = [
-        it.fault.parameters for it in truth.world.faults if it.fault.kind is FaultKind.SLOW_LINK
-    ]
-    late_s = truth.error_s + sum(it.latency_s + it.jitter_s for it in slow)
-    losses = [
-        (max([from_s, *(at_s for at_s in struck_s if at_s < to_s)]), to_s) for from_s, to_s in stops
-    ]
-    message = f"rto_s is {rto_s}; the restarted guests did not work in {stops}"
-    if stops:
-        findings.expect("report.rto", rto_s >= longest_s(losses) - late_s, message)
-    # Behind a cut link, a guest runs on after its last sign of life. A VRM that is away
-    # records the end of a boot only at its return.
-    if stops and not within(disturbed(truth, DELAYING | BLINDING), span_of(run)):
-        findings.expect("report.rto", rto_s <= longest_s(stops) + 2 * truth.error_s, message)
 
 
 def _check_gauges(findings: Findings, truth: Truth, run: Run) -> None:
