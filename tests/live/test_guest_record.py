@@ -45,7 +45,7 @@ def test_a_hang_before_a_forced_power_off_is_recorded_and_saved(tmp_path):
         dc.fault("host_hang", "h1")
         after_s = dc.now
         dc.run("15s")
-        dc.hosts["h1"].power_off(force=True)
+        dc.hosts["h1"].off(force=True)
         dc.wait_until(lambda: [it.outcome for it in dc.failovers] == ["running"])
         (failover,) = dc.failovers
         dc.save_state(tmp_path / "state")

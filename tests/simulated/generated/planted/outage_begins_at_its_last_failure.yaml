@@ -8,5 +8,5 @@ file:
   storage: {lease: 30s, renewal: 3s}
 script:
 - {after_s: 1, fault: partition, target: h1, lasts_s: 20}
-- {after_s: 15, fault: host_crash, target: h1, lasts_s: 3}
+- {after_s: 15, fault: host_crash, target: h1, lasts_s: 20}
 check: experiment
