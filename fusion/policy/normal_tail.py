@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from functools import lru_cache
 
 #: Above this value ``math.erfc`` approaches the smallest float.
 _FAR = 30.0
@@ -21,6 +22,7 @@ def phi_of(z: float) -> float:
     return natural / math.log(10.0)
 
 
+@lru_cache
 def quantile_of(phi: float) -> float:
     """Return the z with ``phi_of(z) == phi``, to the precision of floats. ``phi`` is positive."""
     low, high = -40.0, 10.0 + math.sqrt(2.0 * math.log(10.0) * phi)

@@ -12,6 +12,7 @@ from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from cluster.simulated.invariants.scene import NOWHERE
 from fusion.arrays import Bools, Floats, Ints, filled, places, some
 from fusion.hosts.states import HostState
+from fusion.policy.availability.failover_times import timeout_s
 from fusion.vms.states import ON_HOST, VmState, vm_id
 
 _STATES = max(VM_STATES.values()) + 1
@@ -108,7 +109,9 @@ def grace_s(scene: Scene) -> float:
     may hide the content of reports for another interval, and one report is under way.
     """
     datacenter = scene.datacenter
-    return (datacenter.heartbeat_misses + 3) * datacenter.heartbeat_interval_s + datacenter.tick_s
+    interval_s, misses = datacenter.heartbeat_interval_s, datacenter.heartbeat_misses
+    suspected_s = timeout_s(datacenter.detector, interval_s=interval_s, misses=misses)
+    return max(suspected_s, misses * interval_s) + 3 * interval_s + datacenter.tick_s
 
 
 class _Differing:
