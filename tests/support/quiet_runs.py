@@ -25,6 +25,12 @@ _HOST = {"name": "h{}", "count": 3, "cores": 8, "mhz": 2000, "memory": "32GiB", 
 _WAVE = {"kind": "sine", "mean": 45, "amplitude": 40, "period": "7m", "phase": "spread"}
 _BURSTS = {"kind": "bursts", "base": 5, "peak": 100, "mean_gap": "1m", "mean_burst": "1m"}
 
+#: Two VMs on different hosts, and nothing else.
+BARE: dict[str, Any] = {
+    "hosts": [{**_HOST, "boot": "0s"}],
+    "vms": [{**_VM, "name": f"db-{number}", "initial_host": f"h{number}"} for number in (1, 2)],
+}
+
 #: Loads that change, a distributed switch, traffic and a service.
 SHOP: dict[str, Any] = {
     "datacenter": "shop",

@@ -36,8 +36,12 @@ class Detector(Protocol):
         """Return for every row whether it has been silent for too long."""
         ...
 
+    def silences_s(self, now_s: float) -> Floats:
+        """Return the time since the last heartbeat of every row; negative if it is not watched."""
+        ...
+
     def move_heartbeats(self, moved: Callable[[Floats], Floats]) -> None:
-        """Replace the instants of the last heartbeats by ``moved`` ones."""
+        """Let heartbeats have arrived in time, from the last ones up to the ``moved`` instants."""
         ...
 
     def grow(self, rows: int) -> None:
@@ -71,6 +75,9 @@ class FixedCount:
 
     def record_heartbeat(self, rows: int | Ints, now_s: float) -> None:
         self._last_s[rows] = now_s
+
+    def silences_s(self, now_s: float) -> Floats:
+        return now_s - self._last_s
 
     def move_heartbeats(self, moved: Callable[[Floats], Floats]) -> None:
         self._last_s = moved(self._last_s)
@@ -154,8 +161,19 @@ class PhiAccrual:
         silent: Bools = now_s - self._last_s > self._limit_s
         return silent
 
+    def silences_s(self, now_s: float) -> Floats:
+        return now_s - self._last_s
+
     def move_heartbeats(self, moved: Callable[[Floats], Floats]) -> None:
-        self._last_s, self._counted_s = moved(self._last_s), moved(self._counted_s)
+        counted_s = moved(self._counted_s)
+        rows = np.flatnonzero(counted_s > self._counted_s)
+        gaps = np.rint((counted_s[rows] - self._counted_s[rows]) / self._interval_s)
+        # These gaps replace the oldest ones, so that old delays stop raising the limit.
+        turns = (np.arange(WINDOW) - self._gaps[rows, np.newaxis]) % WINDOW
+        self._late_s[rows] = np.where(turns < gaps[:, np.newaxis], 0.0, self._late_s[rows])
+        self._gaps[rows] += gaps.astype(np.int64)
+        self._last_s = moved(self._last_s)
+        self._counted_s = counted_s
 
     def grow(self, rows: int) -> None:
         self._last_s = grown(self._last_s, rows, np.inf)

@@ -12,7 +12,7 @@ from cluster.roles.vrm.inventory.records import Host
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc.enumerations import HOST_STATES
 from cluster.runtime.log import Logger
-from cluster.runtime.quiet import Skip
+from cluster.runtime.quiet import OVERDUE, Skip, SkipConditions
 from fusion.arrays import Bools, places, some
 from fusion.hosts.states import HostEvent, HostState
 from fusion.policy.availability.detector import Detector
@@ -34,6 +34,8 @@ def among(*states: HostState) -> Bools:
 
 #: States of hosts that report.
 REPORTING = among(HostState.INITIALISING, HostState.NORMAL, HostState.MAINTENANCE)
+#: States of hosts whose reports are missing.
+SILENT = among(HostState.DISCONNECTED, HostState.ISOLATED)
 
 
 @dataclass(eq=False)
@@ -46,11 +48,23 @@ class Liveness:
 
     def __post_init__(self) -> None:
         self._due_s = 0.0
+        self.core.hooks.judge_quiet.follow(self._judge_quiet)
         self.core.hooks.skip.follow(self._skip)
         # The silence of hosts that were on before this start of the VRM counts from now on.
         for host in self.core.inventory.hosts:
             if host.incarnation:
                 self.detector.watch(host.row, self.core.clock.now())
+
+    def _judge_quiet(self, conditions: SkipConditions) -> None:
+        """Refuse a skip from a missing heartbeat until the VRM has acted on its suspicion."""
+        inventory, now_s = self.core.inventory, self.core.clock.now()
+        is_judged = (REPORTING | SILENT)[inventory.host_figures.state]
+        is_overdue = self.detector.silences_s(now_s) > OVERDUE * self.core.interval_s
+        # A sweep follows the suspicion. Then the arrays are asked, and have a renewal to answer.
+        reaction_s = self.core.interval_s + 2 * inventory.datacenter.renewal_s
+        is_decided = self.detector.suspicion(now_s - reaction_s)
+        if some(is_judged & is_overdue & ~is_decided):
+            conditions.refuse("the failure detector waits for a silent host")
 
     def _skip(self, skip: Skip) -> None:
         self._due_s = skip.moved(self._due_s)

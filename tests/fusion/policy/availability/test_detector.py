@@ -373,3 +373,23 @@ def test_hosts_with_any_heartbeat_are_never_dead() -> None:
             assert found is not HostVerdict.DEAD
         if not silent:
             assert found in (HostVerdict.ALIVE, HostVerdict.STORAGE_LESS)
+
+
+@pytest.mark.parametrize("make", [fixed, accrual])
+def test_only_watched_hosts_have_a_silence(make) -> None:
+    detector = make(2)
+    last_s = beat(detector, 10.0)
+    assert detector.silences_s(last_s + 3.0).tolist() == [3.0, -math.inf]
+
+
+@pytest.mark.parametrize("heartbeats", [0, 1, 85, 99, 100, 250])
+def test_skipped_heartbeats_replace_old_delays_as_real_ones_do(heartbeats: int) -> None:
+    exact, skipping = accrual(2), accrual(2)
+    for detector in (exact, skipping):
+        last_s = beat(detector, 150.0, every_s=5.0)
+    for number in range(1, heartbeats + 1):
+        exact.record_heartbeat(0, last_s + number * INTERVAL_S)
+    skipping.move_heartbeats(lambda instants_s: instants_s + heartbeats * INTERVAL_S)
+    now_s = last_s + heartbeats * INTERVAL_S + 8.0
+    assert skipping.suspicion(now_s).tolist() == exact.suspicion(now_s).tolist()
+    assert skipping.phi(0, now_s) == pytest.approx(exact.phi(0, now_s))
