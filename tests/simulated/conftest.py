@@ -14,6 +14,12 @@ if TYPE_CHECKING:
     from cluster.simulated.world.world import SimulatedWorld
     from fusion.spec import Datacenter
 
+#: Folders with tests of timers, beside which quiet time is audited.
+_AUDITED = (
+    *("active_standby", "availability", "balancing", "fault_tolerance", "hibernation", "hosts"),
+    "pools",
+)
+
 
 @pytest.fixture(autouse=True)
 def quiet() -> Iterator[None]:
@@ -29,6 +35,19 @@ def closed() -> Iterator[None]:
     """Check that every loop is closed: an open one would suspend garbage collection."""
     yield
     assert gc.isenabled(), "a VirtualLoop was left open"
+
+
+@pytest.fixture(autouse=True)
+def audited(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Fail a test in which a skip of quiet time would have jumped over a change."""
+    if request.path.parent.name not in _AUDITED or request.node.get_closest_marker("planted"):
+        yield
+        return
+    from tests.support.quiet_audit import auditing  # not in processes that only collect
+
+    with auditing() as audit:
+        yield
+    assert not audit.broken, "a wait is not declared; see 'Skipped time' in internals.md"
 
 
 @pytest.fixture

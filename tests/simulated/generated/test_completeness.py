@@ -1,4 +1,6 @@
-"""Each kind of fault, each order and each key of the datacenter file is generated."""
+"""Each kind of fault, each order and each key of the datacenter file is generated, and each timer
+with a long value.
+"""
 
 from __future__ import annotations
 
@@ -9,11 +11,15 @@ import pytest
 
 from cluster.api.orders.reading import read_order
 from cluster.api.orders.table import COMMANDS
-from cluster.files.datacenter.schema.schema import DatacenterFile
+from cluster.files.datacenter.schema.schema import DatacenterFile, Heartbeat
 from cluster.files.datacenter.schema.unknown_keys import entries_of
 from fusion.chaos.faults.kinds import FaultKind
+from fusion.policy.availability.failover_times import timeout_s
+from fusion.spec import DetectorKind, DetectorSpec
+from fusion.units import parse_duration
 from tests.support.generated.generator import generate
 from tests.support.generated.plans import Plan
+from tests.support.schema_durations import is_within, schema_durations
 
 #: Keys that no generated file has, with all keys below them, by the reason.
 LEFT_OUT = {
@@ -27,6 +33,15 @@ LEFT_OUT = {
         *("clusters.policy", "second_site.file", "vms.workload.file", "vms.workload.folder"),
         *("vms.workload.interval", "vms.workload.format", "vms.workload.skip"),
         *("vms.workload.length", "vms.workload.assumed_peak"),
+    ),
+}
+#: A wait of this length outlasts the settling after a change, so the audit of quiet time sees it.
+LONG_S = 40.0
+#: Durations that are generated, but never long, by the reason.
+NEVER_LONG = {
+    "the file refuses long values": ("hosts.scheduler.time_slice", "vms.fault_tolerance.interval"),
+    "it delays every operation or message, so all calls would exceed their time limits": (
+        *("storage.arrays.service_time", "storage.pools.service_time", "second_site.delay"),
     ),
 }
 #: Mappings whose keys are names.
@@ -48,7 +63,7 @@ def test_each_order_is_generated(plans: list[Plan]) -> None:
 
 
 def test_each_key_is_generated_or_left_out_for_a_reason(plans: list[Plan]) -> None:
-    generated = {path for plan in plans for path in _paths(plan.file)}
+    generated = {path for plan in plans for path, _ in _values(plan.file)}
     left_out = {path for paths in LEFT_OUT.values() for path in paths}
     places: dict[tuple[type, str], set[str]] = {}  # one kind of mapping can have several
     for place, entry in entries_of(DatacenterFile):
@@ -56,20 +71,45 @@ def test_each_key_is_generated_or_left_out_for_a_reason(plans: list[Plan]) -> No
             places.setdefault((entry, key), set()).add(".".join((*place, key)).replace("[]", ""))
 
     def is_covered(path: str) -> bool:
-        return path in generated or any(f"{path}.".startswith(f"{it}.") for it in left_out)
+        return path in generated or any(is_within(path, it) for it in left_out)
 
     assert [paths for paths in places.values() if not any(map(is_covered, paths))] == []
     assert left_out <= set().union(*places.values()) - generated
+
+
+def test_each_timer_gets_a_long_value_or_is_excused(plans: list[Plan]) -> None:
+    left_out = [path for paths in LEFT_OUT.values() for path in paths]
+    durations = {
+        path for path in schema_durations() if not any(is_within(path, it) for it in left_out)
+    }
+    long = {
+        path
+        for plan in plans
+        for path, value in _values(plan.file)
+        if path in durations and parse_duration(value) >= LONG_S
+    }
+    assert durations - long == {path for paths in NEVER_LONG.values() for path in paths}
+
+
+def test_each_kind_of_detector_gets_a_timeout_of_many_heartbeats(plans: list[Plan]) -> None:
+    slow = set()
+    for plan in plans:
+        it = Heartbeat.read(plan.file.get("heartbeat", {}))
+        detector = DetectorSpec(DetectorKind(it.detector), it.phi)
+        if it.interval < LONG_S <= timeout_s(detector, interval_s=it.interval, misses=it.misses):
+            slow.add(detector.kind)
+    assert slow == set(DetectorKind)
 
 
 def test_some_files_have_no_services_and_no_clients(plans: list[Plan]) -> None:
     assert any(plan.file.keys().isdisjoint({"services", "clients"}) for plan in plans)
 
 
-def _paths(value: Any, place: str = "") -> Iterator[str]:
+def _values(value: Any, place: str = "") -> Iterator[tuple[str, Any]]:
+    """Yield the path and the value of each key."""
     for part in value if isinstance(value, list) else ():
-        yield from _paths(part, place)
+        yield from _values(part, place)
     for key, part in value.items() if isinstance(value, dict) else ():
         path = f"{place}.{'NAME' if place in _BY_NAME else key}".removeprefix(".")
-        yield path
-        yield from _paths(part, path)
+        yield path, part
+        yield from _values(part, path)

@@ -117,7 +117,7 @@ workloads:
           - {kind: constant, percent: !one [5, 60]}
           - {kind: sine, mean: 40, amplitude: 35, period: 2m, phase: 20s}
           - {kind: step, levels: [{at: 0s, percent: 10}, {at: 50s, percent: 70}]}
-          - {kind: bursts, base: 5, peak: 90, mean_gap: 30s, mean_burst: 10s}
+          - {kind: bursts, base: 5, peak: 90, mean_gap: !one [30s, 1m], mean_burst: !one [10s, 45s]}
 
 processors:
   file:
@@ -556,3 +556,110 @@ second-site:
     - [{fault: site_partition, target: paris}, site fail-over front --force, site discard front]
     - [site protect --group back --vms cache-1 --every 30s]
     - [site unprotect front, site unpair, site pair paris lyon]
+
+# Long timers. Each outlasts the time after which a datacenter counts as quiet, and has steps that
+# let it run out. They replace the values above, and are rare because their runs are long.
+
+long-detection:
+  share: &rare 0.01
+  file: !one
+    - {heartbeat: {detector: fixed, interval: 1s, misses: 45}}
+    - {heartbeat: {detector: phi, interval: 5s, phi: 100}, tick: 1s, storage: {renewal: 5s, lease: 15s}}
+  not_with: [platforms, quorum, long-leases, long-heartbeats]
+  faults:
+    - &long-crash {fault: host_crash, target: $host, lasts: [75], weight: 0.5}
+    - &long-cut {<<: *long-crash, fault: partition, planes: [management]}
+
+long-heartbeats:
+  share: *rare
+  not_with: [platforms, quorum, leases, long-leases, second-site]  # its copies would be late
+  file: {heartbeat: {interval: 45s, misses: 2}, tick: 45s}
+  faults: [{<<: *long-crash, lasts: [240]}]
+
+long-leases:
+  share: *rare
+  not_with: [platforms, quorum]
+  file:
+    storage: !one [{renewal: 5s, lease: 45s}, {renewal: 45s, lease: 135s}]
+  faults: [{<<: *long-crash, lasts: [75, 190]}]
+
+long-watchdog:
+  share: *rare
+  needs: [quorum]
+  file:
+    clusters: [{name: main, quorum: {watchdog: 45s}}]
+    storage: {lease: 60s}
+  faults: [*long-cut]
+
+long-failover-delays:
+  share: *rare
+  needs: [failover-delays]
+  file:
+    clusters: [{name: main, isolation_delay: 45s, storage_fault_delay: 45s}]
+  faults: [*long-cut, {<<: *long-cut, planes: [storage]}]
+
+long-boots:
+  share: *rare
+  file: !one
+    - {hosts: [{name: "h*", boot: 45s}]}
+    - {vms: [{name: "*-2", boot: 45s, shutdown: 45s}]}
+  faults: [{<<: *long-crash, lasts: [20]}]
+  orders: [[vm reboot web-2]]
+
+long-migrations:
+  share: *rare
+  file:
+    clusters: [{name: main, migration: !one [{overhead: 45s}, {downtime: 45s}]}]
+  orders: [[vm migrate $vm]]
+
+long-balancing:
+  share: *rare
+  file:
+    clusters: [{name: main, drs: {interval: 45s}}]
+  faults: [*long-crash]
+
+long-vrm-takeover:
+  share: *rare
+  needs: [vrm-in-vms]
+  file: {vrm: {takeover: 45s}}
+  faults: [*long-crash]
+
+long-pair-timeout:
+  share: *rare
+  needs: [fault-tolerance]
+  file:
+    vms: [{name: web-1, fault_tolerance: {timeout: 45s}}]
+  faults: [{<<: *long-crash, fault: host_hang}]
+
+long-pool-waits:
+  share: *rare
+  needs: [datastores, pools]
+  file:
+    storage: {pools: [!one [{name: tank, stall: 45s}, {name: tank, rebuild_after: 45s}]]}
+  faults: [*long-crash]
+
+long-guest-takeover:
+  share: *rare
+  needs: [guest-clusters]
+  file:
+    guest_clusters: [{name: orders, takeover: 45s}]
+
+long-service-takeovers:
+  share: *rare
+  needs: [services]
+  file:
+    services: [{name: archive, needs: [{primary: "db-*", takeover: 45s}], wants: [{any: "web-*", takeover: 45s}]}]
+  orders: [[vm stop db-1, vm stop web-1]]
+
+long-requests:
+  share: *rare
+  file: !one
+    - {clients: [{name: patient, vms: [web-1, db-1], every: !one [5s, 45s], time_limit: 45s}]}
+    - {traffic: [{name: batch, from: [cache-1], to: [db-2], every: !one [5s, 45s], time_limit: 45s}]}
+  faults: [*long-crash, {<<: *long-crash, fault: host_hang}]
+
+long-copy-intervals:
+  share: *rare
+  needs: [second-site]
+  file:
+    site_groups: [{name: front, every: 45s}]

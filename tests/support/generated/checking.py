@@ -17,6 +17,7 @@ from tests.support.generated.oracles.records import check_record
 from tests.support.generated.oracles.skipping import check_exact_run
 from tests.support.generated.plans import Check, Plan
 from tests.support.generated.truth import recording
+from tests.support.quiet_audit import auditing
 
 _AFTER_THE_RUN = {
     Check.NONE: lambda run: None,
@@ -28,6 +29,14 @@ _AFTER_THE_RUN = {
 
 
 def check(plan: Plan) -> Findings:
+    with auditing() as audit:
+        findings = _run(plan)
+    if audit.promises:
+        findings.expect("skip.audit", not audit.broken, "; ".join(audit.broken))
+    return findings
+
+
+def _run(plan: Plan) -> Findings:
     findings = Findings()
     with TemporaryDirectory() as folder, recording() as truths, findings.expecting_no_error("run"):
         if plan.check is Check.EXPERIMENT:

@@ -31,6 +31,7 @@ ORACLES = {
     "healed.alarms": "after all faults, no alarm stays without its cause",
     "resume.figures": "no figure falls in a resume",
     "skip.exact": "a run with skips loses the same time as the exact run",
+    "skip.audit": "nothing changes in time that could have been skipped",
     "report.lost": "report and status have the same lost time",
     "report.leaders": "report and status have the same leaders",
     "report.rto": "the guest record has every VM and the outage of every failover",
