@@ -22,6 +22,7 @@ from cluster.rpc.v1 import agent_pb2
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.runtime.hooks import Event
 from cluster.runtime.log import Logger
+from cluster.runtime.quiet import SkipConditions
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.vms.states import VmState, vm_id
 
@@ -67,6 +68,11 @@ class AgentMigrations:
     def incoming(self) -> Sequence[IncomingMigration]:
         """Migrations under way to hosts of this process."""
         return list(self._incoming.values())
+
+    def judge_quiet(self, conditions: SkipConditions) -> None:
+        """Refuse a skip during a migration, which goes on even if the VRM with its task is dead."""
+        if self._outgoing or self._incoming:
+            conditions.refuse("a migration is under way")
 
     # At the source
 
