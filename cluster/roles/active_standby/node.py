@@ -25,6 +25,7 @@ from cluster.runtime.disks import disk_error
 from cluster.runtime.log import Logger
 from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network, Stubs
+from cluster.runtime.quiet import SkipConditions
 from cluster.runtime.role import Role
 from cluster.runtime.stores import CopiedStores
 from cluster.telemetry.metrics.active_standby import NodeMetrics, NodeView
@@ -176,6 +177,10 @@ class PairNode:
             role.generation, role.stored = replica.generation, replica.stored
             role.disk_error = self._disk_error or replica.disk_error
         return role
+
+    def judge_quiet(self, conditions: SkipConditions) -> None:
+        if self._replication is not None:
+            self._replication.judge_quiet(conditions)
 
     def _role_word(self) -> str:
         node_state = self.node_state

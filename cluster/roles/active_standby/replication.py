@@ -19,6 +19,7 @@ from cluster.runtime.disks import disk_error
 from cluster.runtime.hooks import Event
 from cluster.runtime.logged_stores import LoggedStore, Transaction
 from cluster.runtime.network import Network, Stubs
+from cluster.runtime.quiet import SkipConditions
 from cluster.runtime.stores import CopiedStores
 from fusion.policy import active_standby
 from fusion.policy.active_standby import LONGEST_PAUSE, Change, PairRole
@@ -50,6 +51,12 @@ class _Attempts:
         self._pause_s = active_standby.next_pause_s(self._pause_s, self._interval_s, self._lease_s)
         self._start, self._failed_s = start, None
         return True
+
+    def is_pausing(self, now_s: float) -> bool:
+        """Return whether a pause lasts, or the next attempt may not have noticed its end yet."""
+        if self._failed_s is None:
+            return False
+        return now_s < self._failed_s + self._pause_s + 2 * self._interval_s
 
     def note_paired(self, lasted_s: float) -> None:
         if lasted_s >= LONGEST_PAUSE * self._lease_s:
@@ -115,6 +122,10 @@ class Replication:
         except IndexError:  # not tested before, since the thread of metrics calls this, too
             age_s = 0.0
         return max(self.gate.records - node_state.stored, 0), age_s
+
+    def judge_quiet(self, conditions: SkipConditions) -> None:
+        if self._attempts.is_pausing(self._clock.now()):
+            conditions.refuse(f"{self._other} waits for its next attempt to become the standby")
 
     def follow(self, store: LoggedStore) -> None:
         """Send the transactions of ``store``, the database of the role, from now on."""

@@ -13,6 +13,7 @@ from cluster.roles.active_standby.node import ActiveRole, NodeNames, PairNode, P
 from cluster.roles.active_standby.witness import WitnessService
 from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network
+from cluster.runtime.quiet import SkipConditions
 from cluster.simulated.network.moving_address import MovingAddress
 from cluster.simulated.world.process import SimulatedProcess
 from fusion.errors import FusionError
@@ -101,6 +102,12 @@ class SimulatedPair(Generic[R]):
     @property
     def all_up(self) -> bool:
         return all(map(self.is_up, self.names))
+
+    def judge_quiet(self, conditions: SkipConditions) -> None:
+        """Add the conditions of the living nodes for a skip of quiet time."""
+        for name, node in self.nodes.items():
+            if self.is_up(name):
+                node.judge_quiet(conditions)
 
     async def start(self, name: str) -> None:
         """Start a node, on its last store if it has one.
