@@ -11,9 +11,13 @@ from collections.abc import Iterable, Sequence
 from fusion.chaos.experiment.evidence import NO_CONTROL, Judgement, Measurement, Run
 from fusion.chaos.experiment.formatting import format_seconds
 from fusion.chaos.experiment.horizon import horizon_s, request_s
+from fusion.chaos.experiment.hypotheses import (
+    is_tolerating,
+    unsteady_hypotheses,
+)
 from fusion.chaos.experiment.missing_requests import parties_of
 from fusion.chaos.experiment.spec import Experiment, PlannedFault
-from fusion.chaos.experiment.verdict import is_tolerating, judge, unsteady_hypotheses
+from fusion.chaos.experiment.verdict import judge
 from fusion.spec import Datacenter
 
 #: Longest epilogue in real time.

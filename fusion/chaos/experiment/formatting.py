@@ -150,6 +150,11 @@ class FigureKey:
         return size if not value else f"{'+' if value > 0 else '−'}{size}"
 
 
+def key_of(condition: Condition) -> str:
+    """Return the key of the figure of ``condition`` in measurements and outcomes."""
+    return f"{condition.figure}@{condition.pattern}" if condition.pattern else condition.figure
+
+
 def format_condition(condition: Condition) -> str:
     """Return ``condition`` in words: ``longest gap of web-* ≤ 3s``."""
     return f"{FigureKey.of(condition).phrase} {format_bound(condition)}"

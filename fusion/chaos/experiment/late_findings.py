@@ -9,19 +9,18 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from fusion.chaos.experiment.evidence import NO_CONTROL, Finding, Judgement, Run
+from fusion.chaos.experiment.expectations import judge_expectation
 from fusion.chaos.experiment.figures import SERVICE_AVAILABILITY
-from fusion.chaos.experiment.formatting import UNMEASURED, format_seconds
+from fusion.chaos.experiment.formatting import UNMEASURED, format_seconds, key_of
+from fusion.chaos.experiment.hypotheses import (
+    AT_END,
+    is_tolerating,
+    judge_hypothesis,
+)
 from fusion.chaos.experiment.missing_requests import open_requests, parties_of
 from fusion.chaos.experiment.recovery_times import OF_RECOVERY, first_failure
 from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis, When
-from fusion.chaos.experiment.verdict import (
-    AT_END,
-    is_tolerating,
-    judge,
-    judge_expectation,
-    judge_hypothesis,
-    key_of,
-)
+from fusion.chaos.experiment.verdict import judge
 
 #: Figures that grow with the duration, whatever happens.
 _TOTALS = frozenset({"energy_kwh"})

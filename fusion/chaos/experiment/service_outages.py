@@ -157,6 +157,10 @@ def missable_s(condition: Condition, run: Run) -> float:
     return max((each.missable_s for each in ours), default=0.0)
 
 
+def explain_rare_requests(every_s: float) -> str:
+    return f"its requests are {format_seconds(every_s)} apart, and may have missed an outage"
+
+
 def _why_unknown(name: str, outage: Outage) -> str:
     if not outage.unmeasured:
         return ""

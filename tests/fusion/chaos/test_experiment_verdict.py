@@ -17,6 +17,9 @@ from fusion.chaos.experiment.evidence import (
     TrafficResult,
 )
 from fusion.chaos.experiment.formatting import format_finding
+from fusion.chaos.experiment.hypotheses import (
+    unsteady_hypotheses,
+)
 from fusion.chaos.experiment.spec import (
     Comparison,
     Condition,
@@ -26,7 +29,7 @@ from fusion.chaos.experiment.spec import (
     Selector,
     When,
 )
-from fusion.chaos.experiment.verdict import judge, meets_abort_condition, unsteady_hypotheses
+from fusion.chaos.experiment.verdict import judge, meets_abort_condition
 from fusion.chaos.faults.kinds import FaultKind
 
 ALL_RUN = Condition("vms_running_share", Comparison.AT_LEAST, 1.0)

@@ -1,0 +1,118 @@
+"""Judges expectations: conditions on the outcomes of a whole run."""
+
+from __future__ import annotations
+
+import math
+
+from fusion.chaos.experiment.evidence import (
+    Finding,
+    Judgement,
+    Run,
+)
+from fusion.chaos.experiment.figures import EXIT_CODE, SERVICE_AVAILABILITY
+from fusion.chaos.experiment.formatting import (
+    UNMEASURED,
+    FigureKey,
+    format_measured,
+    format_outcome,
+    format_seconds,
+    key_of,
+)
+from fusion.chaos.experiment.lasting_outages import (
+    lasting_outage,
+    why_incomplete,
+)
+from fusion.chaos.experiment.missing_requests import (
+    missing_requests,
+    open_requests,
+    without_pauses,
+)
+from fusion.chaos.experiment.recovery_times import (
+    explain_nothing_to_recover,
+    had_nothing_to_recover,
+    why_no_recovery_time,
+)
+from fusion.chaos.experiment.service_figures import period_of, worst_of
+from fusion.chaos.experiment.service_outages import (
+    explain_rare_requests,
+    missable_s,
+)
+from fusion.chaos.experiment.spec import Condition
+from fusion.chaos.experiment.unread_ledgers import unread_ledgers
+
+PASS, FAIL, INCONCLUSIVE = Judgement.PASS, Judgement.FAIL, Judgement.INCONCLUSIVE
+
+
+def judge_expectation(condition: Condition, control: Run, run: Run) -> Finding:
+    key, figure = key_of(condition), FigureKey.of(condition)
+    value, beside = run.outcomes.get(key), control.outcomes.get(key)
+    if value is None and _proves_no_alarm(condition, run):
+        value = math.inf
+    shown = format_measured(value, condition) if value != math.inf else "no alarm was raised"
+    at_best = worst_of(run.services, figure.figure, figure.pattern) if value is None else None
+    if at_best is not None and _decides(condition, at_best):
+        limit = "at most" if condition.figure == SERVICE_AVAILABILITY else "at least"
+        value, shown = at_best, f"{limit} {format_measured(at_best, condition)}"
+    elif (lasting := lasting_outage(condition, run)) is not None:
+        still = f"after {format_seconds(lasting.lasts_s)}, {lasting.sentence}"
+        if figure.unit == "s" and (value is None or lasting.lasts_s >= value):
+            value, shown = lasting.lasts_s, still
+        if value is None or not _decides(condition, value):
+            return Finding(condition, INCONCLUSIVE, f"{UNMEASURED}: {still}.", value, beside)
+    if value is None:
+        return _without_value(condition, run, beside)
+    sentence = format_outcome(f"{shown} {period_of(figure.figure, run)}".rstrip(), condition)
+    if condition.comparison.holds(value, condition.bound):
+        if not _decides(condition, value) and (why := why_incomplete(condition, run)):
+            return Finding(condition, INCONCLUSIVE, f"{UNMEASURED}: {why}.", value, beside)
+        if not run.epilogue_s and (why := open_requests(condition, run, value)):
+            return Finding(condition, INCONCLUSIVE, f"{UNMEASURED}: {why}.", value, beside)
+        rare_s = missable_s(condition, run)
+        missed = len(run.faults) + len(run.orders)  # each may hide an outage
+        at_worst = worst_of(run.services, figure.figure, figure.pattern, missed) if rare_s else None
+        if at_worst is None:
+            at_worst = value + rare_s * missed
+        if not condition.comparison.holds(at_worst, condition.bound):
+            sentence = f"{UNMEASURED}: {explain_rare_requests(rare_s)}."
+            return Finding(condition, INCONCLUSIVE, sentence, value, beside)
+        sentence += without_pauses(condition, run)
+        return Finding(condition, PASS, f"{sentence}.", value, beside)
+    if beside is not None and not condition.comparison.holds(beside, condition.bound):
+        sentence += f", but {format_measured(beside, condition)} without faults."
+        return Finding(condition, INCONCLUSIVE, sentence, value, beside)
+    return Finding(condition, FAIL, f"{sentence}.", value, beside)
+
+
+def _without_value(condition: Condition, run: Run, beside: float | None) -> Finding:
+    if had_nothing_to_recover(condition, run):
+        return Finding(condition, PASS, explain_nothing_to_recover(condition, run), None, beside)
+    missing = (
+        missing_requests(condition, run)
+        or unread_ledgers(condition, run)
+        or _problem_of_check(condition, run)
+        or why_incomplete(condition, run)
+        or why_no_recovery_time(condition, run)
+        or f"the run has no value for it ({FigureKey.of(condition).meaning})"
+    )
+    sentence = f"{UNMEASURED}: {missing}."
+    return Finding(condition, INCONCLUSIVE, sentence, None, beside)
+
+
+def _decides(condition: Condition, at_best: float) -> bool:
+    """Return whether ``condition`` has the same result for ``at_best`` and all worse values."""
+    holds, bound = condition.comparison.holds, condition.bound
+    low, high = (0.0, at_best) if condition.figure == SERVICE_AVAILABILITY else (at_best, math.inf)
+    return len({holds(value, bound) for value in (low, min(max(low, bound), high), high)}) == 1
+
+
+def _problem_of_check(condition: Condition, run: Run) -> str:
+    checks = run.programs.checks if run.programs and condition.figure == EXIT_CODE else ()
+    return next((check.problem for check in checks if check.name == condition.pattern), "")
+
+
+def _proves_no_alarm(condition: Condition, run: Run) -> bool:
+    """Return whether ``run`` proves that no alarm was raised, so that the value is not just
+    unknown.
+    """
+    struck = any(fault.observed for fault in run.faults)
+    return condition.figure == "alarm_s" and "alarms" in run.outcomes and struck
