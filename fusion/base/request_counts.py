@@ -17,7 +17,7 @@ from dataclasses import dataclass
 class RequestCounts:
     """Turns of senders by their result.
 
-    ``pending`` ones have none yet: open requests, and the missed turns that these will decide.
+    ``pending`` ones have none yet: open requests, and the missed turns that depend on them.
     """
 
     answered: int = 0

@@ -140,7 +140,7 @@ class Traffic(Record):
     lost: int
     #: Turns that it missed in outages, while it waited. They are not among its ``requests``.
     unsent: int
-    #: Its open request, and the missed turns that this will decide.
+    #: Its open request, and the missed turns that become unsent if it fails.
     pending: int
     #: Answered share of ``requests`` and ``unsent`` together.
     availability: float | None

@@ -80,7 +80,7 @@ class ProbeFields(Fields):
     answered: int
     #: Turns that it missed in outages, while it waited. They are not among its ``attempts``.
     unsent: int
-    #: Its open attempt, and the missed turns that this will decide.
+    #: Its open attempt, and the missed turns that become unsent if it fails.
     pending: int
     #: Answered share of ``attempts`` and ``unsent`` together.
     availability: float | None

@@ -20,7 +20,7 @@ from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import service_pb2 as service
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
-from fusion.availability.guest_record.failovers import outages_of
+from fusion.availability.guest_record.failovers import has_recovered, outages_of
 from fusion.availability.guest_record.outages import GuestOutage
 
 LEAST_SILENCE_S = 1.5
@@ -150,7 +150,7 @@ def failover_row(
     failover: vrm.Failover, gap: ClientGap | None, outages: Sequence[GuestOutage] = ()
 ) -> Row:
     """Return a failover as ``--json`` prints it; figures that do not exist are null."""
-    has_recovered = bool(outages) and failover.started_s >= 0 and not outages[-1].is_open
+    is_over = has_recovered(failover, outages)
     return {
         "number": failover.number,
         "vm": failover.vm,
@@ -161,7 +161,7 @@ def failover_row(
         "outcome": failover.outcome,
         "attempts": failover.attempts,
         "down_since_s": outages[0].down_since_s if outages else None,
-        "down_for_s": max(each.recovery_s for each in outages) if has_recovered else None,
+        "down_for_s": max(each.recovery_s for each in outages) if is_over else None,
         **{f"{name}_s": _instant(getattr(failover, f"{name}_s")) for name in _INSTANTS},
         "client": gap.client if gap else None,
         "last_answer_s": gap.from_s if gap else None,

@@ -1,4 +1,4 @@
-"""Ways of roles beside the emulated network: to the guest record and the program supervisor."""
+"""Connects roles to the guest record and the program supervisor, beside the emulated network."""
 
 from __future__ import annotations
 

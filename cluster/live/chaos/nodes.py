@@ -12,6 +12,7 @@ from cluster.live.network.guest_journals import keep_journals
 from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.machines import RAYLET, SUPERVISOR, far_machine_of
 from cluster.live.run.run_state import RecordedProcess
+from cluster.live.timing.shared_clock import clock_of
 from cluster.runtime.injector import Health
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
@@ -82,7 +83,7 @@ class NodeLosses:
         run = self._lookup.run
         machines = {far_machine_of(run, host) for host in fault.targets} - {""}
         try:
-            await asyncio.to_thread(keep_journals, run, machines, fault.at_s)
+            await asyncio.to_thread(keep_journals, run, machines, clock_of(run).now)
         except OSError as error:
             raise FusionError(f"the guest record cannot be copied: {error}") from error
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import secrets
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -47,11 +47,13 @@ def gather_record(run: RunState, target: Path) -> None:
             _write_gap(target, silence.machine, silence.until_s or math.inf)
 
 
-def keep_journals(run: RunState, machines: Iterable[str], lost_s: float) -> None:
-    """Copy the journals of ``machines`` that a fault ends at ``lost_s``. Raises ``OSError``."""
+def keep_journals(run: RunState, machines: Iterable[str], now_s: Callable[[], float]) -> None:
+    """Copy the journals of ``machines`` that a fault is about to end. Raises ``OSError``."""
     folder = Path(run.folder)
     with TemporaryDirectory() as gathered:
-        for machine in gather(run, dict.fromkeys(machines, (JOURNALS,)), Path(gathered)):
+        failures = gather(run, dict.fromkeys(machines, (JOURNALS,)), Path(gathered))
+        lost_s = now_s()
+        for machine in failures:
             _write_gap(folder, machine, lost_s)
         for file in Path(gathered).glob(JOURNALS):
             source = file.stem.removeprefix(COPY)

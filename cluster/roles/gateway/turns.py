@@ -16,7 +16,8 @@ class ClientTurns:
         #: Turns of each client since the gateway started.
         self.of_client = [Turns() for _ in numbers]
         self._numbers = list(numbers)
-        self._offsets: list[int] = [stored[number] for number in numbers]  # from those to results
+        #: Added to the unsent turns of ``of_client``, to give the total of each client.
+        self._offsets: list[int] = [stored[number] for number in numbers]
         self._written: dict[int, int] = {}
 
     def add_client(self, number: int) -> None:

@@ -58,7 +58,6 @@ from fusion.chaos.experiment.service_outages import (
 from fusion.chaos.experiment.spec import Experiment
 from fusion.chaos.experiment.split_majorities import split_majorities
 from fusion.errors import FusionError
-from fusion.policy.availability.failover_times import storage_limit_s
 
 R = TypeVar("R")
 
@@ -143,9 +142,9 @@ async def _of_guests(
     observer: Observer, snapshot: Snapshot, failovers: list[vrm_pb2.Failover] | None
 ) -> Run:
     """Return a run with only the evidence on outages of guests; ``failovers`` may be unknown."""
-    datacenter = observer.datacenter
     record, missing = await observer.guests.read_checked()
     recoveries = Recoveries(
+        datacenter=observer.datacenter,
         record=record,
         failovers=failovers_until(failovers or (), observer.vrm_zero_s + snapshot.lasts_s),
         cover=observer.cover,
@@ -170,8 +169,7 @@ async def _of_guests(
     if failovers is not None or not (outages or missing):
         outcomes.update(recoveries.counts(lost))
     if failovers is not None and not missing:
-        limit_s = storage_limit_s(lease_s=datacenter.lease_s, renewal_s=datacenter.renewal_s)
-        outcomes.update(recoveries.times(limit_s))
+        outcomes.update(recoveries.times())
     return Run(
         looks=(),
         outcomes=outcomes,
@@ -219,7 +217,11 @@ async def _clients(
         wanted=observer.wanted | observer.serving | observer.probes,
         existing=observer.existing_vms(lasts_s) | observer.probes,
     )
-    seen = tuple(replace(it, acknowledged=False) if it.vm in observer.probes else it for it in seen)
+    # Probes write no entries, and those of a VM that the file has deleted are no longer wanted.
+    read_s = observer.vrm_zero_s + observer.now_s()
+    deleted = {vm.spec.name for vm in observer.datacenter.vms if vm.deleted_s <= read_s}
+    without_data = observer.probes | deleted
+    seen = tuple(replace(it, acknowledged=False) if it.vm in without_data else it for it in seen)
     outcomes: dict[str, float] = {}
     classes = all_classes(experiment, sorted(observer.wanted))
     for pattern in ("", *classes, *sorted(observer.probes)):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import math
 from collections.abc import Iterable, Sequence
 
@@ -21,6 +22,7 @@ class ObservedGuests:
         self._operator = operator
         self._clock = clock
         self._seen: set[tuple[str, str]] = set()  # VMs with the hosts that have run them
+        self._reading: asyncio.Task[GuestRecord] | None = None  # for a measurement
 
     def note_running(self, vms: Iterable[VmSample]) -> None:
         """Note the VMs of a measurement of the first site."""
@@ -49,11 +51,14 @@ class ObservedGuests:
     async def on_silent_hosts(self, vms: Sequence[VmSample], limit_s: float) -> dict[str, bool]:
         """Return whether the guests work of which the VRM has no report, where that is recorded."""
         silent = [vm for vm in vms if vm.state == common_pb2.VM_STATE_UNKNOWN and vm.host]
-        if not silent:
+        # A reading goes on in its thread after the time limit, and further ones would pile up.
+        is_busy = self._reading is not None and not self._reading.done()
+        if not silent or is_busy:
             return {}
+        self._reading = asyncio.ensure_future(self.read())
         try:
             async with self._clock.timeout(limit_s):
-                record = await self.read()
+                record = await asyncio.shield(self._reading)
         except TimeoutError:
             return {}
         if record.why_incomplete(self._clock.now(), math.inf):

@@ -8,11 +8,13 @@ from copy import deepcopy
 from dataclasses import dataclass, replace
 
 from cluster.rpc.v1 import vrm_pb2
-from fusion.availability.guest_record.entries import DownCause
-from fusion.availability.guest_record.failovers import outages_of
+from fusion.availability.guest_record.entries import OFF_HOST, DownCause
+from fusion.availability.guest_record.failovers import has_recovered, has_restarted, outages_of
 from fusion.availability.guest_record.outages import GuestOutage
 from fusion.availability.guest_record.record import GuestRecord
 from fusion.chaos.experiment.evidence import RUNNING, UNDER_WAY, LostVm, ObservedFailover
+from fusion.policy.availability.failover_times import storage_limit_s
+from fusion.spec import Datacenter
 
 _OF_HOSTS = (DownCause.HOST_DEAD, DownCause.HOST_HANG, DownCause.HALTED)
 _OF_GUESTS = (DownCause.GUEST_CRASH, DownCause.GUEST_HANG)
@@ -41,17 +43,6 @@ class HaCover:
             endangered=names([*states.silent_ha_vm, *states.down_ha_vm]),
         )
 
-    def restarts(self, outage: GuestOutage) -> bool:
-        """Return whether HA is to end an open ``outage`` that has a failure."""
-        cause = outage.failures[-1].cause
-        if outage.steps[-1].cause is DownCause.BOOTING:
-            return False
-        if outage.vm in self.endangered:
-            return True
-        if cause in _OF_GUESTS:
-            return outage.vm in self.guest_fault
-        return cause in _OF_HOSTS and outage.vm in self.host_loss
-
 
 def failovers_until(failovers: Sequence[vrm_pb2.Failover], end_s: float) -> list[vrm_pb2.Failover]:
     """Return the failovers as they were at ``end_s``. They can be read much later."""
@@ -67,8 +58,16 @@ def failovers_until(failovers: Sequence[vrm_pb2.Failover], end_s: float) -> list
 
 def failures_in(record: GuestRecord, zero_s: float, lasts_s: float) -> list[GuestOutage]:
     """Return the outages with a failure in a run that began at ``zero_s``, by its own clock."""
-    parts = (outage.within(zero_s, lasts_s) for own in record.outages.values() for outage in own)
+    outages = (outage for own in record.outages.values() for outage in own)
+    parts = (each.within(zero_s, lasts_s) for each in outages if not _was_off(each, zero_s))
     return [part for part in parts if part is not None and part.failures]
+
+
+def _was_off(outage: GuestOutage, since_s: float) -> bool:
+    """Return whether its VM was on no host at ``since_s``, and has had no failure after that."""
+    before = [step for step in outage.steps if step.from_s < since_s]
+    has_failed_since = any(step.from_s >= since_s for step in outage.failures)
+    return bool(before) and before[-1].cause in OFF_HOST and not has_failed_since
 
 
 def ended_by_other_site(
@@ -85,6 +84,7 @@ def ended_by_other_site(
 class Recoveries:
     """The failovers of a run of ``lasts_s``, which began at ``zero_s`` by the clock of the VRM."""
 
+    datacenter: Datacenter
     record: GuestRecord
     failovers: Sequence[vrm_pb2.Failover]
     cover: HaCover
@@ -108,34 +108,50 @@ class Recoveries:
         return [
             LostVm(outage.vm, outage.down_since_s)
             for outage in failures_in(self.record, self.zero_s, self.lasts_s)
-            if outage.is_open and outage.vm not in handled and self.cover.restarts(outage)
+            if outage.is_open and outage.vm not in handled and self._awaits_ha(outage)
         ]
 
     def counts(self, lost: Sequence[LostVm]) -> Iterator[tuple[str, float]]:
-        outcomes = [each.outcome for each in self.failovers]
-        yield "failovers", float(outcomes.count(RUNNING))
+        yield "failovers", float(sum(each.outcome == RUNNING for each in self.failovers))
         # A failover ends without a restart only if none was wanted: HA is off, or it was stopped.
-        yield "given_up", float(outcomes.count(UNDER_WAY) + len(lost))
+        under_way = (each for each in self.failovers if each.outcome == UNDER_WAY)
+        waiting = [each for each in under_way if not has_recovered(each, self._outages(each))]
+        yield "given_up", float(len(waiting) + len(lost))
 
-    def times(self, storage_limit_s: float) -> Iterator[tuple[str, float]]:
+    def times(self) -> Iterator[tuple[str, float]]:
         """Yield the recovery and the detection time, if there are any.
 
-        A VM that has lacked its array for ``storage_limit_s`` waits for its failover. That outage
+        A VM that has lacked its array for nearly a lease waits for its failover. That outage
         also counts if the array returns first.
         """
-        started = (each for each in self.failovers if each.started_s >= 0)
+        lease_s = self.datacenter.lease_s
+        limit_s = storage_limit_s(lease_s=lease_s, renewal_s=self.datacenter.renewal_s)
+        started = filter(has_restarted, self.failovers)
         outages = [outage for each in started for outage in self._outages(each)]
         outages += [
             outage
             for outage in failures_in(self.record, self.zero_s, self.lasts_s)
-            if outage.vm in self.cover.storage_loss
-            and outage.time_in_s(_OF_ARRAYS) > storage_limit_s
+            if outage.vm in self.cover.storage_loss and outage.time_in_s(_OF_ARRAYS) > limit_s
         ]
         if recoveries_s := [outage.recovery_s for outage in outages if not outage.is_open]:
             yield "rto_s", max(recoveries_s)
         if detections_s := [each.detected_s - self._began_s(each) for each in self.failovers]:
             # The VRM detects an isolated host while its guests still work.
             yield "detection_s", max(0.0, *detections_s)
+
+    def _awaits_ha(self, outage: GuestOutage) -> bool:
+        """Return whether HA is to end an open outage of ``failures_in``."""
+        cover = self.cover
+        cause = outage.failures[-1].cause
+        if outage.steps[-1].cause is DownCause.BOOTING or outage.vm not in cover.host_loss:
+            return False
+        if outage.vm in cover.endangered or cause in _OF_HOSTS:
+            return True
+        if cause in _OF_GUESTS:
+            return outage.vm in cover.guest_fault
+        # An array that is only slow also leaves short waits, each from its last answer on.
+        is_lasting = self.lasts_s - outage.down_since_s > 2 * self.datacenter.renewal_s
+        return cause in _OF_ARRAYS and outage.vm in cover.storage_loss and is_lasting
 
     def _outages(self, failover: vrm_pb2.Failover) -> list[GuestOutage]:
         """Return its outages as they were at the end of the run."""
@@ -152,13 +168,13 @@ class Recoveries:
 
     def _observed(self, failover: vrm_pb2.Failover) -> ObservedFailover:
         outages = self._outages(failover)
-        has_recovered = failover.started_s >= 0 and bool(outages) and not outages[-1].is_open
+        is_over = has_recovered(failover, outages)
         ends_s = {
             "detect": failover.detected_s,
             "fence": failover.fenced_s,
             "queue": failover.queued_s,
             "place": failover.started_s,
-            "boot": outages[-1].to_s if has_recovered else failover.running_s,
+            "boot": outages[-1].to_s if is_over else failover.running_s,
         }
         began_s = self._began_s(failover)
         reached_s = began_s
@@ -175,5 +191,5 @@ class Recoveries:
             began_s=began_s - self.zero_s,
             phases=tuple(phases),
             outcome=failover.outcome,
-            has_recovered=has_recovered,
+            has_recovered=is_over,
         )

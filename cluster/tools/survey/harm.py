@@ -9,7 +9,6 @@ from dataclasses import dataclass, field, replace
 from enum import IntEnum
 
 from cluster.tools.survey.failures import Failure
-from fusion.availability.services.clients import own_clients
 from fusion.availability.services.outages import Outage, Step
 from fusion.chaos.experiment.evidence import UNDER_WAY, ObservedFailover, Run
 from fusion.chaos.experiment.quorum_losses import QuorumLosses
@@ -196,7 +195,7 @@ class Result:
             tuple(_as_at_end(each, run.lasted_s) for each in begun),
             _silent(run, case.repair_s - 1.5),
             dict(_waits(run)),
-            lost_by_failures(run),
+            run.outcomes.get("lost_durable_entries", 0.0),
             run.aborted or "; ".join(run.violations[:1]) or explain_unapplied(refused),
             bool(run.migrations) or any(each.from_s for each in run.protection),
             quorum=quorum,
@@ -226,13 +225,6 @@ def _continued(outage: Outage, from_s: float, to_s: float) -> Outage:
     """Return ``outage`` as if the step that lasts until ``from_s`` had lasted until ``to_s``."""
     steps = (replace(it, to_s=to_s) if math.isclose(it.to_s, from_s) else it for it in outage.steps)
     return replace(outage, steps=tuple(steps))
-
-
-def lost_by_failures(run: Run) -> float:
-    """Return the lost durable entries of VMs that stay. The file itself may delete the others."""
-    if "lost_durable_entries" not in run.outcomes:
-        return 0.0
-    return float(sum(each.lost_durable or 0 for each in own_clients(run.clients) if each.expected))
 
 
 def _silent(run: Run, at_s: float) -> frozenset[str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Sequence
 from typing import Protocol
 
 from fusion.availability.guest_record.outages import GuestOutage
@@ -10,7 +11,10 @@ from fusion.availability.guest_record.record import GuestRecord
 
 
 class FailoverInstants(Protocol):
-    """Instants of a failover; those that it has not reached are negative."""
+    """Outcome and instants of a failover; those that it has not reached are negative."""
+
+    @property
+    def outcome(self) -> str: ...
 
     @property
     def detected_s(self) -> float: ...
@@ -20,6 +24,16 @@ class FailoverInstants(Protocol):
 
     @property
     def started_s(self) -> float: ...
+
+
+def has_restarted(failover: FailoverInstants) -> bool:
+    """Return whether it has started its VM, and was not given up for an order during the boot."""
+    return failover.started_s >= 0 and failover.outcome in ("under way", "running")
+
+
+def has_recovered(failover: FailoverInstants, outages: Sequence[GuestOutage]) -> bool:
+    """Return whether ``failover`` has ended its ``outages``. The VRM may lack that report."""
+    return has_restarted(failover) and bool(outages) and not outages[-1].is_open
 
 
 def outages_of(record: GuestRecord, vm: str, failover: FailoverInstants) -> list[GuestOutage]:

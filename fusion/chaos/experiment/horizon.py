@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from fnmatch import fnmatchcase
 
+from fusion.availability.alarms import ALARMS
 from fusion.availability.services.clients import frequent
 from fusion.chaos.experiment.figures import FIGURES, FigureScope
 from fusion.chaos.experiment.missing_requests import is_of_requests
@@ -51,13 +52,19 @@ def _longest_wait_s(experiment: Experiment, site: Datacenter) -> float:
 
 def _slow_waits_s(condition: Condition, site: Datacenter) -> Iterator[float]:
     """Yield the waits of background work that ``condition`` is about. They can take hours."""
-    alarms = condition.pattern if condition.figure == "alarms" and condition.is_upper_limit else ""
-    if condition.figure == "copy_age_s" or alarms.startswith("site"):
+    if condition.figure == "copy_age_s" or _limits_alarms(condition, "site.*"):
         yield from (2 * group.every_s for group in site.site_groups)
-    if condition.figure == "datastore_used_share" or alarms.startswith("datastore"):
+    if condition.figure == "datastore_used_share" or _limits_alarms(condition, "datastore.*"):
         yield from (pool.rebuild_after_s for pool in site.pools.values())
     if condition.figure in ("moves", "returns") and condition.is_upper_limit:
         yield from (cluster.balancing.interval_s for cluster in site.clusters if cluster.planned)
+
+
+def _limits_alarms(condition: Condition, kinds: str) -> bool:
+    """Return whether ``condition`` is an upper limit whose ``of`` selects any of these alarms."""
+    selected = (kind for kind in ALARMS if fnmatchcase(kind, condition.pattern))
+    is_limit = condition.figure == "alarms" and condition.is_upper_limit
+    return is_limit and any(fnmatchcase(kind, kinds) for kind in selected)
 
 
 def _notice_s(site: Datacenter) -> float:

@@ -95,11 +95,11 @@ def _doubt_of_longer(condition: Condition, longer: Run) -> str:
 
 
 def _doubt_of_counts(condition: Condition, value: float, run: Run, longer: Run) -> str:
-    """Return a doubt that comes from open requests or new outages, and not from those that last."""
+    """Return a doubt from the errors of the epilogue, unless all are of VMs that stay down."""
     if condition.figure not in _SHARES and not condition.is_upper_limit:
         return ""
     needs_open_ones = bool(open_requests(condition, run, value))
-    has_new_outage = False
+    has_more_harm = False
     parties = zip(parties_of(condition, run), parties_of(condition, longer), strict=True)
     for before, after in parties:
         has_new_errors = after.counts.failed > before.counts.failed
@@ -110,9 +110,9 @@ def _doubt_of_counts(condition: Condition, value: float, run: Run, longer: Run) 
             lasting = f"an outage of {after.name} began, and did not end"
             return _doubt_of_longer(condition, longer) or lasting
         has_stopped = before.complete and not after.complete
-        is_new = has_new_errors and not run.ends_in_gap(before)
-        has_new_outage |= has_new_gap or has_stopped or is_new
-    return _doubt_of_longer(condition, longer) if has_new_outage else ""
+        stays_down = run.ends_in_gap(before) and longer.ends_in_gap(after)
+        has_more_harm |= has_new_gap or has_stopped or (has_new_errors and not stays_down)
+    return _doubt_of_longer(condition, longer) if has_more_harm else ""
 
 
 def _clause_of(finding: Finding) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
+from fusion.availability.guest_record.entries import DownCause
 from fusion.chaos.experiment.evidence import UNDER_WAY, Run
 from fusion.vms.guest_faults.faults import STAYS_DOWN
 
@@ -12,7 +13,6 @@ _NOT_RESTARTED = re.compile(
     r"VM (?P<vm>.+?) \(i-\d+\).* (?:waits for (?:a host|storage)|is not restarted): (?P<why>.+)"
 )
 _LEFT_DOWN = re.compile(rf"VM i-\d+ \((?P<vm>.+?)\) .*{STAYS_DOWN}")
-_FROZEN = re.compile(r"VM i-\d+ \((?P<vm>.+?)\) .* because its lease")
 
 _WAITS_FOR_STORAGE = (
     "frozen until the storage is back; storage_fault: restart in the cluster helps only if another "
@@ -51,10 +51,9 @@ def why_not_restarted(run: Run) -> dict[str, str]:
     for left in (_LEFT_DOWN.match(event.message) for event in run.events):
         if left and left["vm"] in silent:
             found[left["vm"]] = "its failed guest stays down; write on_guest_fault: restart"
-    frozen = (_FROZEN.match(event.message) for event in run.events if event.kind == "vm.held")
-    paused = {it.entity for it in run.states if it.state == "paused" and it.to_s >= run.lasted_s}
-    for vm in (each["vm"] for each in frozen if each and each["vm"] in paused):
-        found.setdefault(vm, _WAITS_FOR_STORAGE)
+    for outage in run.guest_outages:
+        if outage.is_open and outage.steps[-1].cause is DownCause.LEASE_ENDED:
+            found.setdefault(outage.vm, _WAITS_FOR_STORAGE)
     stated = stated_reasons(run)
     for vm, failover in {each.vm: each for each in run.recoveries}.items():
         if reason := failover.outcome.partition("gave up: ")[2]:

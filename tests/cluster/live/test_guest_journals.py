@@ -117,7 +117,7 @@ def test_a_machine_that_cannot_be_read_leaves_a_gap(host, other, until_s):
 def test_the_copy_of_a_journal_counts_once_the_original_is_lost(host):
     run = SimpleNamespace(folder=str(host.run), launcher=SimpleNamespace(what=f"{RELAY}a"))
     (original,) = host.run.glob(JOURNALS)
-    guest_journals.keep_journals(run, ["a"], 12.0)
+    guest_journals.keep_journals(run, ["a"], lambda: 12.0)
     assert host.outages() == []
     original.unlink()
     assert host.outages() == [("host-dead", 12, math.inf)]

@@ -6,7 +6,6 @@ from cluster.roles.gateway import disk_reader
 from cluster.roles.storage.controller import Controller
 from cluster.tools.chaos.observer import Observer
 from cluster.tools.chaos.simulated_experiment import carry_out
-from cluster.tools.survey.harm import lost_by_failures
 from fusion.chaos.experiment.evidence import NO_CONTROL
 from fusion.storage.volume_id import VolumeId
 from tests.support.every_order import experiment_in
@@ -141,14 +140,10 @@ def test_a_vm_that_still_boots_at_the_second_site_has_lost_what_its_copy_lacks(t
     assert 0 < run.outcomes["lost_durable_entries"] <= 2 * run.outcomes["rpo_s"] + 2
 
 
-def test_a_survey_blames_no_failure_for_a_vm_that_the_file_deletes(tmp_path):
-    deleted = carried_out(
-        tmp_path, {"vms": [DB | {"deleted_at": "20s"}]}, [fault("host_crash", "h1")]
-    ).run
-    assert deleted.outcomes["lost_durable_entries"] > 0
-    assert lost_by_failures(deleted) == 0
-    destroyed = carried_out(tmp_path, LOCAL, [fault("disk_loss", "h2")]).run
-    assert lost_by_failures(destroyed) == destroyed.outcomes["lost_durable_entries"] > 0
+def test_a_vm_that_the_file_deletes_has_lost_no_data(tmp_path):
+    vms = [DB | {"deleted_at": "20s"}, DB | {"name": "web"}]
+    run = carried_out(tmp_path, {"vms": vms}, [fault("host_crash", "h1")]).run
+    assert run.outcomes["lost_durable_entries"] == 0
 
 
 def test_the_verdict_names_the_disk_that_was_not_read(tmp_path):

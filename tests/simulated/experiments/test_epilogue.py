@@ -74,8 +74,9 @@ def test_a_late_fault_passes_only_if_it_is_harmless(tmp_path, name, host, expect
         (PROXMOX, fault("host_crash", 2), expecting("alarms of host.dead == 0")),
         (SITES, fault("site_partition", 5, "lab"), always("copy_age_s <= 90s")),
         (POOL | CLIENT, fault("host_crash", 9, "h3"), expecting("longest_gap_s <= 5s")),
+        (CLIENT, fault("host_crash", 6), expecting("errors <= 5")),
     ],
-    ids=["alarm", "copy", "stall"],
+    ids=["alarm", "copy", "stall", "rest-of-an-outage"],
 )
 def test_a_condition_that_breaks_later_is_inconclusive(tmp_path, datacenter, struck, conditions):
     evidence = simulate(tmp_path, datacenter, [struck], 10, **conditions)

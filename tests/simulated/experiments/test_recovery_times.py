@@ -8,10 +8,13 @@ from cluster import Datacenter
 from cluster.files.guest_record import RECORD_FILE
 from cluster.simulated.world.guest_record import SimulatedGuestFeed
 from cluster.tools.chaos.file import load
+from cluster.tools.chaos.recoveries import failures_in
 from cluster.tools.chaos.settled_datacenter import settled_datacenter
 from fusion.availability.guest_record.entries import RecordGap
+from fusion.availability.guest_record.record import GuestRecord
 from fusion.chaos.experiment.evidence import NO_CONTROL
 from fusion.chaos.experiment.verdict import judge
+from tests.support.chaos_evidence import guest_outage
 from tests.support.lab_experiments import (
     CLIENT,
     DB,
@@ -59,6 +62,39 @@ def test_a_recovery_counts_from_the_first_failure(
     assert evidence.run.outcomes["rto_s"] == pytest.approx(outage.to_s - failover.began_s)
     assert evidence.run.outcomes["rto_s"] == pytest.approx(sum(dict(failover.phases).values()))
     assert evidence.verdict.judgement == "fail"
+
+
+RESTARTING = {"clusters": [{"name": "c", "storage_fault": "restart", "storage_fault_delay": 90}]}
+
+
+def test_an_outage_still_counts_after_its_vm_was_stopped(tmp_path):
+    faults = [fault("partition", 2, planes="storage", lasts=25)]
+    orders = [{"at": 32, "do": "vm stop db --mode force"}]
+    evidence = simulate(tmp_path, RESTARTING, faults, 36, expectations=LIMITS, orders=orders)
+    assert evidence.run.outcomes["rto_s"] >= 25
+
+
+@pytest.mark.parametrize(("duration", "count"), [(5.5, 0), (10, 1)])
+def test_a_vm_without_storage_is_down_before_the_vrm_notices(tmp_path, duration, count):
+    faults = [fault("partition", 3, planes="storage")]
+    keys = {"expectations": ["given_up == 2"]}
+    run = simulate(tmp_path, RESTARTING | VSPHERE, faults, duration, **keys).run
+    assert run.outcomes["given_up"] == count
+
+
+def test_a_stop_during_the_boot_leaves_no_recovery_time(tmp_path):
+    orders = [{"at": 14, "do": "vm stop db --mode force"}, {"at": 20, "do": "vm start db"}]
+    faults = [fault("host_crash", 1)]
+    run = simulate(tmp_path, db_with(boot=10), faults, 35, expectations=LIMITS, orders=orders).run
+    assert not run.guest_outages[0].is_open
+    assert "rto_s" not in run.outcomes
+
+
+@pytest.mark.parametrize(("cause", "counts"), [("host-dead", False), ("guest-hang", True)])
+def test_a_vm_that_died_before_a_run_has_not_failed_in_it(cause, counts):
+    record = GuestRecord(outages={"db": [guest_outage("db", 5, math.inf, cause)]})
+    assert bool(failures_in(record, 10, 60)) == counts
+    assert failures_in(record, 4, 60)
 
 
 def test_a_host_without_its_quorum_still_notices_lost_storage(tmp_path):

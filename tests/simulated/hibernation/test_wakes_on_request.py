@@ -50,7 +50,7 @@ def test_the_first_request_is_answered_after_the_wake() -> None:
         assert there.vms()["desk-1"].state == HIBERNATED
         after = measure(there.world, there.world.run(read_back(there.world)))
         assert (after.read_back.lost, after.read_back.unread) == (0, 0)
-        assert after.answered == after.requests > 50, "a request waited for the wake"
+        assert after.counts.answered == after.counts.requests > 50, "a request waited for the wake"
         assert 10.0 < after.longest_gap_s < 20.0
         assert there.found == []
 
@@ -81,7 +81,9 @@ def test_requests_wake_a_vm_once_the_vrm_is_back() -> None:
         there.wait(10.0)
         after = measure(there.world, there.world.run(read_back(there.world)))
         assert after.read_back.lost == 0
-        assert after.requests - after.answered == 2, "those without the VRM, which finds the VM"
+        assert after.counts.requests - after.counts.answered == 2, (
+            "those without the VRM, which finds the VM"
+        )
 
 
 def test_the_reason_for_a_hibernation_is_kept_as_long_as_that(

@@ -67,7 +67,7 @@ def _states(vm: str, programs: ProgramEvidence, end_s: float) -> Iterator[Bar]:
 
 
 def _marks(vm: str, programs: ProgramEvidence, axis: TimeAxis) -> Iterator[Bar]:
-    own = (line for line in programs.lines if line.vm == vm)
+    own = (line for line in programs.lines if line.vm == vm and line.at_s <= axis.end_s)
     for _, together in groupby(own, lambda line: int(_MARKS * line.at_s / axis.end_s)):
         lines = [*together]
         texts = [f"{it.at_s:.3f}s {_text(it)}" for it in lines[:_MOST_IN_A_MARK]]

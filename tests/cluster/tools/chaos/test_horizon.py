@@ -55,7 +55,7 @@ FOR_SOME = {
     "storage.pools.rebuild_after": (pool(rebuild_after=LONG_S), "alarms of datastore.* == 0"),
     "site_groups.every": (
         {"second_site": {"name": "b"}, "site_groups": [{"name": "g", "vms": "db", "every": 60}]},
-        "alarms of site.copy-late == 0",
+        "alarms of *copy-late == 0",
     ),
 }
 
