@@ -116,6 +116,8 @@ class RunDeployment(Deployment):
     async def guest_record(self) -> GuestRecord:
         from cluster.live.network.guest_journals import record_of_run
 
+        if machines_of(self._folder) is None:  # emulated time would not wait for a thread
+            return record_of_run(self._run)
         return await asyncio.to_thread(record_of_run, self._run)
 
     def box_files(self, host: str) -> ReadBlackBoxesReply:

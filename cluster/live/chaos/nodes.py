@@ -10,7 +10,7 @@ from cluster.live.chaos.book import Book
 from cluster.live.chaos.process_lookup import ProcessLookup
 from cluster.live.network.guest_journals import keep_journals
 from cluster.live.run.fault_registry import WrittenFault
-from cluster.live.run.machines import RAYLET, SUPERVISOR, far_machine_of
+from cluster.live.run.machines import RAYLET, SUPERVISOR, far_machine_of, is_far
 from cluster.live.run.run_state import RecordedProcess
 from cluster.live.timing.shared_clock import clock_of
 from cluster.runtime.injector import Health
@@ -52,7 +52,8 @@ class NodeLosses:
         return (*found, *carried)
 
     async def begin(self, written: WrittenFault) -> None:
-        await self._keep_journals(written.fault)
+        if any(map(is_far, written.victims)):
+            await self._keep_journals(written.fault)
         await self._book.strike(written)
         # Ray may report the death of a role only when it has restarted it, which can take long.
         of_hosts = {each for each in written.victims if any(self._hosts_in(each))}

@@ -43,7 +43,7 @@ def test_a_client_waits_no_longer_than_its_vm_is_paused(durability: Durability) 
         world.run_until(10.3)
         datacentre = Datacentre(world)
         before = measure(world, world.run(read_back(world)))
-        assert before.answered > 100
+        assert before.counts.answered > 100
         for _ in range(4):  # there and back, twice
             (fact,) = datacentre.facts.vms()
             other = "h-01" if fact.host == "h-00" else "h-00"

@@ -48,7 +48,7 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "epoch_reserved image_epoch image_cpu created_s last_host paused",
         "deployed": "vm_group",
         "tasks": "number kind entity entity_name request_id status progress_percent reason "
-        "started_s ended_s",
+        "lacks_room started_s ended_s",
         "events": "number time_s severity kind message cluster host vm task",
         "doomed_volumes": "array vm_number",
         "failovers": "number vm_number vm_name from_host to_host cause task last_seen_s detected_s "

@@ -91,7 +91,8 @@ def test_colours_mean_states(dashboard: str, title: str, good: str, bad: str) ->
 def test_every_state_has_a_colour() -> None:
     assert dict(HOST_COLOURS).keys() == {state.value for state in HostState}
     assert dict(VM_COLOURS).keys() == {state.value for state in VmState}
-    assert dict(OUTCOMES).keys() == {each.name.lower().replace("_", "-") for each in Outcome}
+    outcomes = {each.name.lower().replace("_", "-") for each in Outcome}
+    assert dict(OUTCOMES).keys() == {*outcomes, "unsent"}
 
 
 def test_a_number_without_a_threshold_is_not_green() -> None:
