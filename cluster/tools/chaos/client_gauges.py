@@ -29,8 +29,8 @@ class ClientGauges:
         self._rows_of = {
             pattern: _own_rows(clients, [*map(int, rows)]) for pattern, rows in counted.items()
         }
-        self._shares = ShareGauges("answered_share", self._rows_of, len(clients))
         self._every_s: Floats = np.array([each.every_s for each in clients])
+        self._shares = ShareGauges("answered_share", self._rows_of, self._every_s)
         self._usual_s: Floats = np.array([each.every_s + each.time_limit_s for each in clients])
         self._ended_s: Floats = np.full(len(clients), np.nan)  # of the last request
         self._answered: Bools = np.zeros(len(clients), np.bool_)  # the last request
@@ -74,7 +74,7 @@ class ClientGauges:
         np.maximum(self._latency_s, open_s, out=self._latency_s, where=late)
         new = _new_counts(requests, len(ended))
         resting = {pattern for pattern, rows in self._rows_of.items() if not due[rows].any()}
-        yield from self._shares.measure(new, is_failing, resting)
+        yield from self._shares.measure(new, is_failing, known & ~is_failing, resting)
         for pattern, rows in self._rows_of.items():
             every = len(rows) == len(self._every_s)
             ours = requests if every else requests.rows(np.isin(requests.client, rows))

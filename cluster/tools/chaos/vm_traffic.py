@@ -54,13 +54,13 @@ class VmTraffic:
         self._rows_of: Mapping[str, Ints] = {"": np.arange(len(requests)), **rows}
         self._totals: Ints = np.zeros((len(requests), _COUNTS + CLASSES), np.int64)
         self._first = self._totals
-        self._shares = ShareGauges("traffic_answered_share", self._rows_of, len(requests))
         self._pending: Ints = np.zeros(len(requests), np.int64)
         #: Turns from before the run: those that are still pending, and those unsent since.
         self._early: Ints = np.zeros(len(requests), np.int64)
         self._early_unsent: Ints = np.zeros(len(requests), np.int64)
         self._turn_s: Floats = np.full(len(requests), -np.inf)  # when any turn was reported
         self._every_s = np.array([each.every_s for each in requests])[:, np.newaxis]
+        self._shares = ShareGauges("traffic_answered_share", self._rows_of, self._every_s[:, 0])
         self._limit_s = np.array([each.time_limit_s for each in requests])
         self._interval_s = interval_s
         self._measured_s = -math.inf
@@ -143,7 +143,8 @@ class VmTraffic:
         self._early[is_decided] = 0
         counts = NewCounts(answered, requests - answered, unsent, pending * sends)
         resting = {pattern for pattern, rows in self._rows_of.items() if sends[rows].any()}
-        return self._shares.measure(counts, self._lost & sends, resting)
+        is_answered = sends & ~self._lost & (self._totals[:, 1] > 0)
+        return self._shares.measure(counts, self._lost & sends, is_answered, resting)
 
     def _with_open_ones(self, latencies: Ints, sends: Bools, at_s: float, period_s: float) -> Ints:
         """Return ``latencies`` with the age of the request of each pair that is overdue."""

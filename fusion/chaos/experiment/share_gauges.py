@@ -7,9 +7,12 @@ from typing import NamedTuple
 
 import numpy as np
 
-from fusion.arrays import Bools, Ints
+from fusion.arrays import Bools, Floats, Ints
 from fusion.base.request_counts import RequestCounts
 from fusion.chaos.experiment.evidence import AT_WORST
+
+#: Turns for which the most frequent sender stands. Many numbers divide it, so shares are exact.
+_SCALE = 720_720_000_000
 
 
 class NewCounts(NamedTuple):
@@ -24,13 +27,15 @@ class NewCounts(NamedTuple):
 class ShareGauges:
     """Calculates the gauge ``figure`` for the senders of each pattern; the empty one has all.
 
-    A sender weighs as much as it had turns in the period, whether it could use them or not.
+    A sender weighs as much as its rate. The period may be shorter than its interval, so the number
+    of its turns in the period would be a matter of chance.
     """
 
-    def __init__(self, figure: str, rows_of: Mapping[str, Ints], senders: int) -> None:
+    def __init__(self, figure: str, rows_of: Mapping[str, Ints], every_s: Floats) -> None:
         self._figure = figure
         self._rows_of = rows_of
-        self._pending: Ints = np.zeros(senders, np.int64)
+        self._weights: Floats = _SCALE * every_s.min(initial=np.inf) / every_s
+        self._pending: Ints = np.zeros(len(every_s), np.int64)
         self._last: dict[str, float | None] = {}
 
     def forget(self) -> None:
@@ -38,12 +43,12 @@ class ShareGauges:
         self._last = {}
 
     def measure(
-        self, new: NewCounts, is_failing: Bools, resting: Container[str]
+        self, new: NewCounts, is_failing: Bools, is_answered: Bools, resting: Container[str]
     ) -> Iterator[tuple[str, float]]:
         """Yield the gauges, and lower ones ``AT_WORST`` where senders have missed undecided turns.
 
-        A sender that ``is_failing`` counts as unanswered until its next answer, at least once. The
-        last values of ``resting`` patterns stay, since their next requests are not due yet.
+        A sender without a turn counts by its last request: it ``is_failing``, ``is_answered``, or
+        has none. The last values of ``resting`` patterns stay, since no request of theirs is due.
         """
         # Turns that were pending at the last measurement belong to earlier periods.
         unanswered = new.failed + new.unsent + new.pending * is_failing - self._pending
@@ -53,11 +58,17 @@ class ShareGauges:
         undecided = np.where((new.pending > 1) & ~is_failing, begun, 0)
         self._pending = new.pending
         columns = np.array([new.answered, new.failed, unanswered - new.failed, undecided])
+        has_result = new.answered + unanswered > 0
+        columns[0] += is_answered & ~columns.any(axis=0)
+        turns = np.maximum(columns.sum(axis=0), 1)
+        weighted = np.rint(columns * self._weights / turns).astype(np.int64)
         for pattern, rows in self._rows_of.items():
             key = f"{self._figure}@{pattern}" if pattern else self._figure
-            counts = RequestCounts(*columns[:, rows].sum(axis=1).tolist())
-            if counts.due or pattern not in resting:
+            counts = RequestCounts(*weighted[:, rows].sum(axis=1).tolist())
+            if has_result[rows].any():
                 self._last[key] = counts.share
+            elif pattern not in resting:
+                self._last[key] = None
             if (share := self._last.get(key)) is not None:
                 yield key, share
             if counts.pending:

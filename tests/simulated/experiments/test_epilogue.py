@@ -13,6 +13,7 @@ from fusion.chaos.experiment.verdict import judge
 from tests.released.interfaces import fusion
 from tests.support.lab_experiments import (
     CLIENT,
+    DB,
     HOSTS,
     POOL,
     PROXMOX,
@@ -138,6 +139,16 @@ def test_the_figures_are_those_of_a_run_without_it(tmp_path):
             )
     assert runs[0].epilogue_s
     assert replace(runs[0], epilogue_s=0.0) == runs[1]
+
+
+@pytest.mark.parametrize("every", [1, 5])
+def test_a_share_does_not_depend_on_the_turns_between_two_measurements(tmp_path, every):
+    vms = [DB | {"ha": False}, DB | {"name": "web-{}", "count": 2, "initial_host": "h2"}]
+    datacenter = {"vms": vms, "clients": [{"vms": "all", "every": every}]}
+    keys = always("answered_share >= 66%", when="end") | {"settle": 10}
+    evidence = simulate(tmp_path, datacenter, [fault("host_crash", 2)], 20.1, **keys)
+    assert {look.values["answered_share"] for look in evidence.run.looks[-8:]} == {2 / 3}
+    assert evidence.verdict.judgement == "pass"
 
 
 def test_aborts_apply(tmp_path):

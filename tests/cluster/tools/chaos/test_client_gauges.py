@@ -26,7 +26,7 @@ def gauges() -> ClientGauges:
 def test_a_client_that_waits_since_a_failed_request_counts_as_unanswered() -> None:
     measured = gauges()
     first = dict(measured.measure(ended((0, 0.5, True), (1, 0.9, False)), 1.0))
-    assert (first["answered_share"], first["answered_share@db"]) == (0.5, 0.0)
+    assert (first["answered_share"], first["answered_share@db"]) == (10 / 11, 0.0)
     assert "latency_p95_s@db" not in first
     later = dict(measured.measure(ended((0, 1.5, True)), 2.0))
     assert (later["answered_share"], later["answered_share@db"]) == (0.5, 0.0)
@@ -54,7 +54,7 @@ def test_a_client_that_had_no_answer_before_the_run_counts_from_the_beginning() 
     measured = gauges()
     measured.remember(ended((0, 8.5, True), (1, 3.0, True), (1, 9.0, False)))
     first = dict(measured.measure(ended((0, 10.5, True)), 11.0))
-    assert (first["answered_share"], first["answered_share@db"]) == (0.5, 0.0)
+    assert (first["answered_share"], first["answered_share@db"]) == (10 / 11, 0.0)
 
 
 @pytest.mark.parametrize(("slow", "p95_s"), [(4, 0.1), (6, 1.9)])
