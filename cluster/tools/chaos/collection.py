@@ -148,6 +148,7 @@ async def _of_guests(
         record=record,
         failovers=failovers_until(failovers or (), observer.vrm_zero_s + snapshot.lasts_s),
         cover=observer.cover,
+        elsewhere=snapshot.elsewhere,
         zero_s=observer.vrm_zero_s,
         lasts_s=snapshot.lasts_s,
     )
@@ -163,7 +164,6 @@ async def _of_guests(
         outages = [ended_by_other_site(each, second, second_s, lasts_s) for each in outages]
         outages += [ended_by_other_site(each, record, zero_s, lasts_s) for each in there]
     lost = [] if missing else recoveries.lost_vms()
-    lost = [each for each in lost if each.vm not in snapshot.elsewhere]
     outcomes: dict[str, float] = {}
     # Without a failure there was no failover, which is known also while the VRM is away.
     if failovers is not None or not (outages or missing):

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from copy import deepcopy
 from dataclasses import dataclass, replace
 
 from cluster.rpc.v1 import vrm_pb2
+from cluster.tools.chaos.ha_cover import OF_ARRAYS, HaCover
 from fusion.availability.guest_record.entries import OFF_HOST, DownCause
 from fusion.availability.guest_record.failovers import has_recovered, has_restarted, outages_of
 from fusion.availability.guest_record.outages import GuestOutage
@@ -15,33 +16,6 @@ from fusion.availability.guest_record.record import GuestRecord
 from fusion.chaos.experiment.evidence import RUNNING, UNDER_WAY, LostVm, ObservedFailover
 from fusion.policy.availability.failover_times import storage_limit_s
 from fusion.spec import Datacenter
-
-_OF_HOSTS = (DownCause.HOST_DEAD, DownCause.HOST_HANG, DownCause.HALTED)
-_OF_GUESTS = (DownCause.GUEST_CRASH, DownCause.GUEST_HANG)
-_OF_ARRAYS = (DownCause.STORAGE_WAIT, DownCause.LEASE_ENDED)
-
-
-@dataclass(frozen=True, slots=True)
-class HaCover:
-    """The VMs that HA restarts after each kind of failure, as the VRM has decided."""
-
-    host_loss: frozenset[str] = frozenset()
-    storage_loss: frozenset[str] = frozenset()
-    guest_fault: frozenset[str] = frozenset()
-    #: Those whose hosts are silent or have lost their storage now.
-    endangered: frozenset[str] = frozenset()
-
-    @staticmethod
-    def of(states: vrm_pb2.States) -> HaCover:
-        def names(rows: Iterable[int]) -> frozenset[str]:
-            return frozenset(states.vm[row] for row in rows)
-
-        return HaCover(
-            host_loss=names(states.ha_vm),
-            storage_loss=names(states.storage_ha_vm),
-            guest_fault=names(states.monitored_ha_vm),
-            endangered=names([*states.silent_ha_vm, *states.down_ha_vm]),
-        )
 
 
 def failovers_until(failovers: Sequence[vrm_pb2.Failover], end_s: float) -> list[vrm_pb2.Failover]:
@@ -88,6 +62,8 @@ class Recoveries:
     record: GuestRecord
     failovers: Sequence[vrm_pb2.Failover]
     cover: HaCover
+    #: VMs that the second site serves, and that HA therefore leaves alone.
+    elsewhere: frozenset[str]
     zero_s: float
     lasts_s: float
 
@@ -104,7 +80,7 @@ class Recoveries:
 
     def lost_vms(self) -> list[LostVm]:
         """Return the VMs that are down at the end, and wait for a failover that has not begun."""
-        handled = {each.vm_name for each in self.failovers if each.ended_s < 0}
+        handled = {each.vm_name for each in self.failovers if each.ended_s < 0} | self.elsewhere
         return [
             LostVm(outage.vm, outage.down_since_s)
             for outage in failures_in(self.record, self.zero_s, self.lasts_s)
@@ -119,39 +95,50 @@ class Recoveries:
         yield "given_up", float(len(waiting) + len(lost))
 
     def times(self) -> Iterator[tuple[str, float]]:
-        """Yield the recovery and the detection time, if there are any.
-
-        A VM that has lacked its array for nearly a lease waits for its failover. That outage
-        also counts if the array returns first.
-        """
-        lease_s = self.datacenter.lease_s
-        limit_s = storage_limit_s(lease_s=lease_s, renewal_s=self.datacenter.renewal_s)
+        """Yield the recovery and the detection time, if there are any."""
         started = filter(has_restarted, self.failovers)
         outages = [outage for each in started for outage in self._outages(each)]
-        outages += [
-            outage
-            for outage in failures_in(self.record, self.zero_s, self.lasts_s)
-            if outage.vm in self.cover.storage_loss and outage.time_in_s(_OF_ARRAYS) > limit_s
-        ]
+        outages += self._without_failover()
         if recoveries_s := [outage.recovery_s for outage in outages if not outage.is_open]:
             yield "rto_s", max(recoveries_s)
         if detections_s := [each.detected_s - self._began_s(each) for each in self.failovers]:
             # The VRM detects an isolated host while its guests still work.
             yield "detection_s", max(0.0, *detections_s)
 
+    def _without_failover(self) -> Iterator[GuestOutage]:
+        """Yield the outages that were long enough for HA to act, and got no failover.
+
+        For example, a hung host wakes while the VRM is away, or storage returns during the delay.
+        """
+        lease_s = self.datacenter.lease_s
+        limit_s = storage_limit_s(lease_s=lease_s, renewal_s=self.datacenter.renewal_s)
+        with_failover = {
+            outage.within(self.zero_s, self.lasts_s)
+            for each in self.failovers
+            for outage in self._outages(each)
+        }
+        for outage in failures_in(self.record, self.zero_s, self.lasts_s):
+            is_long = outage.time_in_s(self.cover.causes_of(outage.vm)) > limit_s
+            if is_long and outage not in with_failover:
+                yield outage
+
     def _awaits_ha(self, outage: GuestOutage) -> bool:
         """Return whether HA is to end an open outage of ``failures_in``."""
-        cover = self.cover
-        cause = outage.failures[-1].cause
-        if outage.steps[-1].cause is DownCause.BOOTING or outage.vm not in cover.host_loss:
+        if outage.steps[-1].cause is DownCause.BOOTING or outage.vm not in self.cover.wanted:
             return False
-        if outage.vm in cover.endangered or cause in _OF_HOSTS:
+        if outage.vm in self.cover.endangered:
             return True
-        if cause in _OF_GUESTS:
-            return outage.vm in cover.guest_fault
+        cause = outage.failures[-1].cause
         # An array that is only slow also leaves short waits, each from its last answer on.
-        is_lasting = self.lasts_s - outage.down_since_s > 2 * self.datacenter.renewal_s
-        return cause in _OF_ARRAYS and outage.vm in cover.storage_loss and is_lasting
+        is_short = self.lasts_s - outage.down_since_s <= 2 * self.datacenter.renewal_s
+        return cause in self.cover.causes_of(outage.vm) and not (cause in OF_ARRAYS and is_short)
+
+    def _given_up_s(self, failover: vrm_pb2.Failover) -> float | None:
+        """Return when the failover of a VM with HA ended without a restart, if it did."""
+        has_ha = self.cover.causes_of(failover.vm_name) and failover.vm_name not in self.elsewhere
+        if not has_ha or failover.outcome in (UNDER_WAY, RUNNING):
+            return None
+        return failover.ended_s - self.zero_s if failover.ended_s >= 0 else self.lasts_s
 
     def _outages(self, failover: vrm_pb2.Failover) -> list[GuestOutage]:
         """Return its outages as they were at the end of the run."""
@@ -192,4 +179,5 @@ class Recoveries:
             phases=tuple(phases),
             outcome=failover.outcome,
             has_recovered=is_over,
+            given_up_s=self._given_up_s(failover),
         )

@@ -31,6 +31,7 @@ from fusion.chaos.experiment.recovery_times import (
     explain_nothing_to_recover,
     had_nothing_to_recover,
     why_no_recovery_time,
+    without_longer_outages,
 )
 from fusion.chaos.experiment.service_figures import period_of, worst_of
 from fusion.chaos.experiment.service_outages import (
@@ -75,7 +76,7 @@ def judge_expectation(condition: Condition, control: Run, run: Run) -> Finding:
         if not condition.comparison.holds(at_worst, condition.bound):
             sentence = f"{UNMEASURED}: {explain_rare_requests(rare_s)}."
             return Finding(condition, INCONCLUSIVE, sentence, value, beside)
-        sentence += without_pauses(condition, run)
+        sentence += without_pauses(condition, run) + without_longer_outages(condition, run)
         return Finding(condition, PASS, f"{sentence}.", value, beside)
     if beside is not None and not condition.comparison.holds(beside, condition.bound):
         sentence += f", but {format_measured(beside, condition)} without faults."

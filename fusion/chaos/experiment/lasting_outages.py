@@ -49,7 +49,10 @@ def lasting_outage(condition: Condition, run: Run) -> LastingOutage | None:
 
 def _failovers(run: Run, lasts_s: float) -> Iterator[LastingOutage]:
     for each in () if run.unrecorded else run.recoveries:
-        if each.outcome in (UNDER_WAY, RUNNING) and not each.has_recovered:
+        if each.given_up_s is not None:
+            sentence = f"{each.vm} did not run again, and its failover {each.outcome}"
+            yield LastingOutage(each.given_up_s - each.began_s, sentence)
+        elif each.outcome in (UNDER_WAY, RUNNING) and not each.has_recovered:
             yield LastingOutage(lasts_s - each.began_s, f"{each.vm} did not run again")
 
 

@@ -38,7 +38,24 @@ def why_no_recovery_time(condition: Condition, run: Run) -> str:
     """Return why a recovery time has no value although a guest has failed; else empty."""
     if condition.figure not in OF_RECOVERY or not run.guest_outages:
         return ""
-    return f"{first_failure(run)}, and no failover restarted it"
+    outage = run.guest_outages[0]
+    if outage.is_open:
+        return f"{first_failure(run)}, and no failover restarted it"
+    back = f"worked again after {format_seconds(outage.recovery_s)} without a failover"
+    return f"{first_failure(run)}, and {back}"
+
+
+def without_longer_outages(condition: Condition, run: Run) -> str:
+    """Return a clause for a pass of ``rto_s``, on guests that were down for longer."""
+    if condition.figure != "rto_s" or not condition.is_upper_limit:
+        return ""
+    longer = {
+        outage.vm
+        for outage in run.guest_outages
+        if not condition.holds(min(outage.to_s, run.lasted_s) - outage.down_since_s)
+    }
+    names = format_names(sorted(longer), NAMED)
+    return f"; longer outages without a failover do not count: {names}" if longer else ""
 
 
 def explain_nothing_to_recover(condition: Condition, run: Run) -> str:

@@ -82,12 +82,25 @@ def test_a_vm_without_storage_is_down_before_the_vrm_notices(tmp_path, duration,
     assert run.outcomes["given_up"] == count
 
 
-def test_a_stop_during_the_boot_leaves_no_recovery_time(tmp_path):
+def test_an_outage_counts_until_an_operator_ends_its_failover(tmp_path):
     orders = [{"at": 14, "do": "vm stop db --mode force"}, {"at": 20, "do": "vm start db"}]
-    faults = [fault("host_crash", 1)]
-    run = simulate(tmp_path, db_with(boot=10), faults, 35, expectations=LIMITS, orders=orders).run
-    assert not run.guest_outages[0].is_open
-    assert "rto_s" not in run.outcomes
+    keys = {"expectations": ["rto_s <= 12s", "rto_s <= 15s"], "orders": orders}
+    evidence = simulate(tmp_path, db_with(boot=10), [fault("host_crash", 1)], 35, **keys)
+    assert not evidence.run.guest_outages[0].is_open
+    assert [each.judgement for each in evidence.verdict.findings] == ["fail", "inconclusive"]
+
+
+def test_a_long_hang_counts_although_no_vrm_was_there_to_end_it(tmp_path):
+    faults = [fault("vrm_crash", 1, "", lasts=28), fault("host_hang", 2, lasts=25)]
+    outcomes = simulate(tmp_path, {}, faults, 35, expectations=LIMITS).run.outcomes
+    assert (outcomes["failovers"], outcomes["rto_s"]) == (0, pytest.approx(25, abs=0.5))
+
+
+def test_a_pass_names_longer_outages_that_ha_does_not_cover(tmp_path):
+    vms = {"vms": [DB, DB | {"name": "batch", "ha": False}]}
+    evidence = simulate(tmp_path, vms, [fault("host_crash", 1)], 25, expectations=LIMITS[:1])
+    assert evidence.verdict.judgement == "pass"
+    assert evidence.verdict.why.endswith("do not count: batch.")
 
 
 @pytest.mark.parametrize(("cause", "counts"), [("host-dead", False), ("guest-hang", True)])

@@ -113,11 +113,13 @@ def add_ha_rows(inventory: Inventory, states: States) -> None:
     """Add the rows of the VMs that HA restarts, for each kind of failure."""
     for row, vm in enumerate(inventory.vms.values()):
         cluster = inventory.cluster(vm.spec.cluster)
-        if vm.spec.ha and cluster.ha and cluster.storage_fault is StorageFault.RESTART:
-            states.storage_ha_vm.append(row)
-        if why_not_restarted(inventory, vm):
+        if not (vm.spec.ha and cluster.ha):
             continue
         states.ha_vm.append(row)
+        if why_not_restarted(inventory, vm):
+            states.off_ha_vm.append(row)
+        if cluster.storage_fault is StorageFault.RESTART:
+            states.storage_ha_vm.append(row)
         if vm.spec.on_guest_fault is GuestFaultResponse.FAILOVER:
             states.monitored_ha_vm.append(row)
 

@@ -31,6 +31,13 @@ def check_recovery_time(findings: Findings, truth: Truth, run: Run) -> None:
     if any(it.storage_fault is StorageFault.RESTART for it in truth.world.datacenter.clusters):
         waits = _storage_doubts(truth)  # these also count if they end before a failover
         possible += [_possible_outage(truth, vm, wait) for vm in truth.vms for wait in waits]
+    # Long outages of VMs with HA also count if they end without a failover.
+    possible += [
+        _possible_outage(truth, vm, stop)
+        for vm in truth.vms
+        for stop in truth.stops(vm)
+        if stop[1] <= end_s and truth.failures_in(vm, stop)
+    ]
     if certain:
         holds = rto_s is not None and rto_s >= longest_s(certain) - _ERROR_S
         findings.expect("report.rto.least", holds, f"rto_s is {rto_s}; down in {certain}")
