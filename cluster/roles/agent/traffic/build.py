@@ -56,7 +56,7 @@ def build(context: TrafficContext, exchanges: PortExchanges, services: Services)
     receivers = RequestReceivers(context, exchanges)
     states = context.switches.vm_states = TrafficStates(context, results)
     senders = RequestSenders(context, results, ReceiverCalls(context, receivers), exchanges)
-    services.serve(HostTrafficService(context, senders, receivers, results))
+    services.serve(HostTrafficService(context, senders, receivers, results, states))
     return VmTraffic(
         context,
         results,

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 import grpc
 from google.protobuf.message import DecodeError
 
@@ -34,10 +36,12 @@ class TrafficStates:
         self._results = results
         self._stubs = Stubs(context.network, HostTrafficStub, Plane.SERVICE)
         self._arrived: dict[str, None] = {}
+        self._departed: set[str] = set()
         self._signal = Signal()
 
     def export(self, vm: str) -> bytes:
         """Return the state of a VM that leaves these hosts."""
+        self._departed.add(vm)
         peers = self._context.peers
         found = [peers.message(other) for other in self._index.partners.get(vm, ())]
         state = pb.TrafficState(peers=[peer for peer in found if peer is not None and peer.host])
@@ -63,6 +67,21 @@ class TrafficStates:
             log.warning("results of requests did not arrive", vm=vm, reason=str(problem))
         else:
             self._results.restore(results, epoch, calendar_s(self._context.clock))
+        self._departed.discard(vm)
+        self._announce(vm)
+
+    def receive_announcement(self, announced: Sequence[pb.Peer]) -> list[pb.Peer]:
+        """Note where VMs have arrived. Return the locations of their peers that have left here.
+
+        Two peers that leave at once announce themselves only here, and would miss each other.
+        """
+        peers = self._context.peers
+        peers.note(announced)
+        partners = {other for vm in announced for other in self._index.partners.get(vm.name, ())}
+        found = [peers.message(other) for other in sorted(partners & self._departed)]
+        return [peer for peer in found if peer is not None and peer.host]
+
+    def _announce(self, vm: str) -> None:
         self._arrived[vm] = None
         self._signal.set()
 
@@ -87,11 +106,23 @@ class TrafficStates:
                     self._context.background.start("announcing VMs", self._send(process, request))
 
     async def _send(self, process: str, request: pb.AnnouncePeersRequest) -> None:
+        stub = self._stubs[process]
         for _ in range(ATTEMPTS):
             try:
-                await self._stubs[process].AnnouncePeers(request, timeout=self._context.interval_s)
-                return
+                reply = await stub.AnnouncePeers(request, timeout=self._context.interval_s)
             except grpc.aio.AioRpcError as failure:
                 code = failure.code().name
+            else:
+                self._follow(reply.departed, request.peers)
+                return
             await self._context.clock.sleep(self._context.interval_s)
         log.info("announcement failed", process=process, vms=len(request.peers), code=code)
+
+    def _follow(self, departed: Sequence[pb.Peer], announced: Sequence[pb.Peer]) -> None:
+        """Announce VMs again if any of their peers is not where it was thought to be."""
+        peers = self._context.peers
+        assumed = {peer.name: peers.host_of(peer.name) for peer in departed}
+        peers.note(departed)
+        if any(peers.host_of(vm) != host for vm, host in assumed.items()):
+            for peer in announced:
+                self._announce(peer.name)

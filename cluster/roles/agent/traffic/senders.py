@@ -232,6 +232,9 @@ class RequestSenders:
                 self._context.background.start("repeating requests", work)
                 whole, latency_s = whole.some(~again), latency_s[~again]
             self._count_refused(whole, latency_s)
+            # A call to a host that hangs takes the whole time limit, and is never repeated.
+            for row in places(np.isinf(latency_s)).tolist():
+                self._context.peers.request(whole.requests[row].receiver)
         if len(whole.rows):
             self._end(whole, one.sent_s, latency_s)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from cluster.roles.agent.traffic.context import TrafficContext
+from cluster.roles.agent.traffic.moves import TrafficStates
 from cluster.roles.agent.traffic.receivers import RequestReceivers
 from cluster.roles.agent.traffic.senders import RequestSenders
 from cluster.rpc.errors import unary
@@ -24,11 +25,13 @@ class HostTrafficService(traffic_pb2_grpc.HostTrafficServicer):
         senders: RequestSenders,
         receivers: RequestReceivers,
         results: RequestResults,
+        states: TrafficStates,
     ) -> None:
         self._context = context
         self._senders = senders
         self._receivers = receivers
         self._results = results
+        self._states = states
 
     @unary
     async def Exchange(self, request: pb.ExchangeRequest) -> pb.ExchangeResponse:
@@ -42,8 +45,8 @@ class HostTrafficService(traffic_pb2_grpc.HostTrafficServicer):
 
     @unary
     async def AnnouncePeers(self, request: pb.AnnouncePeersRequest) -> pb.AnnouncePeersResponse:
-        self._context.peers.note(request.peers)
-        return pb.AnnouncePeersResponse()
+        departed = self._states.receive_announcement(request.peers)
+        return pb.AnnouncePeersResponse(departed=departed)
 
     @unary
     async def ReadResults(self, request: pb.ReadResultsRequest) -> pb.Results:
