@@ -177,9 +177,7 @@ def test_a_failover_counts_from_a_fault_of_the_guest_that_lasted_until_its_host_
 ):
     db = f"boot: 2s, on_guest_fault: {response}"
     faults += LATE_CRASH
-    evidence = run(
-        tmp_path, faults=faults, expect="rto_s <= 20s", lasts_s=70, db=db, orders=order
-    )
+    evidence = run(tmp_path, faults=faults, expect="rto_s <= 20s", lasts_s=70, db=db, orders=order)
     (failover,) = evidence.run.recoveries
     assert failover.began_s == pytest.approx(began_s, abs=1.5)
     assert judgements(evidence) == [FAIL if began_s == 10 else PASS]
