@@ -56,6 +56,17 @@ def test_a_hang_before_a_forced_power_off_is_recorded_and_saved(tmp_path):
 
 
 @pytest.mark.nightly
+@pytest.mark.usefixtures("own_home")
+def test_faults_meet_a_host_that_an_order_switched_off_in_the_control(tmp_path):
+    orders = [{"at": 27, "do": "host off h1 --force"}]
+    faults = [fault("host_hang", 2)]
+    file = write_experiment(tmp_path, VSPHERE | CLIENT, faults, 65, orders=orders, **LIMIT)
+    _, output = fusion("chaos", "run", file, "--world", "live", "--speed", "5", "--json")
+    (outage,) = json.loads(output)["run"]["guest_outages"]
+    assert [step["cause"] for step in outage["steps"]] == ["host-hang", "host-dead", "booting"]
+
+
+@pytest.mark.nightly
 def test_journals_come_from_other_machines_and_outlive_the_loss_of_one(tmp_path):
     with ray_machines(tmp_path) as (head, _, far):
         spread.launch(head, spread.FILE + "storage: {lease: 30s, renewal: 3s}")

@@ -213,15 +213,26 @@ def carry_out_live(
                 await asyncio.to_thread(before_end, run)
             return evidence
 
-    # After a control, the faults would meet VMs that DRS has long moved, at another time of day.
-    if not (loaded.experiment.has_faults and any(it.planned for it in loaded.datacenter.clusters)):
+    changes = _changes_in_control(loaded)
+    if not changes:
         return asyncio.run(session())
     if _place_of(loaded, options).run is not None:
-        note("the faults follow the control, in which DRS or power management may move VMs")
+        note(f"the faults follow the control, in which {changes}")
         return asyncio.run(session())
-    note("the control has a launch of its own, since DRS or power management moves VMs")
+    note(f"the control has a launch of its own, since {changes}")
     first = asyncio.run(session(only_control=True))
     return first if first.control.aborted else asyncio.run(session(first.control))
+
+
+def _changes_in_control(loaded: Loaded) -> str:
+    """Say why faults after the control would meet another datacenter than that of the file."""
+    if not loaded.experiment.has_faults:
+        return ""
+    if loaded.experiment.orders:
+        return "orders change the datacenter"
+    if any(cluster.planned for cluster in loaded.datacenter.clusters):
+        return "DRS or power management may move VMs"
+    return ""
 
 
 @asynccontextmanager
