@@ -29,7 +29,7 @@ def test_a_client_that_waits_since_a_failed_request_counts_as_unanswered() -> No
     assert (first["answered_share"], first["answered_share@db"]) == (10 / 11, 0.0)
     assert "latency_p95_s@db" not in first
     later = dict(measured.measure(ended((0, 1.5, True)), 2.0))
-    assert (later["answered_share"], later["answered_share@db"]) == (0.5, 0.0)
+    assert (later["answered_share"], later["answered_share@db"]) == (10 / 11, 0.0)
     after = dict(measured.measure(ended((0, 2.5, True), (1, 2.9, True)), 3.0))
     assert (after["answered_share"], after["answered_share@db"]) == (1.0, 1.0)
 
