@@ -222,13 +222,14 @@ def test_a_request_that_is_open_at_the_end_is_no_success(fusion, file, prefix):
     )
     file.with_name("shop.yaml").write_text(datacenter)
     wanted = ("availability >= 99%", "errors == 0", "longest_gap_s < 20s", "availability >= 10%")
+    wanted += ("availability >= 2%",)  # it falls to 5 % in the epilogue
     file.write_text(
         "question: Up?\ndatacenter: shop.yaml\nduration: 18s\n"
         "faults: [{kind: partition, planes: service, at: 5s, targets: h3}]\n"
         f"expectations: {[prefix + each for each in wanted]}"
     )
     findings = fusion("chaos", "run", str(file), "--json").document["findings"]
-    assert [each["judgement"] for each in findings] == [*["inconclusive"] * 3, "pass"]
+    assert [each["judgement"] for each in findings] == [*["inconclusive"] * 4, "pass"]
 
 
 @pytest.mark.parametrize(("host", "is_named"), [("h1", True), ("h4", False)])
@@ -269,9 +270,11 @@ def test_a_slow_sender_keeps_its_share_of_a_percentile(fusion, file, figure, del
         ("traffic_latency_p95_s of app-1 <= 300ms, tolerance: 3s", "7s", 3),
         ("traffic_latency_p95_s <= 10s", "7s", 0),
         ("traffic_latency_p95_s <= 300ms, tolerance: 6s", "7s", 3),
-        ("latency_p95_s <= 20s", "", 3),
-        ("traffic_latency_p95_s <= 20s, tolerance: 20s", "", 3),
-        ("answered_share >= 60%", "", 3),
+        # The answer comes after 16 s, in the epilogue.
+        ("latency_p95_s <= 15s", "", 3),
+        ("latency_p95_s <= 20s", "", 0),
+        ("traffic_latency_p95_s <= 20s, tolerance: 20s", "", 0),
+        ("answered_share >= 60%", "", 0),
         ("answered_share >= 40%", "", 0),
     ],
 )
@@ -295,10 +298,11 @@ def test_a_request_counts_while_it_is_open(fusion, file, that, lasts, code):
     [
         ("latency_p95_s <= 6s", "30s", "25s", 1),
         ("latency_p95_s <= 20s", "30s", "25s", 0),
-        ("latency_p95_s <= 20s", "30s", "9s", 3),
+        ("latency_p95_s <= 20s", "30s", "9s", 0),
         ("answered_share >= 99%", "7s", "25s", 1),
         ("answered_share >= 99%", "30s", "25s", 0),
-        ("answered_share >= 99%", "30s", "9s", 3),
+        ("answered_share >= 99%", "30s", "9s", 0),
+        ("answered_share >= 99%", "7s", "8s", 3),
     ],
 )
 def test_on_chaos_covers_requests_that_end_after_the_fault(
