@@ -107,7 +107,7 @@ def _doubt_of_counts(condition: Condition, value: float, run: Run, longer: Run) 
             return f"the request of {after.name} that was open at the end failed"
         has_new_gap = len(after.gaps) > len(before.gaps)
         if has_new_gap and longer.ends_in_gap(after):
-            lasting = f"an outage of {after.name} began, and did not end"
+            lasting = f"an outage of {after.name} did not end"
             return _doubt_of_longer(condition, longer) or lasting
         has_stopped = before.complete and not after.complete
         stays_down = run.ends_in_gap(before) and longer.ends_in_gap(after)

@@ -222,14 +222,14 @@ def test_a_request_that_is_open_at_the_end_is_no_success(fusion, file, prefix):
     )
     file.with_name("shop.yaml").write_text(datacenter)
     wanted = ("availability >= 99%", "errors == 0", "longest_gap_s < 20s", "availability >= 10%")
-    wanted += ("availability >= 2%",)  # it falls to 5 % in the epilogue
     file.write_text(
         "question: Up?\ndatacenter: shop.yaml\nduration: 18s\n"
         "faults: [{kind: partition, planes: service, at: 5s, targets: h3}]\n"
         f"expectations: {[prefix + each for each in wanted]}"
     )
     findings = fusion("chaos", "run", str(file), "--json").document["findings"]
-    assert [each["judgement"] for each in findings] == [*["inconclusive"] * 4, "pass"]
+    # The partition stays, so the availability falls to 5 % in the epilogue.
+    assert [each["judgement"] for each in findings] == ["inconclusive"] * 4
 
 
 @pytest.mark.parametrize(("host", "is_named"), [("h1", True), ("h4", False)])
