@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 import grpc
 from google.protobuf.message import DecodeError
@@ -42,9 +42,7 @@ class TrafficStates:
     def export(self, vm: str) -> bytes:
         """Return the state of a VM that leaves these hosts."""
         self._departed.add(vm)
-        peers = self._context.peers
-        found = [peers.message(other) for other in self._index.partners.get(vm, ())]
-        state = pb.TrafficState(peers=[peer for peer in found if peer is not None and peer.host])
+        state = pb.TrafficState(peers=self._known_locations(self._index.partners.get(vm, ())))
         rows = self._results.rows_of(self._index.requests_of.get(vm, ()))
         if len(rows):
             results = self._results.read(rows, calendar_s(self._context.clock))
@@ -75,10 +73,12 @@ class TrafficStates:
 
         Two peers that leave at once announce themselves only here, and would miss each other.
         """
-        peers = self._context.peers
-        peers.note(announced)
+        self._context.peers.note(announced)
         partners = {other for vm in announced for other in self._index.partners.get(vm.name, ())}
-        found = [peers.message(other) for other in sorted(partners & self._departed)]
+        return self._known_locations(sorted(partners & self._departed))
+
+    def _known_locations(self, vms: Iterable[str]) -> list[pb.Peer]:
+        found = [self._context.peers.message(vm) for vm in vms]
         return [peer for peer in found if peer is not None and peer.host]
 
     def _announce(self, vm: str) -> None:
