@@ -12,8 +12,8 @@ from cluster.programs.network.switch import Switch
 from cluster.programs.server import Request
 from cluster.programs.sources import WATCH_S
 from cluster.programs.supervisor import Supervisor
+from fusion.chaos.splits.lanes import Lane
 from fusion.programs.facts import ListedVm
-from fusion.programs.lanes import Lane
 
 
 class Owner:

@@ -17,10 +17,10 @@ from cluster.programs.publishing import listen_at
 from cluster.runtime import wall_clock
 from cluster.runtime.children import python_command
 from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.splits.lanes import Lane
 from fusion.errors import Refused
 from fusion.programs.disk_faults import impaired_paths
 from fusion.programs.facts import ListedVm
-from fusion.programs.lanes import Lane
 from fusion.programs.published import Published
 from fusion.spec import Datacenter, PresentDatacenter
 

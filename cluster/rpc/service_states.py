@@ -38,7 +38,10 @@ def changes_from_message(message: pb.ServiceChanges) -> HistoryPart:
             raise InvalidInput(f"changes: {each.service!r} has an impossible state")
         values = {field: getattr(each, field) for field in _FIELDS}
         values.update(
-            state=_STATE_OF[each.state], silent=tuple(each.silent), leaders=tuple(each.leaders)
+            state=_STATE_OF[each.state],
+            silent=tuple(each.silent),
+            cut_off=tuple(each.cut_off),
+            leaders=tuple(each.leaders),
         )
         changes.setdefault(each.service, []).append(ServiceState(**values))
     return HistoryPart(message.from_s, message.settled_s, message.now_s, changes)

@@ -7,10 +7,10 @@ from dataclasses import dataclass, field
 from itertools import permutations
 
 from fusion.chaos.faults.uplinks import Uplink
+from fusion.chaos.splits.lanes import Lane
 from fusion.networks.gateway import CLIENT_ADDRESS, GATEWAY, GATEWAY_PORT
 from fusion.networks.shaping.settings import UNSHAPED, PortShaping
 from fusion.networks.switching.ports import Port
-from fusion.programs.lanes import Lane
 from fusion.programs.passages import Passage, SwitchView, passage_between
 
 

@@ -23,10 +23,10 @@ from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
 from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.splits.lanes import Lane, Lanes
 from fusion.errors import FusionError
 from fusion.hosts.chassis import chassis_of
 from fusion.programs.facts import ListedVm
-from fusion.programs.lanes import Lane, lanes_under
 from fusion.spec import Datacenter
 from fusion.vms.states import vm_number
 
@@ -84,7 +84,7 @@ class RealPrograms:
             with suppress(FusionError):  # a damaged record changes nothing
                 active = book.active(clock.now()) if book.is_used() else []
                 faults = (each.fault for each in (*active, *links.plane_cuts(active)))
-                lanes = lanes_under(faults, clock.now(), lambda it: self._sharing.get(it, [it]))
+                lanes = Lanes(faults, clock.now(), self._sharing).faulty()
                 if lanes != sent:
                     self.supervisor.set_lanes(sent := lanes, looked_s)
                 if known != (known := [each.fault for each in active]):

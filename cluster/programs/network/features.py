@@ -13,10 +13,10 @@ from cluster.programs.tools import find_tool
 from cluster.runtime.children import python_command
 from fusion.chaos.faults.parameters import PLANES, LinkImpairment, Parameters
 from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.splits.lanes import SERVICE
 from fusion.errors import Refused
 from fusion.networks.gateway import GATEWAY
 from fusion.networks.shaping.settings import NO_LIMIT
-from fusion.programs.lanes import SERVICE
 from fusion.spec import Datacenter, PresentDatacenter
 
 _OTHER_PLANES = ", ".join(plane for plane in PLANES if plane != SERVICE)

@@ -20,9 +20,9 @@ from cluster.programs.network.topology import Topology
 from cluster.programs.server import Request
 from cluster.programs.sources import Sources
 from fusion.chaos.faults.uplinks import Uplink
+from fusion.chaos.splits.lanes import Lane
 from fusion.errors import FusionError
 from fusion.networks.shaping.settings import NO_LIMIT
-from fusion.programs.lanes import Lane
 from fusion.programs.ways import End, ways_between
 
 if TYPE_CHECKING:

@@ -7,7 +7,7 @@ from contextlib import asynccontextmanager
 
 from cluster.roles.vrm.vrm import Vrm
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.chaos.faults.management import REASONS
+from fusion.chaos.faults.management import REASONS, spares_node
 from fusion.chaos.faults.schedule import Fault
 
 
@@ -17,7 +17,11 @@ async def management_down(world: SimulatedWorld, fault: Fault) -> AsyncIterator[
     struck: list[Vrm] = []
 
     def reasons() -> list[str]:
-        return [REASONS[fault.kind]]
+        return [] if spares_active_node(world, fault) else [REASONS[fault.kind]]
+
+    def notify() -> None:
+        for vrm in struck:
+            vrm.management_faults.changed.notify()
 
     def strike(vrm: Vrm) -> None:
         struck.append(vrm)
@@ -27,8 +31,16 @@ async def management_down(world: SimulatedWorld, fault: Fault) -> AsyncIterator[
     if world.vrm is not None:
         strike(world.vrm)
     world.vrm_made.follow(strike)
+    if world.vrm_pair is not None:
+        world.vrm_pair.address_moved.follow(notify)
     yield
+    if world.vrm_pair is not None:
+        world.vrm_pair.address_moved.unfollow(notify)
     world.vrm_made.unfollow(strike)
     for vrm in struck:
         vrm.management_faults.sources.remove(reasons)
-        vrm.management_faults.changed.notify()
+    notify()
+
+
+def spares_active_node(world: SimulatedWorld, fault: Fault) -> bool:
+    return world.vrm_pair is not None and spares_node(fault, world.vrm_pair.addressed)

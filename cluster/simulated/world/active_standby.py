@@ -11,6 +11,7 @@ from cluster.roles.active_standby.gate import Gate
 from cluster.roles.active_standby.gated_seams import GatedNetwork
 from cluster.roles.active_standby.node import ActiveRole, NodeNames, PairNode, PairTimes
 from cluster.roles.active_standby.witness import WitnessService
+from cluster.runtime.hooks import Event
 from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network
 from cluster.runtime.quiet import SkipConditions
@@ -74,6 +75,9 @@ class SimulatedPair(Generic[R]):
         self.nodes: dict[str, PairNode] = {}
         self.gates: dict[str, Gate] = {}
         self.active: SimulatedProcess | None = None
+        #: Node to which the name of the pair leads, dead or alive; empty before the first one.
+        self.addressed = ""
+        self.address_moved = Event[[]]()
         self.dropped = self.all_dropped = 0
         self.losses: list[LostRecords] = []
         self._positions: dict[str, tuple[int, int]] = {}
@@ -214,7 +218,9 @@ class SimulatedPair(Generic[R]):
         def became_active() -> None:
             self._check_records(process)
             self.active = process
+            self.addressed = process.name
             self._changed(role, process)
+            self.address_moved()
 
         def lost_role() -> None:
             process.networks.remove(network)

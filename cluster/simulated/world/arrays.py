@@ -71,6 +71,8 @@ class SimulatedArrays:
         }
         #: Called with an array when one of its nodes has begun to serve.
         self.became_active = Event[[str]]()
+        #: Called when ``withdrawn`` may have changed.
+        self.withdrawn_changed = Event[[]]()
         self._processes: dict[str, SimulatedProcess] = {}
         #: Hosts without disks, once for each active fault.
         self.destroyed: list[str] = []
@@ -88,6 +90,12 @@ class SimulatedArrays:
 
     def living_pools(self) -> list[PoolKeeper]:
         return [it.pools for name, it in self.roles.items() if it.pools and self.process(name)]
+
+    @property
+    def withdrawn(self) -> set[str]:
+        """Hosts that have left their pools as planned, such as for maintenance."""
+        keepers = (role.pools for role in self.roles.values() if role.pools is not None)
+        return {host for keeper in keepers for host in keeper.withdrawn}
 
     def waited_s(self, name: str, now_s: float) -> float:
         """Return the time in which volumes of a role on hosts were stalled or blocked."""
@@ -140,6 +148,7 @@ class SimulatedArrays:
             standby_vrm=self._datacenter.standby_vrm,
             renewal_s=self._datacenter.renewal_s,
         )
+        array.withdrawn_changed.follow(self.withdrawn_changed)
         array.set_destroyed(set(self.destroyed))
         return array
 

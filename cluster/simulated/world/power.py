@@ -92,6 +92,8 @@ class SimulatedPowerSupply:
         self.agent_started = Event[[SimulatedProcess, Agent]]()
         #: Called with every host that has come on.
         self.came_on = Event[[str]]()
+        #: Called when a host gets or loses power, hangs or continues.
+        self.working_changed = Event[[]]()
         #: Called with the datacenter after each addition or removal of a host, and with its name.
         self.hosts_changed = Event[[PresentDatacenter, str]]()
         self._present = {host.name for host in datacenter.hosts}
@@ -118,6 +120,16 @@ class SimulatedPowerSupply:
     def without_power(self) -> list[str]:
         """Names of hosts that are off, and that are not being switched on."""
         return [host for host, on in self.requested.items() if not on and host in self._present]
+
+    @property
+    def not_working(self) -> set[str]:
+        """Names of hosts that are off or hang."""
+
+        def works(host: str) -> bool:
+            process = self.process(host)
+            return self.powered[host] and process is not None and not process.party.frozen
+
+        return {host for host in self._present if not works(host)}
 
     def check_present(self, host: str) -> None:
         """Raise ``NotFound`` unless ``host`` exists, and was not removed."""
@@ -163,6 +175,7 @@ class SimulatedPowerSupply:
                 raise FusionError(f"host {host}: its process died as it came on")
             self.powered[host] = True
             self.came_on(host)
+            self.working_changed()
             return self.incarnations[host]
 
     async def off(self, host: str) -> int:
@@ -229,6 +242,7 @@ class SimulatedPowerSupply:
         if self.powered[host]:
             self._losses.add(host, self.incarnations[host], self._clock.now())
         self.powered[host] = False
+        self.working_changed()
 
     def _check_power(self, host: str, cuts: int) -> None:
         if self._cuts[host] != cuts:
@@ -236,6 +250,7 @@ class SimulatedPowerSupply:
 
     async def _start(self, chassis: Chassis, host: str) -> SimulatedProcess:
         process = self._processes[chassis.name] = self._make_process(chassis.name)
+        process.changed.follow(self.working_changed)
         hosts = [(spec, self.incarnations[host] * (spec.name == host)) for spec in chassis.hosts]
         await process.start(lambda process: self._agent(process, hosts))
         return process

@@ -9,7 +9,7 @@ from cluster.programs.process import SupervisorProcess
 from cluster.runtime.network import Plane
 from cluster.simulated.network.wires import Wire
 from cluster.simulated.world.world import SimulatedWorld
-from fusion.programs.lanes import Lane
+from fusion.chaos.splits.lanes import Lane
 
 
 class WorldLanes:

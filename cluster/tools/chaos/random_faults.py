@@ -109,12 +109,11 @@ def _one(
     ends = PartyRole.HOST, PartyRole.VRM_NODE, PartyRole.ARRAY_NODE
     struck = parties.all_of(ends) if of_links else parties.targets_of(kind)
     target = struck[int(rng.integers(len(struck)))]
-    others: tuple[PartyRole, ...] = (PartyRole.HOST, PartyRole.ARRAY, PartyRole.VRM)
-    if target in parties.all_of((PartyRole.VRM_NODE,)):
-        others = (PartyRole.VRM_NODE, PartyRole.ARBITER)
-    peers = [name for name in parties.all_of(others) if name not in (target, LOCAL_ROLE)]
-    if target in parties.other_node:
-        peers = [parties.other_node[target], *parties.all_of((PartyRole.ARBITER,))]
+    others = parties.all_of((PartyRole.HOST, PartyRole.ARRAY, PartyRole.VRM))
+    for nodes in parties.pairs.values():
+        if target in nodes:
+            others = (*nodes, *parties.all_of((PartyRole.ARBITER,)))
+    peers = [name for name in others if name not in (target, LOCAL_ROLE)]
     peer = peers[int(rng.integers(len(peers)))]
     return PlannedFault(
         name=f"{kind}-{number}",

@@ -115,7 +115,7 @@ def _fault(drawn: DrawnFailure, parties: Parties, from_s: float) -> Fault:
     targets = tuple(candidates(failure.targets, kind.spec.targets, parties, {}))
     parameters = failure.parameters
     if isinstance(parameters, LinkFault):
-        peers = tuple(name for name in parties.all_of(ENDS) if name not in targets)
+        peers = parties.all_others(targets)
         if failure.peers is not None:
             peers = candidates(failure.peers, ENDS, parties)
         parameters = replace(parameters, peers=peers)

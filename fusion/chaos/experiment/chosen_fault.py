@@ -45,4 +45,4 @@ def _peers(wanted: Sequence[str], affected: Sequence[str], parties: Parties) -> 
     """Return the other ends of links; by default all parties that are not ``affected``."""
     if wanted:
         return candidates(Selector(names=tuple(wanted)), ENDS, parties)
-    return tuple(name for name in parties.all_of(ENDS) if name not in affected)
+    return parties.all_others(affected)

@@ -6,10 +6,15 @@ fault of the manager must therefore leave that process and its links alone.
 
 from __future__ import annotations
 
+from collections.abc import Set
+
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.parameters import LinkCut
 from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.vrm_links import ARBITER, VRM_NODES
 from fusion.spec import Datacenter
+
+_VRM = PartyRole.VRM.value
 
 #: Clauses on why management is down.
 REASONS = {
@@ -31,7 +36,19 @@ def strikes_management(fault: Fault, datacenter: Datacenter) -> bool:
     if not isinstance(cut, LinkCut):
         return not datacenter.standby_vrm
     hosts = {host.name for host in datacenter.hosts if host.start and not host.added}
+    ends = set(fault.targets), set(cut.peers)
     return "management" in cut.planes and any(
-        {*one} == {PartyRole.VRM.value} and hosts <= {*others}
-        for one, others in ((fault.targets, cut.peers), (cut.peers, fault.targets))
+        _is_only_vrm(one, others) and hosts <= others for one, others in (ends, ends[::-1])
     )
+
+
+def spares_node(fault: Fault, node: str) -> bool:
+    """Return whether a fault that strikes management leaves it up while ``node`` is active."""
+    cut = fault.parameters
+    return isinstance(cut, LinkCut) and {_VRM, node}.isdisjoint((*fault.targets, *cut.peers))
+
+
+def _is_only_vrm(end: Set[str], other_end: Set[str]) -> bool:
+    """Return whether ``end`` is the VRM, or nodes of it that keep the links of their pair."""
+    keeps_pair = other_end.isdisjoint((*VRM_NODES, ARBITER))
+    return end == {_VRM} or (end <= {_VRM, *VRM_NODES} and keeps_pair)

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import MISSING, dataclass, fields
 from enum import StrEnum
+from itertools import count
 from typing import Annotated, get_type_hints
 
 from fusion.base import plausible
@@ -125,6 +126,10 @@ class BandwidthLimit(LinkFault):
         return f"{LinkFault.__str__(self)} (bandwidth_bps {self.bandwidth_bps:g})"
 
 
+#: Instants of turns are sums, which can be a little too early. Look at a fault this much later.
+TURN_ROUNDING_S = 1e-6
+
+
 class Turns:
     """Periods of ``down_s`` and ``up_s``, in turns."""
 
@@ -136,6 +141,13 @@ class Turns:
     def is_down(self, after_s: float) -> bool:
         """Return whether a period of ``down_s`` lasts ``after_s`` the fault began."""
         return after_s % (self.down_s + self.up_s) < self.down_s
+
+    def turns_s(self, after_s: float = 0.0) -> Iterator[float]:
+        """Yield the times of all turns that follow ``after_s`` the fault began."""
+        cycle_s = self.down_s + self.up_s
+        for cycles in count(int(after_s // cycle_s)):
+            turns_s = (cycles * cycle_s + self.down_s, (cycles + 1) * cycle_s)
+            yield from (turn_s for turn_s in turns_s if turn_s > after_s)
 
     def turns_in_s(self, after_s: float) -> float:
         """Return the time until the next period begins, ``after_s`` the fault began."""

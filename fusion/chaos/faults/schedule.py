@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.chaos.faults.parameters import Parameters
+from fusion.chaos.faults.parameters import Parameters, Turns
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,6 +25,10 @@ class Fault:
     @property
     def ends_s(self) -> float:
         return self.at_s + self.lasts_s
+
+    def acts_at(self, now_s: float) -> bool:
+        """Return whether it acts at an instant: a flapping one only does while it is down."""
+        return not isinstance(self.parameters, Turns) or self.parameters.is_down(now_s - self.at_s)
 
     def __str__(self) -> str:
         parameters = f" {self.parameters}" if self.parameters is not None else ""

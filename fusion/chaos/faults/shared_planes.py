@@ -9,7 +9,7 @@ from fusion.chaos.faults.parameters import PLANES, LinkCut
 from fusion.chaos.faults.uplinks import LinkState, Uplink
 from fusion.networks.switching.config import Wiring
 from fusion.networks.switching.fabric import Fabric
-from fusion.spec import HostSpec, PresentDatacenter
+from fusion.spec import Datacenter, HostSpec
 
 
 class PlaneCut(NamedTuple):
@@ -24,7 +24,7 @@ _Reached = tuple[str, ...]
 
 
 def plane_cuts(
-    datacenter: PresentDatacenter, others: tuple[str, ...], state: LinkState
+    datacenter: Datacenter, others: tuple[str, ...], state: LinkState
 ) -> tuple[PlaneCut, ...]:
     """Return the links that are cut while the physical network is in ``state``.
 

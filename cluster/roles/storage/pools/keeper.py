@@ -11,6 +11,7 @@ from cluster.files.pool_states import state_from_text, state_to_text
 from cluster.roles.storage.store import ArrayStore
 from cluster.rpc.v1.pools_pb2 import PoolStates
 from cluster.runtime.clock import Clock, calendar_s
+from cluster.runtime.hooks import Event
 from cluster.runtime.log import Logger
 from cluster.runtime.quiet import SkipConditions
 from fusion.spec import ArraySpec
@@ -63,7 +64,8 @@ class PoolKeeper:
                 self._of_host.setdefault(host, []).append(name)
         self._silence = Silence(self._of_host, renewal_s, clock.now())
         #: Hosts that have announced their departure, and do not return by renewing.
-        self._withdrawn = self._departed(Departure.ANNOUNCED)
+        self.withdrawn = self._departed(Departure.ANNOUNCED)
+        self.withdrawn_changed = Event[[]]()
         #: Whether the models ignore hosts and time, as a forecast needs during its launch.
         self._paused = not stored and any(it.spec.state.paused for it in self.pools.values())
         #: Pools that lack a host, or have changed since the last commit. Updates skip all others.
@@ -143,7 +145,8 @@ class PoolKeeper:
         for name, pool in self.pools.items():
             self.pools[name] = Pool(pool.spec, pool.used_bytes, states[name].moved_to(now_s))
         self._unsettled, self._stored_changes = dict(self.pools), dict.fromkeys(self.pools, 0)
-        self._withdrawn = self._departed(Departure.ANNOUNCED)
+        self.withdrawn = self._departed(Departure.ANNOUNCED)
+        self.withdrawn_changed()
         self._follow_volumes(names)
         for host in self._departed(Departure.SILENT) | self._departed(Departure.LATE):
             self._silence.forget(host)
@@ -158,21 +161,24 @@ class PoolKeeper:
         self.update()
         now_s = self._clock.now()
         own = [host for host in hosts if host in self._of_host]
-        back = [it for it in own if not self._silence.is_heard(it) and it not in self._withdrawn]
+        back = [it for it in own if not self._silence.is_heard(it) and it not in self.withdrawn]
         for host in own:
             self._silence.hear(host, now_s)
         self._join(back)
 
     def hold(self, host: str) -> None:
         """Take a host out without a stall, until it is released."""
-        self._withdrawn.add(host)
+        self.withdrawn.add(host)
+        self.withdrawn_changed()
         with self.changing([host]) as pools:
             for pool in pools:
                 pool.leave([host], Departure.ANNOUNCED)
 
     def release_all_but(self, withdrawn: Collection[str]) -> None:
-        released = sorted(self._withdrawn.difference(withdrawn))
-        self._withdrawn.difference_update(released)
+        released = sorted(self.withdrawn.difference(withdrawn))
+        self.withdrawn.difference_update(released)
+        if released:
+            self.withdrawn_changed()
         self._join([host for host in released if self._silence.is_heard(host)])
 
     def set_destroyed(self, hosts: Collection[str]) -> None:

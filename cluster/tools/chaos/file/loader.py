@@ -31,6 +31,7 @@ from cluster.tools.chaos.file.stand_ins import with_stand_ins
 from fusion.base.valid_names import usable
 from fusion.chaos.experiment.spec import Experiment
 from fusion.chaos.faults.kinds import FaultKind, FaultSort
+from fusion.chaos.faults.plan import random_plan
 from fusion.errors import InvalidInput
 from fusion.hosts.chassis import with_own_links
 from fusion.programs.spec import CheckSpec
@@ -155,7 +156,7 @@ def _checked(
     if mistakes.sentences:
         raise ExperimentFileError(mistakes.sentences)
     replaced = file.replaced()
-    separate = with_own_links(datacenter)
+    separate = with_own_links(datacenter, may_split=_has_link_faults(experiment, datacenter))
     if separate is not datacenter and not inside and _needs_own_links(experiment):
         datacenter, replaced["hosts_per_actor"] = separate, 1
     return Loaded(
@@ -167,6 +168,13 @@ def _checked(
         datasets=datasets,
         checks=checks,
     )
+
+
+def _has_link_faults(experiment: Experiment, datacenter: Datacenter) -> bool:
+    kinds = [fault.kind for fault in experiment.faults]
+    if experiment.random_faults:
+        kinds += (datacenter.faults or random_plan()).kinds
+    return any(kind.spec.of_links for kind in kinds)
 
 
 def _needs_own_links(experiment: Experiment) -> bool:

@@ -12,12 +12,12 @@ from fusion.chaos.faults.parameters import (
     LinkImpairment,
 )
 from fusion.chaos.faults.schedule import Fault
-from fusion.programs.lanes import Lane, lanes_under
+from fusion.chaos.splits.lanes import Lane, Lanes
 
 
 def lanes(*effects: LinkFault, now_s: float = 10.0, together: str = "") -> list[Lane]:
     faults = [Fault(FaultKind.PARTITION, 10.0, 0.0, ("a",), effect) for effect in effects]
-    return lanes_under(faults, now_s, lambda name: [*together] if name in together else [name])
+    return Lanes(faults, now_s, dict.fromkeys(together, together)).faulty()
 
 
 def test_only_the_service_plane_counts() -> None:

@@ -1,0 +1,66 @@
+"""The two ends of a fault of links, as hosts are added and the nodes of pairs take over."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+
+from fusion.chaos.faults.kinds import PartyRole
+from fusion.chaos.faults.parameters import LinkFault
+from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.vrm_links import VRM_NODES
+from fusion.spec import Datacenter
+
+VRM = PartyRole.VRM.value
+
+
+def pairs_of(datacenter: Datacenter) -> dict[str, tuple[str, ...]]:
+    """Return both nodes of each role with a standby. The first one is active at the launch."""
+    pairs = {array.name: array.nodes for array in datacenter.arrays if array.standby}
+    if datacenter.standby_vrm:
+        pairs[VRM] = VRM_NODES
+    return pairs
+
+
+def besides_hosts(datacenter: Datacenter) -> tuple[str, ...]:
+    """Return the parties that hosts exchange messages with, other than hosts."""
+    arrays = (array.name for array in datacenter.arrays)
+    gateway = (PartyRole.GATEWAY.value,) if datacenter.clients else ()
+    return (VRM, PartyRole.ARBITER.value, *arrays, *gateway)
+
+
+def is_towards_all(fault: Fault, datacenter: Datacenter) -> bool:
+    """Return whether the peers of ``fault`` are "all others": it names each machine of the file."""
+    if not isinstance(fault.parameters, LinkFault):
+        return False
+    pairs = pairs_of(datacenter)
+    machines = [host.name for host in datacenter.hosts if not host.added]
+    for party in besides_hosts(datacenter):
+        machines += pairs.get(party, (party,))
+    return {*fault.targets, *fault.parameters.peers}.issuperset(machines)
+
+
+def with_added_hosts(fault: Fault, datacenter: Datacenter) -> Fault:
+    """Return ``fault`` with the hosts that were added since it began, if it is towards all."""
+    links = fault.parameters
+    if not isinstance(links, LinkFault):
+        return fault
+    ends = {*fault.targets, *links.peers}
+    later = [host.name for host in datacenter.hosts if host.added and host.name not in ends]
+    if not later or not is_towards_all(fault, datacenter):
+        return fault
+    return replace(fault, parameters=replace(links, peers=(*links.peers, *later)))
+
+
+def with_served_pairs(fault: Fault, active_nodes: Mapping[str, str]) -> Fault:
+    """Return ``fault`` with the name of each pair beside its active node, which serves it."""
+    links = fault.parameters
+    if not isinstance(links, LinkFault):
+        return fault
+
+    def with_pairs(end: Sequence[str]) -> tuple[str, ...]:
+        served = (pair for pair, node in active_nodes.items() if node in end and pair not in end)
+        return (*end, *served)
+
+    links = replace(links, peers=with_pairs(links.peers))
+    return replace(fault, targets=with_pairs(fault.targets), parameters=links)

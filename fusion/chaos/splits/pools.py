@@ -1,0 +1,121 @@
+"""Splits of pools: which of their hosts serve, and how well the others reach these."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence, Set
+from dataclasses import replace
+
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import (
+    BandwidthLimit,
+    Direction,
+    LinkCut,
+    LinkFault,
+    LinkImpairment,
+)
+from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.splits.ends import VRM
+from fusion.chaos.splits.lanes import STORAGE, Lane, Lanes
+from fusion.chaos.splits.sides import largest_side
+from fusion.spec import Datacenter
+from fusion.storage.pool_spec import Absence, PoolState
+from fusion.storage.replication import Pool
+
+#: Least loss at which a pool gives a link up; assumed.
+BREAKING_LOSS = 0.5
+
+_KINDS: dict[type[LinkFault], FaultKind] = {
+    LinkCut: FaultKind.PARTITION,
+    LinkImpairment: FaultKind.SLOW_LINK,
+    BandwidthLimit: FaultKind.BANDWIDTH,
+}
+
+
+class SplitPool:
+    """The pool ``name`` under the ``lanes`` of the storage plane, without the ``absent`` hosts."""
+
+    def __init__(self, name: str, datacenter: Datacenter, lanes: Lanes, absent: Set[str]) -> None:
+        self._name = name
+        self._datacenter = datacenter
+        self._spec = datacenter.pools[name]
+        self._lanes = lanes
+        self._with_disks = frozenset(datacenter.hosts_with_disks)
+        working = self._with_disks - absent
+        present = [host for host in self._spec.hosts if host in working]
+        connected = [host for host in present if not self._is_broken(host, name)]
+        cut_from = {
+            host: {other for other in connected if self._is_broken(host, other)}
+            for host in connected
+        }
+        self._is_split = any(cut_from.values())
+        #: Hosts that serve the pool. Unless they are split, the pool counts their votes itself.
+        self.side = largest_side(cut_from, *self._votes()) if self._is_split else tuple(connected)
+        #: Hosts that would serve it too, but for their links.
+        self.cut_off = tuple(host for host in present if host not in self.side)
+
+    def implied_faults(self) -> Iterator[Fault]:
+        """Yield the faults that make each link to the pool as bad as those to its ``side``."""
+        callers: dict[LinkFault, list[str]] = {}
+        for host in self._datacenter.hosts:
+            for effect in self._effects_for(host.name):
+                callers.setdefault(effect, []).append(host.name)
+        # The VRM moves no data, so any one host can answer it.
+        if self.side and all(self._is_broken(VRM, host) for host in self.side):
+            for effect in self._missing_cut(VRM):
+                callers.setdefault(effect, []).append(VRM)
+        for effect, names in callers.items():
+            links = replace(effect, peers=(self._name,), planes=(STORAGE,))
+            yield Fault(_KINDS[type(effect)], 0.0, 0.0, tuple(names), links)
+
+    def _effects_for(self, host: str) -> Iterator[LinkFault]:
+        nobody_serves = self._is_split and not self.side
+        if nobody_serves or any(self._is_broken(host, other) for other in self.side):
+            yield from self._missing_cut(host)
+            return
+        between = self._lanes.between
+        outward = [between(host, other) for other in self.side]
+        inward = [between(other, host) for other in self.side]
+        yield from _missing_impairments(between(host, self._name), outward, Direction.OUT)
+        yield from _missing_impairments(between(self._name, host), inward, Direction.IN)
+
+    def _missing_cut(self, caller: str) -> Iterator[LinkFault]:
+        if not all(lane.is_cut for lane in self._lanes.both_ways(caller, self._name)):
+            yield LinkCut()
+
+    def _is_broken(self, one: str, other: str) -> bool:
+        lanes = self._lanes.both_ways(one, other)
+        return any(lane.is_cut or round(lane.loss, 9) >= BREAKING_LOSS for lane in lanes)
+
+    def _votes(self) -> tuple[dict[str, str], int]:
+        """Return the vote of each host that has one, and how many different ones a side needs."""
+        spec = self._spec
+        if not spec.striped:
+            return dict(spec.domain_of), spec.copies - spec.has_witness
+        removed = [host for host in spec.hosts if host not in self._with_disks]
+        absences = tuple(Absence(host, out=True, removed=True) for host in removed)
+        monitors = Pool(spec, state=PoolState(absences=absences)).monitors
+        return {host: host for host in monitors}, len(monitors) // 2 + 1
+
+
+def _missing_impairments(
+    own: Lane, others: Sequence[Lane], direction: Direction
+) -> Iterator[LinkFault]:
+    """Yield what has to be added to the ``own`` lane, so that it is as bad as the worst of all."""
+    lanes = (own, *others)
+    impairment = LinkImpairment(
+        direction=direction,
+        latency_s=max(lane.latency_s for lane in lanes) - own.latency_s,
+        jitter_s=max(lane.jitter_s for lane in lanes) - own.jitter_s,
+        loss=_missing_share(own.loss, max(lane.loss for lane in lanes)),
+        duplication=_missing_share(own.duplication, max(lane.duplication for lane in lanes)),
+    )
+    if impairment != LinkImpairment(direction=direction):
+        yield impairment
+    narrowest_bps = min((lane.bandwidth_bps for lane in lanes if lane.bandwidth_bps), default=0.0)
+    if narrowest_bps != own.bandwidth_bps:
+        yield BandwidthLimit(direction=direction, bandwidth_bps=narrowest_bps)
+
+
+def _missing_share(own: float, wanted: float) -> float:
+    """Return the chance that raises an independent chance ``own`` to ``wanted``."""
+    return (wanted - own) / (1 - own) if wanted > own else 0.0

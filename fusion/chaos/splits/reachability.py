@@ -1,0 +1,91 @@
+"""All links that the faults in force cut or impair, named by them or not."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence, Set
+from functools import cached_property
+
+from fusion.chaos.faults.kinds import FaultKind, FaultSort
+from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.shared_planes import plane_cuts
+from fusion.chaos.faults.uplinks import LinkState, link_state, uplinks_of
+from fusion.chaos.splits.ends import besides_hosts, pairs_of, with_added_hosts, with_served_pairs
+from fusion.chaos.splits.lanes import STORAGE, Lanes
+from fusion.chaos.splits.pools import SplitPool
+from fusion.hosts.chassis import sharing_of
+from fusion.spec import Datacenter
+
+
+class Reachability:
+    """The links of ``datacenter`` at ``now_s``, under ``faults`` of any kinds.
+
+    Each fault began at its ``at_s``. ``active_nodes`` are those of pairs, by default as launched.
+    ``absent_hosts`` are off, hang, or have left their pools for maintenance: they are on no side.
+    A world leaves out the faults that only take management down, since they cut no link.
+    """
+
+    def __init__(
+        self,
+        datacenter: Datacenter,
+        faults: Iterable[Fault],
+        now_s: float = 0.0,
+        *,
+        active_nodes: Mapping[str, str] = {},
+        absent_hosts: Set[str] = frozenset(),
+    ) -> None:
+        self._datacenter = datacenter
+        self._faults = list(faults)
+        self._now_s = now_s
+        self._active_nodes = {
+            pair: active_nodes.get(pair) or nodes[0] for pair, nodes in pairs_of(datacenter).items()
+        }
+        self._absent_hosts = absent_hosts
+
+    @cached_property
+    def link_faults(self) -> list[Fault]:
+        """The faults of links that a world applies, in place of the given ones."""
+        of_pools = (fault for pool in self.pools.values() for fault in pool.implied_faults())
+        return [*self._between_machines, *of_pools]
+
+    def lanes(self, plane: str) -> Lanes:
+        return self._lanes(self.link_faults if plane == STORAGE else self._between_machines, plane)
+
+    @cached_property
+    def pools(self) -> dict[str, SplitPool]:
+        """The pools by name; none while the storage plane is free of faults."""
+        lanes = self._lanes(self._between_machines, STORAGE)
+        names = self._datacenter.shared_pools if lanes else ()
+        return {
+            name: SplitPool(name, self._datacenter, lanes, self._absent_hosts) for name in names
+        }
+
+    def _lanes(self, faults: Sequence[Fault], plane: str) -> Lanes:
+        return Lanes(faults, self._now_s, sharing_of(self._datacenter), plane)
+
+    @cached_property
+    def _between_machines(self) -> list[Fault]:
+        datacenter = self._datacenter
+        of_links = [
+            with_served_pairs(with_added_hosts(fault, datacenter), self._active_nodes)
+            for fault in self._faults
+            if fault.kind.spec.of_links
+        ]
+        return [*of_links, *self._of_network_cards()]
+
+    def _of_network_cards(self) -> list[Fault]:
+        """Return the cuts of the planes whose network cards or physical switches have failed."""
+        cuts = plane_cuts(self._datacenter, besides_hosts(self._datacenter), self.uplinks)
+        return [Fault(FaultKind.PARTITION, 0.0, 0.0, hosts, cut) for hosts, cut in cuts]
+
+    @cached_property
+    def uplinks(self) -> LinkState:
+        """The state of the network cards and the physical switches."""
+        network = self._datacenter.network
+        with_ages = [
+            (fault, self._now_s - fault.at_s)
+            for fault in self._faults
+            if fault.kind.spec.sort is FaultSort.UPLINK
+        ]
+        if network is None or not with_ages:
+            return LinkState()
+        return link_state(with_ages, uplinks_of(self._datacenter), network.wiring)
