@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from typing import Protocol
 
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.spans import FaultSpan
 
 #: Limit of the peers that a message names.
 MOST_PEERS = 3
@@ -92,4 +93,8 @@ class Injector(Protocol):
 
     async def health(self, name: str) -> Health:
         """Return the health of the active fault called ``name``."""
+        ...
+
+    def spans(self) -> Sequence[FaultSpan]:
+        """Return the active faults and the recent ones, whoever has started them."""
         ...

@@ -35,7 +35,7 @@ class ServiceState(StrEnum):
 
 
 class SilentVm(Record):
-    """A VM of a service that does not answer."""
+    """A VM of a service that does not answer, or does not reach its majority."""
 
     vm: str
     host: str | None
@@ -58,6 +58,8 @@ class ServiceFields(Fields):
     #: What it lacks.
     reason: str | None
     silent_vms: Records[SilentVm]
+    #: Members of a majority that answer, but reach too few others, or only over poor links.
+    cut_off_vms: Records[SilentVm]
     #: Share of its users that have answers.
     answered_share: float | None
     #: Time without answers since the launch, weighted by the share of users.

@@ -39,6 +39,7 @@ def service_row(service: pb.Service, now_s: float) -> Row:
         "since_s": service.since_s,
         "reason": service.reason or None,
         "silent_vms": [{"vm": each.vm, "host": each.host or None} for each in service.silent],
+        "cut_off_vms": [{"vm": each.vm, "host": each.host or None} for each in service.cut_off],
         "answered_share": None if state_of(service) == "unknown" else service.answered_share,
         "lost_s": service.lost_s,
         "objective": service.objective,

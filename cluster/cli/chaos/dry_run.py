@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator
 from typing import Any
 
-from cluster.cli.chaos.words import names, spared_links
+from cluster.cli.chaos.words import names, planes_and_direction
 from cluster.cli.terminal.text import paragraph
 from cluster.tools.chaos.blast_radius import planned_radius, vms_on_planned_hosts
 from cluster.tools.chaos.consent import command_lines
@@ -96,7 +96,7 @@ def _aim_line(aim: ExpectedTargets) -> str:
         some_of = f"{aim.count} of " if aim.count < len(aim.candidates) else ""
         targets = f"{some_of}{names(aim.candidates)}, chosen by their state at that time"
     peers = f" (peers {_criteria(fault.peers)})" if fault.peers else ""
-    what = f"{fault.kind} of {targets}{peers}{spared_links(fault)}"
+    what = f"{fault.kind} of {targets}{peers}{planes_and_direction(fault)}"
     return f"at {format_duration(fault.at_s)}{lasting}: {what}"
 
 

@@ -28,7 +28,7 @@ def judged(judgement: Judgement) -> str:
     return output.painted(judgement.value, COLOURS[judgement], sys.stdout)
 
 
-def spared_links(fault: PlannedFault) -> str:
+def planes_and_direction(fault: PlannedFault) -> str:
     """Return the planes and the direction of a fault that spares some of its links."""
     links = fault.parameters
     if not isinstance(links, LinkFault):

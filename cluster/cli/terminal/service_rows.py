@@ -21,15 +21,18 @@ LISTED = 10
 
 def service_columns(services: Iterable[pb.Service], now_s: float) -> list[Column]:
     found = list(services)
-    return [
+    columns = [
         Column("SERVICE", [each.name for each in found]),
         Column("STATE", list(map(state_of, found)), coloured=True),
         Column(
             "FOR", [format_duration(max(now_s - each.since_s, 0.0)) for each in found], right=True
         ),
         Column("MISSING", [format_group(each.reason) or "-" for each in found]),
-        Column("NO ANSWER FROM", list(map(_silent, found))),
+        Column("NO ANSWER FROM", [_with_hosts(each.silent) for each in found]),
     ]
+    if any(each.cut_off for each in found):
+        columns.append(Column("LINKS TO OTHER MEMBERS", list(map(_links, found))))
+    return columns
 
 
 def leaders_of(services: Iterable[pb.Service]) -> str:
@@ -59,6 +62,10 @@ def _lost(service: pb.Service, now_s: float) -> str:
     return f"{service.name} {format_duration(service.lost_s)} ({share})"
 
 
-def _silent(service: pb.Service) -> str:
-    vms = [f"{each.vm} ({each.host or 'on no host'})" for each in service.silent]
-    return format_names(vms, NAMED) or "-"
+def _links(service: pb.Service) -> str:
+    how = "slow or lossy" if service.state == pb.SERVICE_STATE_UNKNOWN else "cut"
+    return f"{how} at {_with_hosts(service.cut_off)}" if service.cut_off else "-"
+
+
+def _with_hosts(vms: Iterable[pb.Service.SilentVm]) -> str:
+    return format_names([f"{each.vm} ({each.host or 'on no host'})" for each in vms], NAMED) or "-"

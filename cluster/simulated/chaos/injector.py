@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from cluster.runtime.injector import (
@@ -24,6 +24,7 @@ from cluster.simulated.world.world import SimulatedWorld
 from fusion.chaos.faults.kinds import DISK_LOSSES, ROLE_CRASHES, FaultKind, FaultSort, PartyRole
 from fusion.chaos.faults.management import strikes_management
 from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError
 
 
@@ -79,6 +80,9 @@ class SimulatedInjector:
         under_way.end.set()
         await asyncio.shield(under_way.task)  # it goes on if the caller gives up
         del self._under_way[name]
+
+    def spans(self) -> Sequence[FaultSpan]:
+        return self._world.faults
 
     def is_ending(self, name: str) -> bool:
         """Return whether the active fault called ``name`` is being healed."""

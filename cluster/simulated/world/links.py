@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING
 from cluster.runtime.network import Plane
 from cluster.simulated.network.wires import LinkKey, Quality
 from fusion.chaos.faults.parameters import (
-    TURN_ROUNDING_S,
     BandwidthLimit,
     Direction,
     LinkFault,
@@ -65,7 +64,7 @@ class WorldLinks:
 
     def _update(self) -> None:
         world = self._world
-        now_s = world.loop.now_s + TURN_ROUNDING_S
+        now_s = world.loop.now_s
         reachability = Reachability(
             world.datacenter,
             self._in_force,

@@ -11,6 +11,7 @@ from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Plane
 from cluster.runtime.parties import GATEWAY
 from cluster.tools.chaos.measurements import ClientRequests
+from cluster.tools.chaos.service_links import ServiceLinks
 from fusion.availability.services.history import ServiceHistory
 from fusion.availability.services.meter import Checkpoint, ServiceMeter
 from fusion.availability.services.spec import with_needed
@@ -27,11 +28,19 @@ class ObservedServices:
     """
 
     def __init__(
-        self, datacenter: Datacenter, clock: Clock, network: Network, *, has_gateway: bool
+        self,
+        datacenter: Datacenter,
+        clock: Clock,
+        network: Network,
+        links: ServiceLinks,
+        *,
+        has_gateway: bool,
     ) -> None:
         self._datacenter = datacenter
         self._clock = clock
         self._network = network
+        self._links = links
+        self._host_of: Mapping[str, str] = {}  # at the last measurement
         self._reader = (
             HistoryReader(network.channel(GATEWAY, Plane.SERVICE)) if has_gateway else None
         )
@@ -118,6 +127,8 @@ class ObservedServices:
             meter.history.interrupt()
             return
         self._ahead_s = now_s - self._clock.now()
+        if meter.links.members:
+            self._note_links(meter, host_of)
         if self._lacks_requests:
             self._lacks_requests = False
             meter.begin(meter.checkpoint(), now_s)
@@ -126,6 +137,14 @@ class ObservedServices:
         columns = requests.client, requests.sent_s, requests.ended_s, requests.answered
         meter.note_clients(zip(*(column.tolist() for column in columns), strict=True))
         meter.advance(now_s)
+
+    def _note_links(self, meter: ServiceMeter, host_of: Mapping[str, str]) -> None:
+        """Give ``meter`` the links since the last measurement. A move of a VM counts from now."""
+        now_s = self._clock.now()
+        for at_s, lanes in self._links.changes(now_s):
+            if at_s >= now_s:
+                self._host_of = host_of
+            meter.links.note(at_s + self._ahead_s, lanes, lambda vm: self._host_of.get(vm, ""))
 
     def final_states(self) -> dict[str, Sequence[ServiceState]]:
         """Return ``states``, with the time after the last results as unmeasured."""

@@ -24,6 +24,8 @@ class Step:
     to_s: float
     share: float
     reason: str
+    #: Members of that group that answered, but reached too few others, or only poorly.
+    cut_off: tuple[str, ...] = ()
 
     @property
     def lost_s(self) -> float:
@@ -53,9 +55,9 @@ class Outage:
             if from_s >= to_s:
                 continue
             if each.state is State.UNKNOWN:
-                extend(unmeasured, Step(from_s, to_s, each.share, each.reason))
+                extend(unmeasured, Step(from_s, to_s, each.share, each.reason, each.cut_off))
             elif each.state.is_outage:
-                extend(steps, Step(from_s, to_s, each.share, each.reason))
+                extend(steps, Step(from_s, to_s, each.share, each.reason, each.cut_off))
             if each.missing:
                 extend(degraded, Step(from_s, to_s, 1.0, each.missing))
         return Outage(tuple(steps), tuple(degraded), tuple(unmeasured))

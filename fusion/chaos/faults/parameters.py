@@ -126,8 +126,8 @@ class BandwidthLimit(LinkFault):
         return f"{LinkFault.__str__(self)} (bandwidth_bps {self.bandwidth_bps:g})"
 
 
-#: Instants of turns are sums, which can be a little too early. Look at a fault this much later.
-TURN_ROUNDING_S = 1e-6
+#: Instants of turns are sums, which can be this much too early.
+_TURN_ROUNDING_S = 1e-6
 
 
 class Turns:
@@ -140,7 +140,7 @@ class Turns:
 
     def is_down(self, after_s: float) -> bool:
         """Return whether a period of ``down_s`` lasts ``after_s`` the fault began."""
-        return after_s % (self.down_s + self.up_s) < self.down_s
+        return (after_s + _TURN_ROUNDING_S) % (self.down_s + self.up_s) < self.down_s
 
     def turns_s(self, after_s: float = 0.0) -> Iterator[float]:
         """Yield the times of all turns that follow ``after_s`` the fault began."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import name_of
@@ -68,13 +68,16 @@ class ServiceAlarms:
 
     def _sentence(self, name: str, one: ServiceState) -> str:
         """Return the state of a service with its cause."""
-        vms = [f"{vm} ({self.host_of(vm) or 'on no host'})" for vm in one.silent]
         verb = "needs" if one.state.is_outage else "wants"
-        return (
-            f"service {name} is {one.state}: it {verb} {format_group(one.reason)}, "
-            "and there is no answer from "
-            f"{format_names(vms, NAMED)}"
-        )
+        clauses = [f"service {name} is {one.state}: it {verb} {format_group(one.reason)}"]
+        if one.silent:
+            clauses.append(f"there is no answer from {self._with_hosts(one.silent)}")
+        if one.cut_off:
+            clauses.append(f"{self._with_hosts(one.cut_off)} cannot reach a majority")
+        return ", and ".join(clauses)
+
+    def _with_hosts(self, vms: Sequence[str]) -> str:
+        return format_names([f"{vm} ({self.host_of(vm) or 'on no host'})" for vm in vms], NAMED)
 
     def host_of(self, vm: str) -> str:
         """Return the host of a VM; empty if it is on none."""

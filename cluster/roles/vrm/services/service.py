@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.services.alarms import ServiceAlarms
 from cluster.roles.vrm.services.watch import ServiceWatch
@@ -44,13 +46,17 @@ class ServicesService(ServicesServicer):
         """Number that differs after each change; 0 without services."""
         return self._watch.changes if self._watch.services else 0
 
+    def _with_hosts(self, vms: Sequence[str]) -> list[pb.Service.SilentVm]:
+        return [pb.Service.SilentVm(vm=vm, host=self._alarms.host_of(vm)) for vm in vms]
+
     def _message(self, name: str, one: ServiceState) -> pb.Service:
         return pb.Service(
             name=name,
             state=STATES[one.state],
             since_s=one.since_s,
             reason=one.reason,
-            silent=[pb.Service.SilentVm(vm=vm, host=self._alarms.host_of(vm)) for vm in one.silent],
+            silent=self._with_hosts(one.silent),
+            cut_off=self._with_hosts(one.cut_off),
             answered_share=one.share,
             lost_s=one.lost_s,
             objective=self._watch.services[name].objective,

@@ -63,6 +63,7 @@ class Services:
             "share": round(state.share, 6),
             "reason": state.reason,
             "silent": [[vm, hosts.get(vm, "")] for vm in state.silent],
+            "cut_off": list(state.cut_off),
             "leaders": [[str(group), vm] for group, vm in state.leading(self._services[name])],
             "lost": round(state.lost_s, 3),
             "unmeasured": round(state.unmeasured_s, 3),

@@ -8,9 +8,9 @@
  * @typedef {{ id: string, kind: string, about: string, status: string, percent: number, reason: string, cancellable: boolean,
  *   started: number, ended: number | null }} Task
  *
- * `silent` are VMs without answers, each with its host.
+ * `silent` are VMs without answers, each with its host. `cut_off` are members of a majority that reach too few others.
  * @typedef {{ began: number, ended: number | null, name: string, state: string, since: number, reason: string,
- *   silent: [vm: string, host: string][], share: number, leaders?: [group: string, vm: string][],
+ *   silent: [vm: string, host: string][], cut_off?: string[], share: number, leaders?: [group: string, vm: string][],
  *   lost?: number, unmeasured?: number, launching?: boolean }} Service
  *
  * What a planner proposes. `loads` are those of source and destination before and after it, in per cent.

@@ -46,11 +46,12 @@ export function Services(page) {
     ? `${number(down.length)} of ${number(all.length)} services ${down.length === 1 ? "is" : "are"} down`
     : others.length ? `${number(all.length)} services` : `${all.length === 2 ? "Both" : `All ${number(all.length)}`} services answer`;
   return h("section", h("h2", title),
-    h("div.list", shown.map(({ name, state, since, reason, silent: recorded, leaders = [] }) => {
+    h("div.list", shown.map(({ name, state, since, reason, silent: recorded, cut_off: cutOff = [], leaders = [] }) => {
       const silent = withPresentHosts(page, recorded), [[vm = leaders[0]?.[1] ?? "", host = ""] = []] = silent;
       return h("button.item", { key: name, title: name, onclick: () => vm && go({ vm, host: host || null }) },
         h("b", h("i.sign", { class: SIGNS[state] }), ` ${name}`), h("span.push", { class: down.some((each) => each.name === name) && "bad" }, state === "up" ? "up" : `${state} for ${exact(Math.max(0, time - since))}`),
         reason && h("small", `${state === "degraded" ? "wants" : "needs"} ${groupInWords(reason)}${silent.length ? `; no answer from ${sentence(silent)}` : ""}`),
+        cutOff.length > 0 && h("small", explainLinks(withPresentHosts(page, cutOff.map((member) => [member, ""])), state)),
         leaders.length > 0 && state !== "unknown" && h("small", `${leaders.length === 1 ? "leader" : "leaders"}: ${leaders.map(([, leader]) => leader).join(", ")}`),
         hasTotals(name) && h("small", againstObjective(run, name, totals(name, time), time)));
     })),
@@ -62,6 +63,10 @@ const withPresentHosts = (page, silent) => silent.map(([vm, host], i) => {
   const row = i < NAMED ? rowOf(page, vm) : -1, { vmState, vmHost } = page.frame;
   return [vm, row < 0 ? host : vmState[row] === WAITS ? "" : page.run.about.hosts[vmHost[row]] ?? ""];
 });
+
+/** @param {Service["silent"]} members of a majority that answer @param {string} state */
+const explainLinks = (members, state) =>
+  state === "unknown" ? `slow or lossy links from ${sentence(members)} to other members` : `${sentence(members)} cannot reach a majority`;
 
 /** @param {Service["silent"]} silent */
 const sentence = (silent) =>

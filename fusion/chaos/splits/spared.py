@@ -1,0 +1,103 @@
+"""Links that a fault spares although its words suggest otherwise, with the key that cuts them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Set
+
+from fusion.base.names import format_names
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import LinkFault
+from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.uplinks import Uplink
+from fusion.chaos.splits.ends import is_towards_all
+from fusion.chaos.splits.lanes import STORAGE
+from fusion.chaos.splits.reachability import Reachability
+from fusion.hosts.chassis import sharing_of
+from fusion.spec import Datacenter
+
+#: Limit of the hosts that a clause names.
+_NAMED = 4
+
+
+def spared_links(fault: Fault, datacenter: Datacenter) -> str:
+    """Return a clause on what stays connected, and on what to write; empty for most faults."""
+    links = fault.parameters
+    if not isinstance(links, LinkFault):
+        return "; ".join(_planes_without_cards(fault, datacenter))
+    clauses = (
+        *_among_targets(fault, links, datacenter),
+        *_within_processes(fault, links, datacenter),
+        *_to_stretched_arrays(fault, links, datacenter),
+    )
+    return "; ".join(clauses)
+
+
+def _among_targets(fault: Fault, links: LinkFault, datacenter: Datacenter) -> Iterator[str]:
+    """Yield a clause if a whole cluster is cut off from all others, and not host from host."""
+    only_targets = set(fault.targets) - set(links.peers)
+    is_whole = any(hosts <= only_targets for hosts in _groups_of_hosts(datacenter))
+    # A host that is cut off from its pool has no use for the other hosts on that plane.
+    if is_whole and links.planes != (STORAGE,) and is_towards_all(fault, datacenter):
+        yield 'these hosts still reach each other (to include those links, write peers: "*")'
+
+
+def _within_processes(fault: Fault, links: LinkFault, datacenter: Datacenter) -> Iterator[str]:
+    """Yield a clause if a process has hosts of both ends."""
+    sharing = sharing_of(datacenter)
+    peers = set(links.peers)
+    for target in fault.targets:
+        if reached := [it for it in sharing.get(target, ()) if it != target and it in peers]:
+            yield (
+                f"{target} still reaches {format_names(reached, _NAMED)} in the same process, "
+                "whose links are struck too (to separate them, write hosts_per_process: 1)"
+            )
+            return
+
+
+def _to_stretched_arrays(fault: Fault, links: LinkFault, datacenter: Datacenter) -> Iterator[str]:
+    """Yield a clause if a cut between racks, such as two rooms, passes an array with two nodes."""
+    ends = {*fault.targets, *links.peers}
+    here, there = (
+        {host.rack for host in datacenter.hosts if host.name in end}
+        for end in (set(fault.targets), set(links.peers))
+    )
+    is_between_racks = bool(here and there) and here.isdisjoint(there)
+    has_all_hosts = all(it.name in ends for it in datacenter.hosts if it.rack in here | there)
+    if not (is_between_racks and has_all_hosts and STORAGE in links.planes):
+        return
+    for array in datacenter.arrays:
+        if array.standby and ends.isdisjoint((array.name, *array.nodes)):
+            yield (
+                f"both sides still reach {array.name}, whose nodes are in no rack (to split it, "
+                f"list {' and '.join(array.nodes)} with the hosts in targets and peers)"
+            )
+
+
+def _planes_without_cards(fault: Fault, datacenter: Datacenter) -> Iterator[str]:
+    """Yield a clause if a switch fails, or all cards of a host, and some planes use no card."""
+    shares = Reachability(datacenter, [fault], fault.at_s).uplinks.shares
+    if not shares and fault.kind is not FaultKind.SWITCH_DOWN:
+        return
+    struck = [
+        host
+        for host in datacenter.hosts
+        if fault.kind is FaultKind.SWITCH_DOWN
+        or all(shares.get(Uplink(host.name, nic.name)) == 0 for nic in host.nics)
+    ]
+    has_remote_disks = any(not array.local for array in datacenter.arrays)
+    needed = ("management", STORAGE) if has_remote_disks else ("management",)
+    carried = [{plane for nic in host.nics for plane in nic.planes} for host in struck]
+    if spared := [plane for plane in needed if any(plane not in planes for planes in carried)]:
+        yield (
+            f"{' and '.join(spared)} traffic goes on, since no network card carries it (to "
+            f"include it, write planes: [{', '.join(needed)}] in hosts.nics)"
+        )
+
+
+def _groups_of_hosts(datacenter: Datacenter) -> list[Set[str]]:
+    """Return all hosts, and those of each cluster, where these are several."""
+    clusters: dict[str, set[str]] = {}
+    for host in datacenter.hosts:
+        clusters.setdefault(host.cluster, set()).add(host.name)
+    groups = [{host.name for host in datacenter.hosts}, *clusters.values()]
+    return [hosts for hosts in groups if len(hosts) > 1]
