@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from fusion.chaos.faults.kinds import FaultKind, FaultSort, PartyRole
 from fusion.chaos.faults.parameters import DatastoreFill, LinkFault
 from fusion.chaos.faults.reach import RunningVm
 from fusion.chaos.faults.schedule import Fault
-from fusion.chaos.faults.shared_planes import plane_cuts
-from fusion.chaos.faults.uplinks import link_state, uplinks_of
+from fusion.chaos.splits.ends import pairs_of
+from fusion.chaos.splits.lanes import MANAGEMENT, STORAGE
+from fusion.chaos.splits.reachability import Reachability
 from fusion.spec import Datacenter, PresentDatacenter
-from fusion.storage.pool_spec import LOCAL_ROLE
 
 KEEP_WRITING = "this kernel cannot hold syncs, so real programs keep writing until they are frozen"
 
@@ -55,14 +56,12 @@ def _takes_disks(fault: Fault) -> bool:
 def _direct_paths(
     fault: Fault, datacenter: PresentDatacenter, others: Sequence[Fault]
 ) -> list[StoragePath]:
-    effect, network = fault.parameters, datacenter.network
+    effect = fault.parameters
     if isinstance(effect, LinkFault):
-        return list(_over_links(fault.targets, effect, datacenter))
-    if fault.kind.spec.sort is FaultSort.UPLINK and network is not None:
-        active = [(each, 0.0) for each in (fault, *others)]
-        state = link_state(active, uplinks_of(datacenter), network.wiring)
-        cuts = plane_cuts(datacenter, tuple(it.name for it in datacenter.arrays), state)
-        return [path for hosts, cut in cuts for path in _over_links(hosts, cut, datacenter)]
+        return list(_over_links([fault], datacenter))
+    if fault.kind.spec.sort is FaultSort.UPLINK:  # cards stand in for each other
+        of_uplinks = [each for each in others if each.kind.spec.sort is FaultSort.UPLINK]
+        return list(_over_links([fault, *of_uplinks], datacenter))
     leaves_room = isinstance(effect, DatastoreFill) and effect.percent < 100
     if fault.kind.spec.targets[0] not in _OF_STORES or leaves_room:
         return []
@@ -99,19 +98,21 @@ def can_freeze(fault: Fault, datacenter: PresentDatacenter) -> bool:
     return fault.kind is FaultKind.FULL_DATASTORE or (fault.kind in _STALLING and outlasts_leases)
 
 
-def _over_links(
-    targets: Sequence[str], links: LinkFault, datacenter: PresentDatacenter
-) -> Iterator[StoragePath]:
-    array_of, hosts = _arrays_by_party(datacenter), {host.name for host in datacenter.hosts}
-    for here, there in ((targets, links.peers), (links.peers, targets)):
-        for end in filter(array_of.__contains__, here):
-            array = array_of[end]
-            if "storage" in links.planes and array != LOCAL_ROLE:
-                yield from ((host, array) for host in there if host in hosts)
-            # Writes wait for the standby node.
-            nodes = {name for name in (end, *there) if array_of.get(name) == array} - {array}
-            if "management" in links.planes and end != array and len(nodes) > 1:
-                yield None, array
+def _over_links(faults: Sequence[Fault], datacenter: Datacenter) -> Iterator[StoragePath]:
+    """Yield the paths that ``faults`` impair, whichever nodes and hosts serve while they last."""
+    at_once = [replace(fault, at_s=0.0) for fault in faults]  # flapping begins with a cut
+    second_nodes = {pair: nodes[1] for pair, nodes in pairs_of(datacenter).items()}
+    links = Reachability(datacenter, at_once)
+    after_takeovers = Reachability(datacenter, at_once, active_nodes=second_nodes)
+    storage = links.lanes(STORAGE), after_takeovers.lanes(STORAGE)
+    for array in (each for each in datacenter.arrays if not each.local):
+        for host in datacenter.hosts:
+            if any(lanes.is_faulty(host.name, array.name) for lanes in storage):
+                yield host.name, array.name
+        waits_for_standby = array.standby and links.lanes(MANAGEMENT).is_faulty(*array.nodes)
+        is_split = array.name in links.pools and links.pools[array.name].is_split
+        if waits_for_standby or is_split:
+            yield None, array.name
 
 
 def _arrays_by_party(datacenter: PresentDatacenter) -> dict[str, str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 import grpc
@@ -22,11 +22,13 @@ from cluster.rpc.v1.pools_pb2 import PoolStates, ReadPoolStatesQuery
 from cluster.rpc.v1.pools_pb2_grpc import PoolsStub
 from cluster.rpc.v1.power_pb2 import PowerListRequest, WatchdogLog
 from cluster.rpc.v1.power_pb2_grpc import PowerLogStub, WatchdogsStub
+from cluster.rpc.v1.replicas_pb2 import ReadTermRequest
+from cluster.rpc.v1.replicas_pb2_grpc import WitnessStub
 from cluster.rpc.v1.rolling_pb2 import ROLL_PHASE_DONE, ListRollsQuery
 from cluster.rpc.v1.rolling_pb2_grpc import RollingMaintenanceStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.network import Network, Plane
-from cluster.runtime.parties import BMC, VRM
+from cluster.runtime.parties import ARBITER, BMC, VRM
 from fusion.availability.guest_clusters.roles import Role
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
@@ -65,6 +67,8 @@ class Reading:
     #: Hosts whose turns in a rolling maintenance have not ended.
     rolled: Sequence[str] = ()
     pools: PoolStates = field(default_factory=PoolStates)
+    #: Active node of each role with a standby.
+    active_nodes: Mapping[str, str] = field(default_factory=dict)
 
 
 async def checked_fault(connection: Connection, wanted: Fault) -> Fault:
@@ -74,7 +78,9 @@ async def checked_fault(connection: Connection, wanted: Fault) -> Fault:
     return fault
 
 
-async def read(network: Network, *, switched: bool, pooled: bool = True) -> Reading:
+async def read(
+    network: Network, *, switched: bool, pooled: bool = True, pairs: Iterable[str] = ()
+) -> Reading:
     """Return the present state. Raises ``FusionError`` if the VRM does not answer."""
     channel = network.channel(VRM)
     vrm = VrmStub(channel)
@@ -106,6 +112,7 @@ async def read(network: Network, *, switched: bool, pooled: bool = True) -> Read
             unpowered=await _unpowered(network) if watchdogs.resets or hosts_boot else (),
             began_s=began_s,
             outage_s=_outage_s(status, events),
+            active_nodes={pair: await _active_node(network, pair) for pair in pairs},
         )
         if pooled:
             pools = await PoolsStub(channel).ReadPoolStates(ReadPoolStatesQuery(), timeout=ANSWER_S)
@@ -133,6 +140,11 @@ async def _watchdogs(network: Network, status: pb.Status) -> WatchdogLog:
     stub = WatchdogsStub(network.channel(BMC, Plane.BMC))
     log: WatchdogLog = await stub.ReadWatchdogs(PowerListRequest(), timeout=ANSWER_S)
     return log
+
+
+async def _active_node(network: Network, pair: str) -> str:
+    witness = WitnessStub(network.channel(ARBITER))
+    return str((await witness.Read(ReadTermRequest(pair=pair), timeout=ANSWER_S)).holder)
 
 
 async def _unpowered(network: Network) -> Sequence[str]:

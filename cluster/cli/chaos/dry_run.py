@@ -10,7 +10,11 @@ from cluster.cli.chaos.words import names, planes_and_direction
 from cluster.cli.terminal.text import paragraph
 from cluster.tools.chaos.blast_radius import planned_radius, vms_on_planned_hosts
 from cluster.tools.chaos.consent import command_lines
-from cluster.tools.chaos.expected_targets import ExpectedTargets, expected_targets
+from cluster.tools.chaos.expected_targets import (
+    ExpectedTargets,
+    expected_spared_links,
+    expected_targets,
+)
 from cluster.tools.chaos.faults import all_planned_faults
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.file.added_hosts import with_added_hosts
@@ -30,7 +34,8 @@ def plan_lines(loaded: Loaded, speed: float = math.inf) -> Iterator[str]:
     lasts = format_duration(experiment.duration_s)
     yield f"{experiment.name} on {experiment.scenario}, seed {experiment.seed}, for {lasts}"
     for aim in expected_targets(loaded):
-        yield from paragraph(_aim_line(aim), "  ", indent=4)
+        clauses = (_aim_line(aim), expected_spared_links(aim, loaded))
+        yield from paragraph("; ".join(filter(None, clauses)), "  ", indent=4)
     for order in experiment.orders:
         whom = "VMs" if order.vms else f"{order.role.replace('_', ' ')}s"
         words = [order.action.replace("_", " "), *[whom] * order.has_targets, *order.arguments]
@@ -120,6 +125,7 @@ def plan_rows(loaded: Loaded) -> list[dict[str, Any]]:
             "targets": list(aim.targets),
             "candidates": list(aim.candidates),
             "count": aim.count,
+            "spared_links": expected_spared_links(aim, loaded),
         }
         for aim in expected_targets(loaded)
     ]

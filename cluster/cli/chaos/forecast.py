@@ -91,10 +91,11 @@ def _service(effect: ServiceEffect) -> str:
     already = "; it is already down" if effect.already else ""
     if effect.data_lost:
         return f"down for good, with lost volumes ({format_group(effect.reason)}){already}"
+    down = "at worst down" if effect.is_doubted else "down"
     if math.isinf(effect.lost_s):
-        return f"down until the fault is healed ({format_group(effect.reason)}){already}"
+        return f"{down} until the fault is healed ({format_group(effect.reason)}){already}"
     if effect.lost_s:
-        return f"down for {_seconds(effect.lost_s)} ({format_group(effect.reason)}){already}"
+        return f"{down} for {_seconds(effect.lost_s)} ({format_group(effect.reason)}){already}"
     return f"degraded for {_seconds(effect.degraded_s)}"
 
 

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from cluster.tools.chaos.faults import all_planned_faults, target_generator
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.file.added_hosts import changes_hosts, with_added_hosts
-from cluster.tools.chaos.file.contradictions import excludes
+from cluster.tools.chaos.file.contradictions import certain_matches, excludes
 from fusion.chaos.experiment.selection import Parties, candidates, select, size_of
 from fusion.chaos.experiment.spec import PlannedFault
+from fusion.chaos.faults.parameters import LinkFault
+from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.splits.spared import spared_links
 from fusion.errors import NotFound
 
 
@@ -56,6 +59,25 @@ def expected_targets(loaded: Loaded) -> list[ExpectedTargets]:
         targets = _drawn(fault, before, parties, loaded.experiment.seed) if is_known else ()
         earlier.append(ExpectedTargets(fault, found, targets))
     return earlier
+
+
+def expected_spared_links(aim: ExpectedTargets, loaded: Loaded) -> str:
+    """Return the clause of the result on links that stay, as far as it is known before the run."""
+    planned = aim.fault
+    datacenter = with_added_hosts(loaded.datacenter, loaded.experiment, planned.at_s)
+    parties = Parties.of(datacenter)
+    # The clause on network cards is the same for whichever host the run selects.
+    is_open = planned.kind.spec.of_links and (
+        planned.targets.depends_on_run or aim.count < len(aim.candidates)
+    )
+    targets = aim.targets or (() if is_open else aim.candidates[: aim.count])
+    parameters = planned.parameters
+    if isinstance(parameters, LinkFault):
+        peers = parties.all_others(targets)
+        if planned.peers is not None:
+            peers = certain_matches(planned, planned.peers, parties)
+        parameters = replace(parameters, peers=peers)
+    return spared_links(Fault(planned.kind, 0.0, 0.0, targets, parameters), datacenter)
 
 
 def _drawn(

@@ -12,6 +12,7 @@ from cluster.tools.fault_forecast.instants import FaultInstants
 from cluster.tools.fault_forecast.present import SILENT
 from fusion.availability.services.outages import Outage
 from fusion.availability.services.spec import vms_of, with_needed
+from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import HEALTHY_STATES, ObservedFailover, Run
 from fusion.chaos.experiment.not_restarted import stated_reasons
 from fusion.chaos.experiment.quorum_losses import QuorumLosses
@@ -58,6 +59,7 @@ class ServiceEffect:
     reason: str
     already: bool = False
     data_lost: bool = False  # so it stays down
+    is_doubted: bool = False  # because of poor links in a majority; ``lost_s`` is the worst case
 
 
 _HALTED = re.compile(r"VM (?P<vm>.+?) \(i-\d+\) is no longer on ")
@@ -162,7 +164,7 @@ def with_volumes(
 def causes_of(
     run: Run, datacenter: Datacenter, fault: Fault, course: FaultInstants
 ) -> Iterator[str]:
-    """Yield sentences on lost quorums, resets, management that is down, and pools."""
+    """Yield sentences on lost quorums, resets, management that is down, pools and majorities."""
     since = [each for each in run.events if each.at_s >= course.began_s]
     if text := str(QuorumLosses.of(since, float("inf"))):
         missing = {name for name, it in _down_at(run, course.began_s).items() if it in _VOTELESS}
@@ -173,6 +175,14 @@ def causes_of(
     yield from [each.message for each in since if each.message.startswith(MANAGEMENT_DOWN)][:1]
     messages = (each.message for each in since if each.kind.startswith("datastore."))
     yield from dict.fromkeys(filter(_OF_POOLS.match, messages))
+    yield from dict.fromkeys(_split_majorities(run, course))
+
+
+def _split_majorities(run: Run, course: FaultInstants) -> Iterator[str]:
+    for service in run.services:
+        for step in service.outages:
+            if step.cut_off and step.to_s > course.began_s:
+                yield f"{some_of(step.cut_off)} cannot reach a majority"
 
 
 def _without_quorum(
@@ -247,7 +257,10 @@ def service_effects(
         )
         if lost_s or degraded_s:
             already = any(step.from_s < course.began_s - NOTICED_S for step in outage.steps)
-            yield ServiceEffect(service.name, lost_s, degraded_s, outage.reason, already, data_lost)
+            is_doubted = any(it.cut_off and it.to_s > course.began_s for it in service.unmeasured)
+            yield ServiceEffect(
+                service.name, lost_s, degraded_s, outage.reason, already, data_lost, is_doubted
+            )
 
 
 def _silences(

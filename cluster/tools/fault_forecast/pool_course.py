@@ -41,17 +41,19 @@ def with_paused_pools(datacenter: Datacenter) -> Datacenter:
 def rebuilt_after_s(datacenter: Datacenter, fault: Fault, earlier: Sequence[ActiveFault]) -> float:
     """Return when rebuilds end the last block while ``fault`` lasts; 0 if they end none."""
     pools = {name: Pool(it.spec, it.used_bytes) for name, it in pools_at_launch(datacenter).items()}
-    lasting = [ActiveFault(fault, 0.0, fault.lasts_s or math.inf), *earlier]
+    new = ActiveFault(fault, 0.0, fault.lasts_s or math.inf)
     changes_s = [math.inf]
-    for each in (it for it in lasting if it.left_s > 0):
-        for name, hosts in taken_from_pools(each.fault, datacenter).items():
+    active = [each for each in (*earlier, new) if each.left_s > 0]
+    for place, each in enumerate(active):
+        before = [it.fault for it in active[:place]]
+        for name, hosts in taken_from_pools(each.fault, datacenter, before).items():
             destroys = each.fault.kind is FaultKind.DISK_LOSS
             (pools[name].destroy if destroys else pools[name].leave)(hosts)
             changes_s.append(each.left_s)
     blocks = (it for it in outages_of(pools).values() if it.condition is Condition.BLOCKED)
     # The end of an earlier fault may end a block, too.
     ends_s = (min(each.until_s, *changes_s) for each in blocks)
-    return max((each for each in ends_s if each < lasting[0].left_s), default=0.0)
+    return max((each for each in ends_s if each < new.left_s), default=0.0)
 
 
 class PoolCourse:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from collections.abc import Set as AbstractSet
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from datetime import timedelta
 
 from cluster.api.operations.present_state import Reading
@@ -22,7 +22,11 @@ from cluster.tools.fault_forecast.settings import clusters_of, network_of, ports
 from cluster.tools.fault_forecast.shared_volumes import with_own_volumes
 from fusion.base.names import format_names
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
+from fusion.chaos.faults.management import strikes_management
 from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.splits.ends import VRM, with_added_hosts
+from fusion.chaos.splits.lanes import MANAGEMENT
+from fusion.chaos.splits.reachability import Reachability
 from fusion.hosts.states import HostState
 from fusion.policy.availability.quorum import least_hosts
 from fusion.policy.rules import matches
@@ -92,6 +96,7 @@ class Present:
     booting: tuple[str, ...] = ()  # hosts
     management_down: str = ""
     of_pools: tuple[str, ...] = ()  # sentences on those of ``settled``
+    active_nodes: Mapping[str, str] = field(default_factory=dict)  # of pairs
 
     @property
     def settled_notes(self) -> tuple[str, ...]:
@@ -113,7 +118,7 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
     """Return the present state of ``running``, in which the ``active`` faults last."""
     now_s, status = reading.status.now_s, reading.status
     silent = {host.spec.name for host in status.hosts if _is_silent(host)}
-    active = [_after_resets(each, reading) for each in active]
+    active = [_with_present_peers(_after_resets(each, reading), running) for each in active]
     stopped = {host for each in active if stops_hosts(each.fault) for host in each.fault.targets}
     booting = {host: on_s for host, on_s in _booting(running, reading) if host not in stopped}
     for host in booting.keys() & reading.unpowered:  # it has died meanwhile
@@ -131,7 +136,7 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
     # These hosts are on at the launch, and faults take them down again. All others begin as off.
     replayed = dying | booting.keys() - joining | down & lacking | _returning(running, active)
     faults = [each for each in (_still_acting(each, replayed) for each in active) if each]
-    struck = {target for each in faults for target in each.fault.targets}
+    struck = _struck(running, reading, faults)
     # No active fault accounts for these hosts, so each gets a presumed death.
     unexplained = replayed - struck - outvoted - booting.keys()
     deaths = {it.spec.name: _death(it, reading) for it in status.hosts if it.spec.name in replayed}
@@ -212,7 +217,25 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
         orders=tuple(orders),
         booting=tuple(sorted(booting)),
         management_down=status.management_down,
+        active_nodes=reading.active_nodes,
     )
+
+
+def _links(running: Datacenter, reading: Reading, active: Sequence[ActiveFault]) -> Reachability:
+    faults = [each.fault for each in active if not strikes_management(each.fault, running)]
+    return Reachability.predicted(running, faults, reading.active_nodes)
+
+
+def _struck(running: Datacenter, reading: Reading, active: Sequence[ActiveFault]) -> set[str]:
+    """Return the targets of ``active`` faults, and the other hosts that they cut from the VRM."""
+    lanes = _links(running, reading, active).lanes(MANAGEMENT)
+    cut_off = {host.name for host in running.hosts if lanes.is_cut(host.name, VRM)}
+    return cut_off.union(*(each.fault.targets for each in active))
+
+
+def _with_present_peers(active: ActiveFault, running: Datacenter) -> ActiveFault:
+    """Return a fault with the added hosts that it affects: after a launch, none counts as added."""
+    return replace(active, fault=with_added_hosts(active.fault, running))
 
 
 def _returning(running: Datacenter, active: Sequence[ActiveFault]) -> set[str]:
@@ -379,6 +402,8 @@ def _left_out(
     missed = silent_in_pools(reading).difference(
         down, coming, *(each.fault.targets for each in faults)
     )
+    for pool in _links(running, reading, faults).pools.values():
+        missed.difference_update(pool.cut_off)
     for names, state in (
         (
             sorted(missed),

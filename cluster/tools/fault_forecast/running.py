@@ -12,6 +12,7 @@ from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.runtime.faults import StartedFault
 from cluster.tools.fault_forecast.present import ActiveFault, Present, present
+from fusion.chaos.splits.ends import pairs_of
 from fusion.spec import PresentDatacenter
 
 
@@ -24,7 +25,10 @@ async def read_running(run: RunState) -> Present:
     network = network_beside(run)
     try:
         reading = await read(
-            network, switched=running.network is not None, pooled=bool(running.pools)
+            network,
+            switched=running.network is not None,
+            pooled=bool(running.pools),
+            pairs=pairs_of(running),
         )
         faults = await fault_control(run, network).under_way(examined=False)
     finally:

@@ -15,6 +15,8 @@ from fusion.chaos.faults.parameters import (
 )
 from fusion.chaos.faults.schedule import Fault
 
+#: Plane between hosts and the VRM, and between the nodes of a pair.
+MANAGEMENT = "management"
 #: Plane that carries the traffic of VMs.
 SERVICE = "service"
 #: Plane between hosts and their storage, and between the hosts of a pool.
@@ -86,6 +88,13 @@ class Lanes:
 
     def both_ways(self, one: str, other: str) -> tuple[Lane, Lane]:
         return self.between(one, other), self.between(other, one)
+
+    def is_cut(self, one: str, other: str) -> bool:
+        """Return whether calls between two parties fail. They need both directions."""
+        return any(lane.is_cut for lane in self.both_ways(one, other))
+
+    def is_faulty(self, one: str, other: str) -> bool:
+        return self.both_ways(one, other) != (Lane(one, other), Lane(other, one))
 
     def faulty(self) -> list[Lane]:
         """Return all lanes that are cut or impaired."""

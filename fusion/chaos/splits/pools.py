@@ -47,9 +47,9 @@ class SplitPool:
             host: {other for other in connected if self._is_broken(host, other)}
             for host in connected
         }
-        self._is_split = any(cut_from.values())
+        self.is_split = any(cut_from.values())
         #: Hosts that serve the pool. Unless they are split, the pool counts their votes itself.
-        self.side = largest_side(cut_from, *self._votes()) if self._is_split else tuple(connected)
+        self.side = largest_side(cut_from, *self._votes()) if self.is_split else tuple(connected)
         #: Hosts that would serve it too, but for their links.
         self.cut_off = tuple(host for host in present if host not in self.side)
 
@@ -68,7 +68,7 @@ class SplitPool:
             yield Fault(_KINDS[type(effect)], 0.0, 0.0, tuple(names), links)
 
     def _effects_for(self, host: str) -> Iterator[LinkFault]:
-        nobody_serves = self._is_split and not self.side
+        nobody_serves = self.is_split and not self.side
         if nobody_serves or any(self._is_broken(host, other) for other in self.side):
             yield from self._missing_cut(host)
             return

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence, Set
+from dataclasses import replace
 from functools import cached_property
 
 from fusion.chaos.faults.kinds import FaultKind, FaultSort
@@ -40,6 +41,18 @@ class Reachability:
             pair: active_nodes.get(pair) or nodes[0] for pair, nodes in pairs_of(datacenter).items()
         }
         self._absent_hosts = absent_hosts
+
+    @staticmethod
+    def predicted(
+        datacenter: Datacenter, faults: Iterable[Fault], active_nodes: Mapping[str, str] = {}
+    ) -> Reachability:
+        """Return the links of ``datacenter`` as launched, while all ``faults`` act at once."""
+        at_once = [replace(fault, at_s=0.0) for fault in faults]  # flapping begins with a cut
+        absent = {host.name for host in datacenter.hosts if host.maintenance or not host.start}
+        for fault in at_once:
+            if fault.kind.spec.stops_target:
+                absent.update(fault.targets)
+        return Reachability(datacenter, at_once, active_nodes=active_nodes, absent_hosts=absent)
 
     @cached_property
     def link_faults(self) -> list[Fault]:

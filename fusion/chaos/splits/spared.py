@@ -4,19 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Set
 
-from fusion.base.names import format_names
+from fusion.base.names import some_of
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.uplinks import Uplink
 from fusion.chaos.splits.ends import is_towards_all
-from fusion.chaos.splits.lanes import STORAGE
+from fusion.chaos.splits.lanes import MANAGEMENT, STORAGE
 from fusion.chaos.splits.reachability import Reachability
 from fusion.hosts.chassis import sharing_of
 from fusion.spec import Datacenter
-
-#: Limit of the hosts that a clause names.
-_NAMED = 4
 
 
 def spared_links(fault: Fault, datacenter: Datacenter) -> str:
@@ -48,7 +45,7 @@ def _within_processes(fault: Fault, links: LinkFault, datacenter: Datacenter) ->
     for target in fault.targets:
         if reached := [it for it in sharing.get(target, ()) if it != target and it in peers]:
             yield (
-                f"{target} still reaches {format_names(reached, _NAMED)} in the same process, "
+                f"{target} still reaches {some_of(reached)} in the same process, "
                 "whose links are struck too (to separate them, write hosts_per_process: 1)"
             )
             return
@@ -75,7 +72,7 @@ def _to_stretched_arrays(fault: Fault, links: LinkFault, datacenter: Datacenter)
 
 def _planes_without_cards(fault: Fault, datacenter: Datacenter) -> Iterator[str]:
     """Yield a clause if a switch fails, or all cards of a host, and some planes use no card."""
-    shares = Reachability(datacenter, [fault], fault.at_s).uplinks.shares
+    shares = Reachability.predicted(datacenter, [fault]).uplinks.shares
     if not shares and fault.kind is not FaultKind.SWITCH_DOWN:
         return
     struck = [
@@ -85,7 +82,7 @@ def _planes_without_cards(fault: Fault, datacenter: Datacenter) -> Iterator[str]
         or all(shares.get(Uplink(host.name, nic.name)) == 0 for nic in host.nics)
     ]
     has_remote_disks = any(not array.local for array in datacenter.arrays)
-    needed = ("management", STORAGE) if has_remote_disks else ("management",)
+    needed = (MANAGEMENT, STORAGE) if has_remote_disks else (MANAGEMENT,)
     carried = [{plane for nic in host.nics for plane in nic.planes} for host in struck]
     if spared := [plane for plane in needed if any(plane not in planes for planes in carried)]:
         yield (

@@ -34,8 +34,8 @@ def check_contradictions(
 def common_target(first: PlannedFault, second: PlannedFault, parties: Parties) -> str:
     """Return a common target of two faults that exclude each other, empty if there is none."""
     ours, theirs = (
-        _certain(first, first.targets, parties),
-        _certain(second, second.targets, parties),
+        certain_matches(first, first.targets, parties),
+        certain_matches(second, second.targets, parties),
     )
     if first.kind is FaultKind.FULL_DATASTORE and first.at_s >= second.at_s:
         return _out_of_reach(ours, second.kind, theirs, parties)
@@ -108,7 +108,7 @@ def overlap(first: PlannedFault, second: PlannedFault) -> bool:
     return first.at_s < second.at_s + second.lasts_s and second.at_s < first.at_s + first.lasts_s
 
 
-def _certain(fault: PlannedFault, selector: Selector, parties: Parties) -> tuple[str, ...]:
+def certain_matches(fault: PlannedFault, selector: Selector, parties: Parties) -> tuple[str, ...]:
     """Return the targets of ``selector`` that depend neither on the seed nor on the locations of
     VMs.
     """
@@ -122,9 +122,9 @@ def _certain(fault: PlannedFault, selector: Selector, parties: Parties) -> tuple
 
 
 def _links(fault: PlannedFault, targets: tuple[str, ...], parties: Parties) -> list[frozenset[str]]:
-    peers = parties.all_of(fault.kind.spec.targets)
+    peers = parties.all_others(targets)
     if fault.peers is not None:
-        peers = _certain(fault, fault.peers, parties)
+        peers = certain_matches(fault, fault.peers, parties)
     return [frozenset((one, other)) for one in targets for other in peers if one != other]
 
 

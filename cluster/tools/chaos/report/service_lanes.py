@@ -10,6 +10,7 @@ from cluster.files.reports.charts.elements import Markup
 from cluster.files.reports.charts.lanes import Bar, Row, key_entry
 from fusion.availability.services.outages import Step
 from fusion.availability.services.spec import format_group
+from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import ServiceResult
 from fusion.chaos.experiment.formatting import (
     format_count,
@@ -95,6 +96,10 @@ def _whom(step: Step) -> str:
     return f" for {format_share(1.0 - step.share)} of the users" if step.share else ""
 
 
+def _cut_off(step: Step) -> str:
+    return f"; {some_of(step.cut_off)} could not reach a majority" if step.cut_off else ""
+
+
 def _longest(steps: Sequence[Step], verb: str) -> str:
     """Return the longest periods in their order, and the number of the others."""
     joined = _joined(steps)
@@ -102,7 +107,8 @@ def _longest(steps: Sequence[Step], verb: str) -> str:
     joined = {step: groups for step, groups in joined.items() if _length_s(step) >= least_s}
     longest = nlargest(MOST_PERIODS, joined, key=_length_s)
     named = [
-        f"{_when(step)}{_whom(step) * (verb == 'needs')} (it {verb} {' and '.join(groups)})"
+        f"{_when(step)}{_whom(step) * (verb == 'needs')} (it {verb} {' and '.join(groups)}"
+        f"{_cut_off(step)})"
         for step, groups in joined.items()
         if step in longest
     ]
@@ -120,7 +126,10 @@ def _joined(steps: Sequence[Step]) -> dict[Step, list[str]]:
         last, group = next(reversed(found), None), format_group(step.reason)
         if last is not None and (last.to_s, last.share) == (step.from_s, step.share):
             groups = found.pop(last)
-            found[replace(last, to_s=step.to_s)] = [*dict.fromkeys([*groups, group])]
+            cut_off = tuple(dict.fromkeys((*last.cut_off, *step.cut_off)))
+            found[replace(last, to_s=step.to_s, cut_off=cut_off)] = [
+                *dict.fromkeys([*groups, group])
+            ]
         else:
             found[step] = [group]
     return found

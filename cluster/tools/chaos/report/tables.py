@@ -81,7 +81,7 @@ def _faults(run: Run) -> list[Cells]:
             ", ".join(fault.peers) or NOTHING,
             format_seconds(fault.began_s),
             format_seconds(fault.ended_s),
-            "yes" if fault.observed else "no",
+            ", but ".join(filter(None, ("yes", fault.spared_links))) if fault.observed else "no",
             f"no: {fault.unhealed}"
             if fault.unhealed
             else "after the end"
