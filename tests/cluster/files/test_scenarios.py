@@ -45,7 +45,7 @@ def test_every_scenario_starts_with_what_it_is_for() -> None:
             "patroni",
         ),
         *("planetlab", "redis"),
-        *("seeds", "storage-seeds", "thousand", "tour", "two-sites", "two-vrms"),
+        *("seeds", "storage-seeds", "thousand", "tour", "two-rooms", "two-sites", "two-vrms"),
         *("virtual-desktops", "vrm-seeds"),
     ]
     for name in scenarios():

@@ -32,6 +32,7 @@ raised:
   ten-migrations-over-a-lossy-network: []
   the-keepalived-backup-is-cut-off: []
   the-keepalived-master-dies: [host.disconnected, host.dead]
+  the-link-between-rooms-is-cut: [array.alone, host.storage-less, vm.held, vm.discarded, service.down]
   the-redis-primary-is-cut-off: []
   the-vrm-dies-during-failover: [host.disconnected, host.dead, vrm.restarted]
   the-vrm-loses-its-machine: [host.disconnected, host.dead, vrm.restarted, vrm.takeover, vrm.alone]
