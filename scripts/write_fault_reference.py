@@ -63,8 +63,8 @@ These affect the messages between the targets and their peers, and have three mo
 | `direction` | `both` | `both`, `out` or `in`, seen from the targets |
 | `planes` | all | the networks: `management`, `storage`, `migration`, `service` (`--plane`) |
 
-The peers are those that exist when the fault begins. If a host is added during a fault without
-`peers`, an experiment is inconclusive, and `fusion host add` and the library warn.
+[Network splits](../features/splits.md) explains what follows for pairs, pools, majorities and added
+hosts. A fault is refused if its targets and peers have no traffic on its planes.
 
 Random faults of a datacenter file have [keys of their own](datacenter-file.md#faults) for these.
 
