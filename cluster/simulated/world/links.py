@@ -19,10 +19,9 @@ from fusion.chaos.faults.parameters import (
     LinkImpairment,
 )
 from fusion.chaos.faults.schedule import Fault
-from fusion.chaos.splits.lanes import SERVICE, Lanes
+from fusion.chaos.splits.lanes import SERVICE, Lanes, can_fail
 from fusion.chaos.splits.reachability import Reachability
 from fusion.errors import NotFound
-from fusion.storage.pool_spec import LOCAL_ROLE
 
 if TYPE_CHECKING:
     from cluster.simulated.world.world import SimulatedWorld
@@ -124,7 +123,6 @@ class WorldLinks:
             for one in targets
             for other in fault.peers
             if node_of(one) != node_of(other)
-            if LOCAL_ROLE not in (one, other)  # no network lies between a host and its own disks
             for target in self._names(one)
             for peer in self._names(other)
         ]
@@ -134,7 +132,7 @@ class WorldLinks:
             links += [(target, peer, plane) for target, peer in ends for plane in planes]
         if fault.direction is not Direction.OUT:
             links += [(peer, target, plane) for target, peer in ends for plane in planes]
-        return list(dict.fromkeys(links))
+        return [link for link in dict.fromkeys(links) if can_fail(*link)]
 
     def _names(self, name: str) -> list[str]:
         """Return all names under which the process of ``name`` sends and receives."""

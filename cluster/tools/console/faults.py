@@ -96,8 +96,9 @@ class FaultRequests:
         except FusionError:
             self._starts.pop(request, None)
             raise
-        is_complete = started.health.acting and not shortfall(started)
-        return {"fault": started.name, "detail": "" if is_complete else started.health.detail}
+        health = started.health
+        is_complete = health.acting and not health.spares_links and not shortfall(started)
+        return {"fault": started.name, "detail": "" if is_complete else health.detail}
 
     async def end(self, document: Json) -> Json:
         """End a fault, whoever started it. It may be over already."""

@@ -16,10 +16,8 @@ VRM = PartyRole.VRM.value
 
 def pairs_of(datacenter: Datacenter) -> dict[str, tuple[str, ...]]:
     """Return both nodes of each role with a standby. The first one is active at the launch."""
-    pairs = {array.name: array.nodes for array in datacenter.arrays if array.standby}
-    if datacenter.standby_vrm:
-        pairs[VRM] = VRM_NODES
-    return pairs
+    pairs: dict[str, tuple[str, ...]] = {VRM: VRM_NODES} if datacenter.standby_vrm else {}
+    return pairs | {array.name: array.nodes for array in datacenter.arrays if array.standby}
 
 
 def besides_hosts(datacenter: Datacenter) -> tuple[str, ...]:

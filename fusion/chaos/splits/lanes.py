@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from itertools import product
 from typing import NamedTuple
 
+from fusion.chaos.faults.kinds import PartyRole
 from fusion.chaos.faults.parameters import (
     BandwidthLimit,
     Direction,
@@ -14,6 +15,7 @@ from fusion.chaos.faults.parameters import (
     LinkImpairment,
 )
 from fusion.chaos.faults.schedule import Fault
+from fusion.storage.pool_spec import LOCAL_ROLE
 
 #: Plane between hosts and the VRM, and between the nodes of a pair.
 MANAGEMENT = "management"
@@ -38,6 +40,14 @@ class Lane:
     latency_s: float = 0.0
     jitter_s: float = 0.0
     bandwidth_bps: float = 0.0
+
+
+def can_fail(source: str, target: str, plane: str) -> bool:
+    """Return whether a connection of the emulator stands for a link of the datacenter."""
+    ends = (source, target)
+    is_own_disk = LOCAL_ROLE in ends
+    reads_ledgers = plane == STORAGE and PartyRole.GATEWAY in ends  # only to count lost entries
+    return not (is_own_disk or reads_ledgers)
 
 
 class _Effect(NamedTuple):

@@ -18,7 +18,7 @@ from fusion.chaos.splits.ends import VRM
 from fusion.chaos.splits.lanes import STORAGE, Lane, Lanes
 from fusion.chaos.splits.sides import largest_side
 from fusion.spec import Datacenter
-from fusion.storage.pool_spec import Absence, PoolState
+from fusion.storage.pool_spec import Absence, Departure, PoolState
 from fusion.storage.replication import Pool
 
 #: Least loss at which a pool gives a link up; assumed.
@@ -92,7 +92,9 @@ class SplitPool:
         if not spec.striped:
             return dict(spec.domain_of), spec.copies - spec.has_witness
         removed = [host for host in spec.hosts if host not in self._with_disks]
-        absences = tuple(Absence(host, out=True, removed=True) for host in removed)
+        absences = tuple(
+            Absence(host, Departure.ANNOUNCED, out=True, removed=True) for host in removed
+        )
         monitors = Pool(spec, state=PoolState(absences=absences)).monitors
         return {host: host for host in monitors}, len(monitors) // 2 + 1
 

@@ -131,7 +131,7 @@ def test_interrupted_skipping_goes_on_as_if_undisturbed(dc, monkeypatch):
 def test_a_host_that_escapes_a_fault_is_warned_of(dc):
     with dc.fault("slow_link", "cna-1", peers="vrm", latency="1ms"):
         dc.hosts.add("first")
-    slow = dc.fault("slow_link", "cna-1", latency="1ms")
+    slow = dc.fault("slow_link", "cna-1", peers=["cna-*", "first"], latency="1ms")
     for host in ("second", "third"):
         with pytest.warns(RuntimeWarning, match=f"links of {host} are not affected by {slow.name}"):
             dc.hosts.add(host)

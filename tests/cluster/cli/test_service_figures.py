@@ -133,17 +133,16 @@ def test_availability_equals_the_share_of_time_with_answers(fusion, file, every,
 @pytest.mark.parametrize(
     ("cuts", "takeover", "code"),
     [
-        (["h1, peers: [h2, h3]", "h2, peers: h3"], "", 3),
+        (["h1, peers: [h2, h3]", "h2, peers: h3"], "", 1),
         (["h1, peers: [h2, h3]"], "", 0),
-        (["h1, peers: [h2, h3]"], ", takeover: 2s", 3),
+        (["h1, peers: [h2, h3]"], ", takeover: 2s", 0),
+        (["h1, peers: [h2, h3]"], ", takeover: 6s", 1),
         (["h1, peers: [h2, h3], planes: migration"], ", takeover: 2s", 0),
         (["h1, peers: h4"], ", takeover: 2s", 0),
         (["h1, peers: [h2, h3, gateway]", "h2, peers: [h3, gateway]"], "", 1),
     ],
 )
-def test_members_that_cannot_reach_each_other_are_no_proven_majority(
-    fusion, file, cuts, takeover, code
-):
+def test_members_that_cannot_reach_each_other_are_no_majority(fusion, file, cuts, takeover, code):
     assert_quorum_verdict(fusion, file, "partition", cuts, takeover=takeover, code=code)
 
 
@@ -156,7 +155,7 @@ def test_members_that_cannot_reach_each_other_are_no_proven_majority(
         ("slow_link, latency: 499ms", 0),
     ],
 )
-def test_bad_links_between_members_count_as_a_cut(fusion, file, kind, code):
+def test_poor_links_of_the_leader_leave_its_service_unknown(fusion, file, kind, code):
     cuts = ["h1, peers: [h2, h3]"]
     assert_quorum_verdict(fusion, file, kind, cuts, takeover=", takeover: 2s", code=code)
 
@@ -169,13 +168,13 @@ def test_patient_clients_do_not_prove_a_quorum_over_slow_links(fusion, file):
 
 def test_delays_between_members_add_up(fusion, file):
     cuts, kind = ["h1, peers: [h2, h3]"] * 2, "slow_link, latency: 250ms"
-    assert_quorum_verdict(fusion, file, kind, cuts, takeover="", code=3)
+    assert_quorum_verdict(fusion, file, kind, cuts, takeover=", takeover: 2s", code=3)
 
 
-@pytest.mark.parametrize(("peer", "code"), [("h2", 3), ("h4", 0)])
+@pytest.mark.parametrize(("peer", "code"), [("[h2, h3]", 3), ("h4", 0)])
 def test_only_losses_between_members_add_up(fusion, file, peer, code):
-    cuts = ["h1, peers: h2, loss: 9%", f"h1, peers: {peer}, loss: 1%"]
-    assert_quorum_verdict(fusion, file, "lossy_link", cuts, takeover="", code=code)
+    cuts = ["h1, peers: [h2, h3], loss: 9%", f"h1, peers: {peer}, loss: 2%"]
+    assert_quorum_verdict(fusion, file, "lossy_link", cuts, takeover=", takeover: 2s", code=code)
 
 
 def test_a_random_fault_does_not_take_the_name_of_another(fusion, file):
@@ -212,7 +211,7 @@ def assert_quorum_verdict(fusion, file, kind, cuts, *, takeover, code):
     )
     found = fusion("chaos", "run", str(file), "--json")
     assert found.code == code, found.err
-    assert ("their quorum is not measured" in found.out) == (code == 3)
+    assert ("only real programs show" in found.out) == (code == 3)
 
 
 @pytest.mark.parametrize("prefix", ["", "traffic_"])

@@ -10,10 +10,11 @@ from cluster.roles.vrm.agents.array_pairs import ArrayPairWatch
 from cluster.roles.vrm.agents.client import AgentClient
 from cluster.roles.vrm.agents.datastore_log import DatastoreLog
 from cluster.roles.vrm.agents.stale_copies import StaleCopies
-from cluster.roles.vrm.agents.witness_watch import WitnessWatch, pairs_of
+from cluster.roles.vrm.agents.witness_watch import WitnessWatch
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host
 from cluster.runtime.network import Network
+from fusion.chaos.splits.ends import pairs_of
 from fusion.hosts.chassis import chassis_of
 from fusion.spec import LaunchedDatacenter
 

@@ -11,17 +11,9 @@ from cluster.roles.vrm.core import Core
 from cluster.rpc.v1.replicas_pb2_grpc import VrmNodeStub
 from cluster.runtime.clock import rest_of_interval_s
 from cluster.runtime.network import Network, Stubs
-from cluster.runtime.parties import VRM, VRM_NODES
-from fusion.spec import Datacenter
 
 #: Heartbeat intervals between two looks at the nodes.
 EVERY = 6.0
-
-
-def pairs_of(datacenter: Datacenter) -> dict[str, Sequence[str]]:
-    """Return the nodes of the VRM and of each array that has a standby."""
-    pairs: dict[str, Sequence[str]] = {VRM: VRM_NODES} if datacenter.standby_vrm else {}
-    return pairs | {array.name: array.nodes for array in datacenter.arrays if array.standby}
 
 
 class WitnessWatch:

@@ -72,17 +72,12 @@ def test_every_kind_can_be_started_with_its_examples(doubled: SimulatedWorld) ->
     asyncio.run(started())
 
 
-@pytest.mark.parametrize(("peers", "warns"), [(OTHER_HOSTS, True), (["san-1"], False)])
-def test_a_fault_that_splits_a_majority_begins_with_a_warning(tmp_path, peers, warns) -> None:
-    halle(tmp_path)
-    services = [{"name": "store", "needs": [{"majority": "*", "takeover": "1s"}]}]
-    datacenter = load(str(tmp_path / "halle.yaml"), replaced={"services": services})
-    with SimulatedWorld(datacenter, seed=1) as world:
-        world.launch()
-        world.run_until(20)
-        document = {"kind": "partition", "targets": ["cna-01"], "peers": peers, "request": "1"}
-        detail = asyncio.run(faults_of(world).start(document))["detail"]
-    assert ("the quorum of store is not measured" in detail, bool(detail)) == (warns, warns)
+@pytest.mark.parametrize(("hosts", "warns"), [(6, True), (5, False)])
+def test_a_fault_that_spares_links_begins_with_a_warning(world, hosts, warns) -> None:
+    targets = [host.name for host in world.datacenter.hosts[:hosts]]
+    document = {"kind": "partition", "targets": targets, "request": "1"}
+    detail = asyncio.run(faults_of(world).start(document))["detail"]
+    assert ("still reach each other" in detail, bool(detail)) == (warns, warns)
 
 
 def test_a_repeated_request_starts_one_fault(world: SimulatedWorld) -> None:
