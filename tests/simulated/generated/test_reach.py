@@ -33,7 +33,10 @@ PLANS = {
     "export": (Check.EXPORT, Step(3, fault="vrm_crash", lasts_s=20)),
     "skip": (Check.EXACT_RUN, STOP, Step(15, skip_s=120)),
     "forecast": (Check.FORECAST, Step(3, order="vm reboot db-1")),
+    "split": (Check.NONE, Step(3, "partition", "h1", lasts_s=3, options={"peers": "san-1-a"})),
 }
+#: Keys that the files of some plans have in addition.
+FURTHER_KEYS = {"split": {"storage": {"standby": True}}}
 
 #: Patterns of the oracles that each plan has to reach.
 REACHED = {
@@ -45,6 +48,7 @@ REACHED = {
     "export": ("export", "views.*"),
     "skip": ("skip.*", "order"),
     "forecast": ("forecast.*",),
+    "split": ("split.*",),
 }
 
 
@@ -59,6 +63,6 @@ def test_each_oracle_has_a_plan() -> None:
 @pytest.mark.parametrize("name", PLANS)
 def test_a_plan_reaches_and_satisfies_its_oracles(name: str) -> None:
     kind, *script = PLANS[name]
-    findings = check(Plan(FILE, tuple(script), kind))
+    findings = check(Plan(FILE | FURTHER_KEYS.get(name, {}), tuple(script), kind))
     assert not findings.failures
     assert sorted(_oracles_of(name) - findings.reached) == [], findings.refused

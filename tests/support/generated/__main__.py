@@ -10,7 +10,7 @@ from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context
 from pathlib import Path
 
-from tests.support.generated.capabilities import capabilities
+from tests.support.generated.capabilities import matching
 from tests.support.generated.checking import check
 from tests.support.generated.findings import Findings
 from tests.support.generated.generator import generate
@@ -31,9 +31,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
         dest="wanted",
         action="append",
         default=[],
-        choices=capabilities(),
+        type=_read_pattern,
         metavar="NAME",
-        help="give the plans of all seeds this capability",
+        help="give the plans of all seeds this capability, or one that matches, with its steps",
     )
     given = parser.parse_args(arguments)
     plans = {
@@ -70,6 +70,12 @@ def _read_plans(word: str) -> dict[str, Plan | int]:
     elif Path(word).is_file():
         return {word: Plan.read(Path(word))}
     raise argparse.ArgumentTypeError(f"{word!r} is no seed, no range such as 1..500, and no file")
+
+
+def _read_pattern(word: str) -> str:
+    if not matching(word):
+        raise argparse.ArgumentTypeError(f"{word!r} matches no entry of capabilities.yaml")
+    return word
 
 
 def _check_all(plans: Iterable[Plan], jobs: int) -> Iterator[Findings]:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Set
+from itertools import permutations
 
 from cluster.simulated.network.wires import KEEPALIVE_S
-from fusion.availability.services.spec import ServiceGroup
+from fusion.availability.services.spec import GroupKind, ServiceGroup
 from fusion.chaos.faults.kinds import FaultKind, FaultSort, PartyRole
+from fusion.chaos.faults.schedule import Fault
 from tests.support.generated.periods import Period, covers, widened, within
 from tests.support.generated.truth import ALWAYS, Guests, Truth
 
@@ -23,6 +25,7 @@ def _kinds(*sorts: FaultSort, of: tuple[PartyRole, ...] = ()) -> frozenset[Fault
 
 
 _OF_NETWORKS = _kinds(FaultSort.LINK, FaultSort.UPLINK, FaultSort.SITE)
+_IMPAIRING = frozenset({FaultKind.SLOW_LINK, FaultKind.LOSSY_LINK, FaultKind.BANDWIDTH})
 _OF_GATEWAY = _kinds(of=(PartyRole.GATEWAY,))
 #: Faults under which a working guest may not answer in time, since messages or writes wait.
 DELAYING = (
@@ -58,9 +61,11 @@ def notice_s(truth: Truth) -> float:
     return unseen_s(truth) + 5 * truth.world.datacenter.heartbeat_interval_s
 
 
-def disturbed(truth: Truth, kinds: frozenset[FaultKind]) -> list[Period]:
+def disturbed(
+    truth: Truth, kinds: frozenset[FaultKind], counts: Callable[[Fault], bool] = lambda _: True
+) -> list[Period]:
     """Return the periods of faults, until connections that they broke have been replaced."""
-    periods = widened(truth.faults(kinds), ERROR_S, KEEPALIVE_S + retry_s(truth))
+    periods = widened(truth.faults(kinds, counts), ERROR_S, KEEPALIVE_S + retry_s(truth))
     if kinds >= DELAYING:  # a pool delays writes after the fault of a host, too
         stalls = truth.periods(lambda guests: bool(guests.unserved))
         periods += widened(stalls, ERROR_S + truth.error_s, retry_s(truth))
@@ -83,15 +88,16 @@ class ServiceBounds:
         return self._truth.periods(lambda guests: any(_lacks(it, guests) for it in self.groups))
 
     def is_plainly_down(self, span: Period) -> bool:
-        """Return whether the same guests were missing in all of ``span``.
+        """Return whether the same guests and links were missing in all of ``span``.
 
         If one returns just after another has failed, clients notice the return first.
         """
-        for group in self.groups:
-            absences = self._truth.stops if group.over else self._truth.silences
-            if sum(not covers(absences(vm), span) for vm in group.vms) < group.least:
-                return True
-        return False
+        return any(not self._may_have_served(group, span) for group in self.groups)
+
+    def lacked_quorum(self, leader: str, span: Period) -> bool:
+        """Return whether ``leader`` of a majority reached too few others in all of ``span``."""
+        led = [it for it in self.groups if it.led and leader in it.vms]
+        return bool(led) and all(leader not in self._may_have_served(it, span) for it in led)
 
     def has_all_it_needs(self) -> bool:
         """Return whether its VMs can be reached now, and a sender of each ``over`` to show that."""
@@ -105,26 +111,57 @@ class ServiceBounds:
     def possible_outages(self) -> list[Period]:
         """Return when some users may have had no answer."""
         periods = self._truth.periods(
-            lambda guests: any(_too_few(it, guests.reachable) for it in self.groups)
+            lambda guests: any(
+                not _serving(it, guests.reachable, guests.separated) for it in self.groups
+            )
         )
         for group in self.groups:
             for vm in group.vms:
-                for from_s, to_s in self._truth.silences(vm):
+                for from_s, to_s in self._absences(group, vm):
                     # A takeover that began before a save goes on after the resume.
                     latest_s = max(from_s, self._truth.resumed_s)
                     periods.append((from_s, min(to_s, latest_s + group.takeover_s)))
         periods += self._unconfirmed_returns(periods)
-        return widened(periods, INTERVAL_S, retry_s(self._truth)) + disturbed(self._truth, DELAYING)
+        delays = disturbed(self._truth, DELAYING, self._may_delay)
+        return widened(periods, INTERVAL_S, retry_s(self._truth)) + delays
 
     def possibly_unmeasured(self) -> list[Period]:
-        """Return the time before the first answer, and that in which the gateway may not work."""
+        """Return the time before the first answer, without a gateway, or with a doubtful quorum."""
         before_first_answer = within(self.possible_outages(), ALWAYS)[:1]
-        return before_first_answer + without_gateway(self._truth)
+        periods = before_first_answer + without_gateway(self._truth)
+        if any(it.kind is GroupKind.MAJORITY for it in self.groups):
+            periods += self._truth.faults(_IMPAIRING, lambda it: "service" in it.parameters.planes)
+        return periods
 
     def least_lost_s(self, span: Period) -> float:
         """An outage begins up to an interval before a request, and ends for one that waits."""
         outages = within(self.outages(), span)
         return sum(max(to_s - from_s - unseen_s(self._truth), 0.0) for from_s, to_s in outages)
+
+    def _may_have_served(self, group: ServiceGroup, span: Period) -> set[str]:
+        """Return the VMs that serve if only what was missing in all of ``span`` is missing."""
+        truth = self._truth
+        absences = truth.stops if group.over else truth.silences
+        answering = {vm for vm in group.vms if not covers(absences(vm), span)}
+        separated = {it for it in permutations(answering, 2) if covers(truth.separations(it), span)}
+        return _serving(group, answering, separated)
+
+    def _absences(self, group: ServiceGroup, vm: str) -> list[Period]:
+        """Return the periods at whose beginning a takeover from ``vm`` can begin."""
+        periods = self._truth.silences(vm)
+        if group.kind is GroupKind.MAJORITY:
+            periods += self._truth.periods(
+                lambda it: vm not in _serving(group, it.reachable, it.separated)
+            )
+        return periods
+
+    def _may_delay(self, fault: Fault) -> bool:
+        """Clients do not use the service plane between hosts, so its faults excuse nothing."""
+        if not fault.kind.spec.of_links or any(it.over for it in self.groups):
+            return True
+        hosts = {it.name for it in self._truth.world.datacenter.hosts}
+        is_between_hosts = hosts.issuperset((*fault.targets, *fault.parameters.peers))
+        return not (is_between_hosts and fault.parameters.planes == ("service",))
 
     def _unconfirmed_returns(self, outages: list[Period]) -> list[Period]:
         """An outage that senders have noticed lasts until a sender can get an answer."""
@@ -145,8 +182,11 @@ class ServiceBounds:
 
 
 def _lacks(group: ServiceGroup, guests: Guests) -> bool:
-    return _too_few(group, guests.working if group.over else guests.reachable)
+    return not _serving(group, guests.working if group.over else guests.reachable, guests.separated)
 
 
-def _too_few(group: ServiceGroup, vms: frozenset[str]) -> bool:
-    return len(vms.intersection(group.vms)) < group.least
+def _serving(group: ServiceGroup, answering: Set[str], separated: Set[tuple[str, str]]) -> set[str]:
+    """Return the VMs that have enough others beside them. Only a majority has to reach these."""
+    members = [vm for vm in group.vms if vm in answering]
+    cuts = separated if group.kind is GroupKind.MAJORITY else ()
+    return {vm for vm in members if sum((vm, it) not in cuts for it in members) >= group.least}

@@ -14,14 +14,18 @@ from cluster.api.worlds import forecasting, simulating
 from cluster.files import datacenter_json
 from cluster.roles.gateway.services.senders import SenderRequests
 from cluster.roles.vrm.api import observation
+from cluster.simulated.world.power import SimulatedPowerSupply
 from cluster.tools.chaos.services import ObservedServices
 from cluster.tools.fault_forecast import program
 from fusion.availability.guest_record import record as guest_record
 from fusion.availability.guest_record.outages import GuestOutage
+from fusion.availability.services.member_links import MemberLinks, Separations
 from fusion.availability.services.meter import ServiceMeter
 from fusion.availability.services.silences import ClientSilences
 from fusion.availability.services.states import ServiceState
 from fusion.chaos.experiment import epilogue, service_outages
+from fusion.chaos.splits import reachability
+from fusion.chaos.splits.pools import SplitPool
 from tests.simulated.bugs.replacing import replaced
 
 Bug = AbstractContextManager[object]
@@ -127,6 +131,32 @@ def horizon_is_four_heartbeats() -> Bug:
     return replaced(epilogue, "horizon_s", lambda _: horizon_s)
 
 
+def majority_ignores_links() -> Bug:
+    return replaced(MemberLinks, "note", lambda _: lambda *_: None)
+
+
+def majority_needs_all_links() -> Bug:
+    def wrong(without_quorum):
+        def of_all(separations, group, *others):
+            return without_quorum(separations, replace(group, least=len(group.vms)), *others)
+
+        return of_all
+
+    return replaced(Separations, "without_quorum", wrong)
+
+
+def pair_ignores_cuts() -> Bug:
+    return replaced(reachability, "with_served_pairs", lambda _: lambda fault, *_: fault)
+
+
+def pool_ignores_cuts() -> Bug:
+    return replaced(SplitPool, "implied_faults", lambda _: lambda pool: ())
+
+
+def dead_host_is_on_a_side() -> Bug:
+    return mock.patch.object(SimulatedPowerSupply, "not_working", frozenset())
+
+
 @contextmanager
 def partition_is_not_read_back() -> Iterator[None]:
     """Readers are cached, so the block has caches of its own."""
@@ -171,6 +201,11 @@ BUGS: dict[str, Callable[[], Bug]] = {
         outage_begins_at_its_last_failure,
         boot_ends_no_outage,
         horizon_is_four_heartbeats,
+        majority_ignores_links,
+        majority_needs_all_links,
+        pair_ignores_cuts,
+        pool_ignores_cuts,
+        dead_host_is_on_a_side,
         partition_is_not_read_back,
         forecast_revives_hosts,
     )

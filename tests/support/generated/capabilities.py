@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from fnmatch import fnmatchcase
 from functools import cache
 from pathlib import Path
 from random import Random
@@ -59,12 +60,18 @@ def capabilities() -> dict[str, Capability]:
     return {name: Capability(name, **entry) for name, entry in table.items()}
 
 
+def matching(pattern: str) -> list[Capability]:
+    return [it for it in capabilities().values() if fnmatchcase(it.name, pattern)]
+
+
 class Choices:
     """Makes the choices of one part of an entry, in which ``$host`` and ``$vm`` stay the same."""
 
     def __init__(self, random: Random) -> None:
         self._random = random
-        self._names = {"host": random.choice(HOSTS), "vm": random.choice(VMS)}
+        place = random.randrange(len(HOSTS))
+        host, second, third = HOSTS[place:] + HOSTS[:place]
+        self._names = {"host": host, "second": second, "third": third, "vm": random.choice(VMS)}
 
     def choose(self, value: Any) -> Any:
         """Return ``value`` without its own tag. Its parts keep theirs."""

@@ -539,6 +539,90 @@ rare-requests:
     traffic: [{name: reports, from: [cache-1], to: [db-2], every: !one [2s, 10s], time_limit: !one [2s, 8s]}]
     services: [{name: reporting, needs: [{any: db-2, over: reports}]}]
 
+# Splits. Hosts with odd and even numbers are two rooms, as their racks are.
+
+split-hosts:
+  share: 0
+  faults:
+    - &split
+      fault: partition
+      target: $host
+      peers: !one ["h*", "h*", $second]
+      planes: !one [&all-planes [management, storage, migration, service], *all-planes, [storage, service, migration], [management]]
+      direction: !one [both, both, both, in, out]
+      lasts: [3, 12, 20, 40, 40]
+      weight: 0.5
+    - {<<: *split, target: !one ["h[24]", "h[24]", "h*"], peers: "h[13]"}
+    - {<<: [&flapping {fault: flapping, down: !one [2s, 6s, 12s], up: 5s, weight: 0.2}, *split]}
+    - {<<: [&slow {fault: slow_link, latency: !one [20ms, 400ms, 1s], weight: 0.15}, *split]}
+    - {<<: [&lossy {fault: lossy_link, loss: !one [5%, 20%, 95%], weight: 0.15}, *split]}
+  orders: [[{fault: partition, target: $host}, host add h6 --like $second --boot 2s, vm migrate $vm --to h6]]
+
+split-majorities:
+  share: 0.04
+  needs: [third-database, services]
+  not_with: [admission, rules]  # which can forbid these hosts
+  file:
+    vms: [{name: db-1, initial_host: h1}, {name: db-2, initial_host: h2}, {name: db-3, initial_host: h3}]
+    services: [{name: consensus, needs: [{majority: !one ["db-*", "db-*", "[dw]*"], takeover: !one [0s, 2s, 15s]}]}]
+  faults:
+    - &members {<<: *split, planes: !one [[service], [service], *all-planes]}
+    - {<<: *members, target: "h[24]", peers: "h[13]", weight: 0.2}
+    - &all-members {<<: *members, target: "h*", peers: "h*"}
+    - {<<: [*flapping, *all-members]}
+    - {<<: [*slow, *members]}
+    - {<<: [*lossy, *members]}
+  orders:
+    - [*members, !one [{fault: host_crash, target: $third}, vm stop db-3]]
+    - [*all-members, !one [vm migrate db-1, host maintenance enter $host]]
+
+split-pools:
+  share: 0
+  needs: [datastores, pools, services]
+  faults:
+    - &disks {<<: *split, planes: !one [[storage], [storage], *all-planes]}
+    - {<<: *disks, target: "h[24]", peers: "h[13]", weight: 0.2}
+    - {<<: *disks, target: "h[14]", peers: "h[23]", weight: 0.2}
+    - {<<: *disks, target: "h*", peers: "h*", weight: 0.2}
+    - {<<: [*flapping, *disks]}
+    - {<<: [*slow, *disks]}
+    - {<<: [*lossy, *disks]}
+  orders:
+    - [&absence !one [{fault: !one [host_crash, host_hang], target: !one [$host, $third]}, host maintenance enter $host], *disks]
+    - [*disks, *absence]
+    - [*disks, host add h5 --like $host --boot 2s, vm migrate web-1 --to h5]
+
+split-array-pairs:
+  share: 0
+  needs: [array-pairs, services]
+  faults:
+    - &from-array-node {<<: *disks, peers: *array-node, weight: 0.3}
+    - &array-rooms {<<: *split, planes: *all-planes, target: ["h[24]", san-1-b], peers: !one [["h[13]", san-1-a], ["h[13]", san-1-a, arbiter, vrm]], weight: 0.3}
+    - {<<: *array-rooms, target: ["h[24]", san-1-b, arbiter], peers: ["h[13]", san-1-a]}
+    - {<<: [*flapping, *array-rooms]}
+    - {<<: [*slow, *from-array-node]}
+    - {<<: [*lossy, *from-array-node]}
+  orders: [[*from-array-node, !one [array switch san-1, {fault: array_node_crash, target: san-1-a}]]]
+
+split-vrm-pairs:
+  share: 0
+  needs: [vrm-pair]
+  faults:
+    - &from-vrm-node {<<: *split, planes: !one [[management], *all-planes], peers: *vrm-node, weight: 0.3}
+    - &vrm-rooms {<<: *from-vrm-node, target: ["h[24]", vrm-2], peers: !one [["h[13]", vrm-1], ["h[13]", vrm-1, arbiter]]}
+    - {<<: *vrm-rooms, target: ["h[24]", vrm-2, arbiter], peers: ["h[13]", vrm-1]}
+    - {<<: [*flapping, *vrm-rooms]}
+    - {<<: [*slow, *from-vrm-node]}
+    - {<<: [*lossy, *from-vrm-node]}
+  orders: [[*from-vrm-node, !one [vrm switch, {fault: vrm_node_crash, target: vrm-1}]]]
+
+split-rooms:
+  share: 0
+  needs: [fourth-host, datastores, pools, array-pairs, vrm-pair, third-database, services, leaders]
+  faults:
+    - {<<: *array-rooms, target: ["h[24]", san-1-b, vrm-2], peers: ["h[13]", san-1-a, vrm-1, arbiter], weight: 0.1}
+    - {<<: *array-rooms, target: ["h[24]", san-1-b, vrm-2, arbiter], peers: ["h[13]", san-1-a, vrm-1], weight: 0.1}
+
 # Sites
 
 second-site:

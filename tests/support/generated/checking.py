@@ -6,6 +6,7 @@ from contextlib import closing
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from cluster.simulated.world.world import SimulatedWorld
 from fusion.errors import InvalidInput
 from tests.support.generated.experiment_run import run_experiment
 from tests.support.generated.findings import Findings
@@ -15,8 +16,9 @@ from tests.support.generated.oracles.forecasts import check_forecast
 from tests.support.generated.oracles.lengthening import check_longer_run
 from tests.support.generated.oracles.records import check_record
 from tests.support.generated.oracles.skipping import check_exact_run
+from tests.support.generated.oracles.splits import check_splits, recording_writes
 from tests.support.generated.plans import Check, Plan
-from tests.support.generated.truth import recording
+from tests.support.generated.truth import Truth, recording
 from tests.support.quiet_audit import auditing
 
 _AFTER_THE_RUN = {
@@ -29,16 +31,18 @@ _AFTER_THE_RUN = {
 
 
 def check(plan: Plan) -> Findings:
-    with auditing() as audit:
-        findings = _run(plan)
+    with auditing() as audit, recording() as truths, recording_writes() as writes:
+        findings = _run(plan, truths)
+    for truth in truths.values():
+        check_splits(findings, truth, writes)
     if audit.promises:
         findings.expect("skip.audit", not audit.broken, "; ".join(audit.broken))
     return findings
 
 
-def _run(plan: Plan) -> Findings:
+def _run(plan: Plan, truths: dict[SimulatedWorld, Truth]) -> Findings:
     findings = Findings()
-    with TemporaryDirectory() as folder, recording() as truths, findings.expecting_no_error("run"):
+    with TemporaryDirectory() as folder, findings.expecting_no_error("run"):
         if plan.check is Check.EXPERIMENT:
             run_experiment(plan, findings, truths, Path(folder))
             return findings

@@ -5,10 +5,10 @@ from __future__ import annotations
 from dataclasses import replace
 from random import Random
 
-from tests.support.generated.capabilities import Selection, capabilities
+from tests.support.generated.capabilities import Selection, capabilities, matching
 from tests.support.generated.files import draw_file
 from tests.support.generated.plans import LAST_TASK, Check, Plan, Step
-from tests.support.generated.scripts import draw_script, insert_step
+from tests.support.generated.scripts import draw_script, insert_step, insert_steps_of
 
 _RESUME, _SHORT_SKIP, _LONG_SKIP = Step(resume=True), Step(skip_s=120), Step(skip_s=2 * 86400)
 
@@ -40,9 +40,11 @@ def generate(seed: int, *wanted: str) -> Plan:
     ((_, check, further_steps),) = random.choices(_SORTS, [weight for weight, *_ in _SORTS])
     traits = ["resume" if it.resume else "skipping" for it in further_steps]
     selection = Selection("experiment" if check is Check.EXPERIMENT else "library", *traits)
-    for name in wanted:
-        selection.add(capabilities()[name])
+    chosen = [random.choice(matching(pattern)) for pattern in wanted]
+    possible = [it for it in chosen if selection.add(it)]
     script = draw_script(selection, random)
+    for capability in possible:
+        insert_steps_of(capability, script, random)
     for step in further_steps:
         insert_step(script, step, random)
     if check is Check.EXPERIMENT:  # its file cannot name a task that does not exist yet

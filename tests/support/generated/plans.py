@@ -31,7 +31,7 @@ class Step:
 
     after_s: float = 0
     fault: str = ""
-    target: str = ""
+    target: str | list[str] = ""
     #: In place of a target: a service whose leader, or its host, suffers the fault.
     leader_of: str = ""
     lasts_s: float = 0

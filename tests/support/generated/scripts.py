@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from random import Random
 from typing import Any
 
 from fusion.chaos.faults.kinds import FaultKind
-from tests.support.generated.capabilities import Choices, Selection, capabilities
+from tests.support.generated.capabilities import Capability, Choices, Selection, capabilities
 from tests.support.generated.plans import LAST_TASK, Step
 
 
@@ -31,6 +31,16 @@ def insert_step(script: list[Step], step: Step, random: Random) -> None:
     script.insert(place, replace(step, after_s=after_s))
     if places and step.skip_s and script[place - 1].lasts_s and random.random() < 0.5:
         script[place - 1] = replace(script[place - 1], lasts_s=step.skip_s)
+
+
+def insert_steps_of(capability: Capability, script: list[Step], random: Random) -> None:
+    """Add one of the faults of ``capability``, and to half of the scripts one of its sequences."""
+    if capability.orders and random.random() < 0.5:
+        script += _steps_of(random.choice(capability.orders), random)
+    if capability.faults:
+        weights = [entry.get("weight", 1) for entry in capability.faults]
+        (entry,) = random.choices(capability.faults, weights)
+        script.insert(random.randint(0, len(script)), fault_step(entry, random))
 
 
 def fault_step(entry: Mapping[str, Any], random: Random) -> Step:
@@ -60,13 +70,16 @@ def _draw_faults(count: int, selection: Selection, random: Random) -> Iterator[S
 def _draw_orders(count: int, selection: Selection, random: Random) -> Iterator[Step]:
     table = [(it, sequence) for it in capabilities().values() for sequence in it.orders]
     for capability, sequence in random.sample(table, count):
-        if not selection.add(capability):
-            continue
-        orders = Choices(random).choose_all(sequence)
-        if len(orders) > 1 and random.random() < 0.2:  # leaves states such as maintenance mode
-            orders.pop()
-        for order in orders:
-            if isinstance(order, dict):  # a fault, without which the next orders do nothing
-                yield replace(fault_step(order, random), lasts_s=20)
-            else:
-                yield Step(0 if LAST_TASK in order else random.choice([1, 3, 3, 10]), order=order)
+        if selection.add(capability):
+            yield from _steps_of(sequence, random)
+
+
+def _steps_of(sequence: Sequence[Any], random: Random) -> Iterator[Step]:
+    orders = Choices(random).choose_all(sequence)
+    if len(orders) > 1 and random.random() < 0.2:  # leaves states such as maintenance mode
+        orders.pop()
+    for order in orders:
+        if isinstance(order, dict):  # a fault, without which the next orders do nothing
+            yield replace(fault_step(order, random), lasts_s=20)
+        else:
+            yield Step(0 if LAST_TASK in order else random.choice([1, 3, 3, 10]), order=order)

@@ -9,21 +9,25 @@ import math
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator
 from contextlib import contextmanager
-from itertools import pairwise
+from itertools import pairwise, permutations
 from typing import NamedTuple
 from unittest import mock
 
 from cluster.roles.agent.networks.host_switches import HostSwitches
 from cluster.roles.agent.vms.vm_copy import FreezeCause
+from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY
 from cluster.simulated.invariants.pools import unserved_vms
 from cluster.simulated.invariants.scene import Scene
+from cluster.simulated.world.links import WorldLinks
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.schedule import Fault
 from fusion.spec import SERVICE_PORT
 from fusion.storage.pool_spec import Condition
 from fusion.vms.states import VmState
 from tests.support.generated.periods import Period, within
+from tests.support.generated.splits import CutHistory, NamedLinks
 
 ALWAYS = (-math.inf, math.inf)
 
@@ -41,6 +45,8 @@ class Guests(NamedTuple):
     elsewhere: frozenset[str] = frozenset()
     #: Of the running ones, those with a volume that its pool does not serve.
     unserved: frozenset[str] = frozenset()
+    #: Pairs of running ones, in both orders, between whose hosts the service plane is cut.
+    separated: frozenset[tuple[str, str]] = frozenset()
 
 
 class Truth:
@@ -48,10 +54,11 @@ class Truth:
 
     def __init__(self, world: SimulatedWorld) -> None:
         self.world = world
-        #: Partitions are read at each heartbeat, so their instants can be this late.
+        #: Some facts are read only at each heartbeat, so their instants can be this late.
         self.error_s = world.datacenter.heartbeat_interval_s
         #: Beginning of a world that continues a saved state; nothing is known of earlier times.
         self.resumed_s = world.loop.now_s if world.resumed else -math.inf
+        self.cuts = CutHistory()
         self._changes = [(-math.inf, Guests())]
         self._by_site: dict[Scene, Guests] = {}
         #: Host of each VM, and the instants at which each was found to have failed.
@@ -76,6 +83,7 @@ class Truth:
         self._follow_ports(scene)
         if scene.world is self.world:
             self._note_failures(scene)
+            self.cuts.read(self.world)
         self._by_site[scene] = _guests_of(scene)
         by_field = zip(*self._by_site.values(), strict=True)
         guests = Guests(*(frozenset().union(*names) for names in by_field))
@@ -132,17 +140,29 @@ class Truth:
     def stops(self, vm: str) -> list[Period]:
         return self.periods(lambda guests: vm not in guests.working)
 
-    def faults(self, kinds: Collection[FaultKind] = frozenset(FaultKind)) -> list[Period]:
-        """Return the periods of the faults of these kinds."""
+    def separations(self, vms: tuple[str, str]) -> list[Period]:
+        return self.periods(lambda guests: vms in guests.separated)
+
+    def faults(
+        self,
+        kinds: Collection[FaultKind] = frozenset(FaultKind),
+        counts: Callable[[Fault], bool] = lambda _: True,
+    ) -> list[Period]:
+        """Return the periods of those faults of these kinds that count."""
         spans = [it for site in self.world.sites for it in site.faults if it.fault.kind in kinds]
-        return [(it.began_s, math.inf if it.ended_s is None else it.ended_s) for it in spans]
+        return [
+            (it.began_s, math.inf if it.ended_s is None else it.ended_s)
+            for it in spans
+            if counts(it.fault)
+        ]
 
 
 @contextmanager
 def recording() -> Iterator[dict[SimulatedWorld, Truth]]:
-    """Record the truth of all worlds of the block, whenever their invariants are checked."""
+    """Record the truth of all worlds of the block, at checks of invariants and changes of links."""
     truths: dict[SimulatedWorld, Truth] = {}
     update = Scene.update
+    update_links = WorldLinks._update
 
     def update_and_record(scene: Scene, *, full: bool = False) -> None:
         update(scene, full=full)
@@ -150,14 +170,24 @@ def recording() -> Iterator[dict[SimulatedWorld, Truth]]:
             world = _first_site(scene)
             truths.setdefault(world, Truth(world)).read(scene)
 
-    with mock.patch.object(Scene, "update", update_and_record):
+    def update_links_and_record(links: WorldLinks) -> None:
+        update_links(links)
+        if truth := truths.get(links._world):
+            truth.world.loop.call_soon(truth.refresh)  # a fault that ends is still listed now
+
+    with (
+        mock.patch.object(Scene, "update", update_and_record),
+        mock.patch.object(WorldLinks, "_update", update_links_and_record),
+    ):
         yield truths
 
 
 def _guests_of(scene: Scene) -> Guests:
     running, working, reachable = set(), set(), set()
     unserved, waiting = set(), unserved_vms(scene.world, *Condition)
-    cut_off = set(_cut_off_from_clients(scene.world))
+    host_of = {}
+    # A request can outlast the turn of a flapping link.
+    to_clients = NamedLinks(scene.world, Plane.SERVICE, with_flapping=False)
     for process in scene.processes():
         agent, view = process.agent, process.view
         if agent is None or view is None or not process.answers:
@@ -168,26 +198,24 @@ def _guests_of(scene: Scene) -> Guests:
             if view.vms.state_of(row) not in (VmState.RUNNING, VmState.MIGRATING):
                 continue
             running.add(name)
+            host_of[name] = view.hosts.names[host]
             if number in waiting:
                 unserved.add(name)
             if (host, number) in faulty:
                 continue
             working.add(name)
             is_admitted = not agent.switches.enabled or agent.switches.admits(number, SERVICE_PORT)
-            if is_admitted and view.hosts.names[host] not in cut_off:
+            if is_admitted and not to_clients.is_cut(host_of[name], GATEWAY):
                 reachable.add(name)
     elsewhere = () if _first_site(scene) is scene.world else running
-    return Guests(*map(frozenset, (running, working, reachable, elsewhere, unserved)))
+    links = NamedLinks(scene.world, Plane.SERVICE)
+    separated = [
+        (one, other)
+        for one, other in permutations(running, 2)
+        if links.is_cut(host_of[one], host_of[other])
+    ]
+    return Guests(*map(frozenset, (running, working, reachable, elsewhere, unserved, separated)))
 
 
 def _first_site(scene: Scene) -> SimulatedWorld:
     return scene.world if scene.is_first_site or scene.other is None else scene.other.world
-
-
-def _cut_off_from_clients(world: SimulatedWorld) -> Iterator[str]:
-    for fault in (span.fault for span in world.faults if span.ended_s is None):
-        if fault.kind is FaultKind.PARTITION and "service" in fault.parameters.planes:
-            if GATEWAY in fault.targets:
-                yield from fault.parameters.peers
-            if GATEWAY in fault.parameters.peers:
-                yield from fault.targets

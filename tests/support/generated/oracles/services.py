@@ -43,7 +43,7 @@ def check_states(findings: Findings, truth: Truth, status: Row, vrm_started_s: f
         if not (awaits_report or within(bounds.possible_outages() + blind, recently)):
             findings.expect("state.up", is_up, shown)
         for leader in (it["vm"] for it in service["leaders"]):
-            if covers(truth.silences(leader), recently):
+            if covers(truth.silences(leader), recently) or bounds.lacked_quorum(leader, recently):
                 findings.expect("leader", not is_up, f"{shown}, led by {leader}")
 
 

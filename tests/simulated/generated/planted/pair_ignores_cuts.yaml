@@ -1,0 +1,15 @@
+# Oracle split.writes: a host cut off from an active node or a pool gets no write acknowledged.
+file:
+  hosts:
+  - {name: h1, cores: 8, memory: 32GiB}
+  - {name: h2, cores: 8, memory: 32GiB}
+  - {name: h3, cores: 8, memory: 32GiB}
+  vms:
+  - {name: db-1, vcpus: 1, memory: 2GiB, boot: 2s, initial_host: h1}
+  - {name: db-2, vcpus: 1, memory: 2GiB, boot: 2s, initial_host: h2}
+  - {name: db-3, vcpus: 1, memory: 2GiB, boot: 2s, initial_host: h3}
+  services: [{name: records, needs: [{majority: db-*}]}]
+  storage: {standby: true}
+script:
+- {after_s: 5, fault: partition, target: h2, lasts_s: 3, options: {peers: san-1-a, planes: [storage]}}
+check: none
