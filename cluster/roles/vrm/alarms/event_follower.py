@@ -17,6 +17,10 @@ _DELETED, _REMOVED = "vm.delete", "host.remove"
 #: Event after which a VM has no alarms about its last copy.
 _RESTARTED = "vm.failover.running"
 
+#: Warnings that a VM stays off. They end the alarm about its freeze, as no host will report that.
+_LEFT_OFF = ("vm.halted", "vm.failover.gave-up")
+_FROZEN = "vm.held"
+
 
 class EventFollower:
     """Raises and clears alarms as the registry of alarms states, for the object of each event."""
@@ -53,6 +57,8 @@ class EventFollower:
                 # An alarm without an object is about several of its kind, and ends with the first.
                 for key in dict.fromkeys((self._object(alarm, event).key, "")):
                     self._log.clear(alarm.name, key, event.time_s)
+        if event.kind in _LEFT_OFF:
+            self._log.clear(_FROZEN, event.vm, event.time_s)
         if event.kind == _DELETED and event.severity is Severity.INFO and event.vm:
             self._log.clear_vm(event.vm, event.time_s)
         if event.kind == _REMOVED and event.severity is Severity.INFO:
