@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 from unittest import mock
 
@@ -135,12 +135,18 @@ class _Audit:
         """Return the signs of the search and those of services, whose takeovers have no event."""
         vrm = self._world.living_vrm
         has_services = vrm is not None and self._world.datacenter.services
-        services = vrm.facts.part(ServiceWatch).changes if has_services else None
+        services = _without_totals(vrm.facts.part(ServiceWatch)) if has_services else None
         return self._search._read_fingerprint(), services
 
     def _read_interventions(self) -> object:
         injected = [span.ended_s for span in self._world.faults]
         return injected, self._search.faults, self._search.orders
+
+
+def _without_totals(watch: ServiceWatch) -> object:
+    """Return the states themselves: ``changes`` also counts a report that is only repeated."""
+    states = watch.states().values()
+    return watch.known, [replace(it, at_s=0.0, lost_s=0.0, unmeasured_s=0.0) for it in states]
 
 
 @contextmanager
