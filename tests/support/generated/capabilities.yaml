@@ -564,7 +564,9 @@ split-majorities:
   not_with: [admission, rules]  # which can forbid these hosts
   file:
     vms: [{name: db-1, initial_host: h1}, {name: db-2, initial_host: h2}, {name: db-3, initial_host: h3}]
-    services: [{name: consensus, needs: [{majority: !one ["db-*", "db-*", "[dw]*"], takeover: !one [0s, 2s, 15s]}]}]
+    services:
+      - name: consensus
+        needs: [!one [&majority {majority: !one ["db-*", "db-*", "[dw]*"]}, {<<: *majority, takeover: 2s}, {<<: *majority, takeover: 15s}]]
   faults:
     - &members {<<: *split, planes: !one [[service], [service], *all-planes]}
     - {<<: *members, target: "h[24]", peers: "h[13]", weight: 0.2}
