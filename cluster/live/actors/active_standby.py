@@ -83,6 +83,8 @@ class _NodeActor(RoleActor):
         def make() -> PairNode:
             faults = setting.faults()
             network = setting.network(faults)
+            # Faults that name the pair spare the links to the other node and to the witness.
+            of_role = setting.network(faults, caller=setting.pair)
             own = LiveNetwork(
                 lambda _: role_address,
                 setting.clock(),
@@ -97,7 +99,7 @@ class _NodeActor(RoleActor):
                 stores=self._stores,
                 times=times,
                 make_role=lambda gate, follow: make_role(
-                    gate, follow, GatedNetwork(network, gate, own), faults.watch
+                    gate, follow, GatedNetwork(of_role, gate, own), faults.watch
                 ),
                 lost_role=self._role.forget,
                 boot=boot_identity(),
@@ -150,10 +152,10 @@ class VrmNodeActor(_NodeActor):
 
             self._role.collectors = vrm.collectors()
             self._role.discovery.answer_with(vrm.discovery)
-            handlers = (
-                PortFaults(ports, watch.book).apply,
-                RecordedManagementFaults(vrm.management_faults, watch.book, setting.clock()).apply,
+            management = RecordedManagementFaults(
+                vrm.management_faults, watch.book, setting.clock(), setting.name
             )
+            handlers = (PortFaults(ports, watch.book).apply, management.apply)
             self._role.apply_faults.answer_with(
                 lambda in_force: [each for apply in handlers for each in apply(in_force)]
             )

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
 from cluster.runtime.clock import Clock
-from fusion.chaos.faults.management import REASONS
+from fusion.chaos.faults.management import REASONS, spares_node
 from fusion.errors import FusionError
 
 if TYPE_CHECKING:
@@ -16,9 +16,12 @@ if TYPE_CHECKING:
 
 
 class RecordedManagementFaults:
-    """Supplies ``faults`` with those in ``book``, from the start of the VRM on."""
+    """Supplies ``faults`` with those in ``book``, from the start of the VRM on ``node``."""
 
-    def __init__(self, faults: ManagementFaults, book: FaultRegistry, clock: Clock) -> None:
+    def __init__(
+        self, faults: ManagementFaults, book: FaultRegistry, clock: Clock, node: str
+    ) -> None:
+        self._node = node
         self._faults = faults
         self._book = book
         self._clock = clock
@@ -37,7 +40,8 @@ class RecordedManagementFaults:
     def _reasons(self) -> list[str]:
         if self._active:  # an order that follows the healing comes before the next regular look
             self._read()
-        return [REASONS[each.fault.kind] for each in self._active]
+        faults = (each.fault for each in self._active)
+        return [REASONS[fault.kind] for fault in faults if not spares_node(fault, self._node)]
 
     def _read(self) -> None:
         with suppress(FusionError):  # the regular look logs a damaged record

@@ -69,6 +69,12 @@ class ProcessLookup:
             return self._facts(process).state is ProcessState.STOPPED
         return process_table.stopped(process)
 
+    def stopped_names(self) -> set[str]:
+        """Return the names of the stopped processes of all machines."""
+        here = filter(process_table.stopped, self.run.processes)
+        far = (it for it, facts in self._far().items() if facts.state is ProcessState.STOPPED)
+        return {process.what for process in (*here, *far)}
+
     def raylet(self, process: RecordedProcess) -> RecordedProcess | None:
         """Return the raylet of the Ray node of ``process``."""
         if is_far(process):

@@ -167,6 +167,11 @@ class PowerSupply:
         slots = (each for each in self._slots.items() if each[0] not in self._removed)
         return [host for host, slot in slots if host not in slot.on and not slot.changing.locked()]
 
+    def down_hosts(self, stopped: Set[str]) -> list[str]:
+        """Return the hosts that are not on, or whose processes are among the ``stopped`` ones."""
+        slots = self._slots.items()
+        return [host for host, slot in slots if host not in slot.on or slot.chassis.name in stopped]
+
     def check_present(self, host: str) -> None:
         """Raise ``NotFound`` if ``host`` was removed."""
         if host in self._removed:

@@ -5,16 +5,15 @@ from __future__ import annotations
 import asyncio
 import time
 from contextlib import suppress
-from functools import partial
 
 import grpc
 
-from cluster.live.actors.network_faults import RecordedLinks
 from cluster.live.launch.first_failure import first_failure
 from cluster.live.launch.preparation import PreparedLaunch
 from cluster.live.launch.run_record import RunRecord
+from cluster.live.network.reachability import RecordedReachability
 from cluster.live.run.fault_registry import FaultRegistry
-from cluster.live.run.saved_datacenter import load_datacenter
+from cluster.live.run.saved_datacenter import SavedTopology
 from cluster.live.timing.shared_clock import SharedClock
 from cluster.live.timing.status import status_of
 from cluster.programs.process import SupervisorProcess
@@ -23,9 +22,8 @@ from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
 from fusion.chaos.faults.schedule import Fault
-from fusion.chaos.splits.lanes import Lane, Lanes
+from fusion.chaos.splits.lanes import Lane
 from fusion.errors import FusionError
-from fusion.hosts.chassis import chassis_of
 from fusion.programs.facts import ListedVm
 from fusion.spec import Datacenter
 from fusion.vms.states import vm_number
@@ -43,8 +41,6 @@ class RealPrograms:
             datacenter, record.folder, prepared.published, prepared.variables
         )
         self._record = record
-        processes = ([host.name for host in each.hosts] for each in chassis_of(datacenter))
-        self._sharing = {host: hosts for hosts in processes for host in hosts}
 
     async def run(self, network: Network) -> None:
         """Run until cancelled. Raises ``FusionError`` when the supervisor has ended."""
@@ -75,7 +71,9 @@ class RealPrograms:
     async def _send_faults(self) -> None:
         """Follow the recorded faults, as the processes of hosts do."""
         folder, clock = self._record.folder, self._record.clock
-        book, links = FaultRegistry(folder), RecordedLinks(partial(load_datacenter, folder), clock)
+        book = FaultRegistry(folder)
+        topology = SavedTopology(folder)
+        reachability = RecordedReachability(topology, lambda: self._record.state)
         sent: list[Lane] = []
         known: list[Fault] = []
         while True:
@@ -83,12 +81,15 @@ class RealPrograms:
             looked_s = time.monotonic()  # noqa: TID251 - the supervisor's lateness is real
             with suppress(FusionError):  # a damaged record changes nothing
                 active = book.active(clock.now()) if book.is_used() else []
-                faults = (each.fault for each in (*active, *links.plane_cuts(active)))
-                lanes = Lanes(faults, clock.now(), self._sharing).faulty()
+                has_changed = reachability.update(active, clock.now())
+                lanes = reachability.service_lanes.faulty() if has_changed else sent
                 if lanes != sent:
-                    self.supervisor.set_lanes(sent := lanes, looked_s)
-                if known != (known := [each.fault for each in active]):
-                    self.supervisor.set_storage_faults(known, load_datacenter(folder))
+                    self.supervisor.set_lanes(lanes, looked_s)
+                    sent = lanes
+                faults = [each.fault for each in active]
+                if has_changed or faults != known:
+                    self.supervisor.set_storage_faults(faults, topology.read())
+                    known = faults
             self.supervisor.confirm_faults(looked_s)
 
     async def _send_inventory(self, network: Network) -> None:

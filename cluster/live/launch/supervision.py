@@ -7,6 +7,8 @@ from collections.abc import Callable, Coroutine, Mapping
 from typing import Any
 
 from cluster.live.actors.stores import LiveStores
+from cluster.live.launch.absent_hosts import AbsentHosts
+from cluster.live.launch.first_failure import first_failure
 from cluster.live.launch.own_services import OwnServices
 from cluster.live.launch.placement import Placement
 from cluster.live.launch.power_supply import PowerSupply
@@ -57,7 +59,8 @@ class Supervision:
         )
         self._resets: set[asyncio.Task[None]] = set()  # the loop keeps no strong reference
         self._watchdogs = Watchdogs(datacenter, self.supply, record.clock, self._start_reset)
-        self.services.besides_power.append(self._watchdogs)
+        self._absent_hosts = AbsentHosts(record, self.supply)
+        self.services.besides_power += [self._watchdogs, self._absent_hosts]
 
     def _change_hosts(self, datacenter: PresentDatacenter) -> None:
         self._processes.change_hosts(datacenter)
@@ -82,7 +85,10 @@ class Supervision:
         await self._racks.apply()  # a resumed datacenter may have removed hosts
         await self.services.serve_power(self.supply, self._racks)
         await self.services.serve_arbiter(self._terms.witness if self._terms else None)
-        await self._processes.keep_pinned(running)
+        work = [self._processes.keep_pinned(running)]
+        if self._datacenter.shared_pools:
+            work.append(self._absent_hosts.keep_recording())
+        await first_failure(*work)
 
     async def wait_for_pinned(self) -> None:
         """Wait until the VRM, the arrays and the gateway have served."""

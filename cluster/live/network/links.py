@@ -8,14 +8,12 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Collection, Iterator, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 import grpc
 
 from cluster.live.network.link_direction import PeerLink
-from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.timing.clock import LiveClock
-from cluster.runtime.clock import Timer
 from cluster.runtime.network import Plane
 from fusion.chaos.faults.parameters import (
     BandwidthLimit,
@@ -25,6 +23,7 @@ from fusion.chaos.faults.parameters import (
     LinkFlapping,
     LinkImpairment,
 )
+from fusion.chaos.faults.schedule import Fault
 from fusion.errors import NotFound
 from fusion.storage.pool_spec import LOCAL_ROLE
 
@@ -34,11 +33,16 @@ if TYPE_CHECKING:
 #: A connection without a response for this time is closed (``network.CHANNEL_OPTIONS``).
 KEEPALIVE_S = 15.0
 
-#: Shortest wall time between two updates of flapping links, since clocks differ slightly.
-LEAST_TURN_S = 0.001
-
 #: Returns all names that lead to the same process as the given one.
 Sharing = Callable[[str], Collection[str]]
+
+
+class _Effect(NamedTuple):
+    """A fault with the peers and the directions that it affects from one process."""
+
+    fault: LinkFault
+    peers: frozenset[str]
+    directions: tuple[Direction, ...]
 
 
 class ProcessLinks:
@@ -53,8 +57,12 @@ class ProcessLinks:
         self._clock = clock
         self._rng = rng
         self._links: dict[tuple[str, Plane], PeerLink] = {}
-        self._in_force: tuple[WrittenFault, ...] = ()
-        self._turn: Timer | None = None  # of links that flap
+        self._effects: list[_Effect] = []
+
+    @property
+    def own_names(self) -> frozenset[str]:
+        """All names that have these links."""
+        return self._all((self._name,))
 
     def link(self, peer: str, plane: Plane) -> PeerLink:
         """Return the link to ``peer``, always the same object."""
@@ -64,66 +72,38 @@ class ProcessLinks:
             self._update(peer, plane, link)
         return link
 
-    def apply(self, in_force: Sequence[WrittenFault]) -> list[WrittenFault]:
-        """Apply the active faults that affect links of this process, and return them."""
-        ours = tuple(each for each in in_force if any(self._sides(each)))
-        if ours != self._in_force:
-            self._in_force = ours
-            self._update_all()
-        return list(ours)
-
-    def _update_all(self) -> None:
-        """Update all links, and schedule the next update if there are flapping ones."""
-        for (peer, plane), link in self._links.items():
-            self._update(peer, plane, link)
-        if self._turn is not None:
-            self._turn.cancel()
-            self._turn = None
-        turns_s = [
-            each.fault.parameters.turns_in_s(self._after_s(each))
-            for each in self._in_force
-            if isinstance(each.fault.parameters, LinkFlapping)
-        ]
-        if turns_s:
-            soon_s = max(min(turns_s), LEAST_TURN_S * self._clock.speed)
-            self._turn = self._clock.call_later(soon_s, self._update_all)
+    def apply(self, faults: Sequence[Fault]) -> None:
+        """Replace the faults of links by those that act now."""
+        effects = [effect for fault in faults for effect in self._effects_of(fault)]
+        if effects != self._effects:
+            self._effects = effects
+            for (peer, plane), link in self._links.items():
+                self._update(peer, plane, link)
 
     def _update(self, peer: str, plane: Plane, link: PeerLink) -> None:
         if peer == LOCAL_ROLE:  # no network lies between a host and its own disks
             return
         for way, direction in ((link.out, Direction.OUT), (link.back, Direction.IN)):
             found = [
-                (fault, self._after_s(each))
-                for each in self._in_force
-                for fault, peers, directions in self._sides(each)
+                fault
+                for fault, peers, directions in self._effects
                 if peer in peers and plane in fault.planes and direction in directions
             ]
-            way.set_faults(
-                any(_cuts(fault, after_s) for fault, after_s in found),
-                [fault for fault, _ in found if isinstance(fault, LinkImpairment)],
-                min(
-                    (f.bandwidth_bps for f, _ in found if isinstance(f, BandwidthLimit)),
-                    default=math.inf,
-                ),
-            )
+            is_cut = any(isinstance(fault, LinkCut | LinkFlapping) for fault in found)
+            impairments = [fault for fault in found if isinstance(fault, LinkImpairment)]
+            limits_bps = [it.bandwidth_bps for it in found if isinstance(it, BandwidthLimit)]
+            way.set_faults(is_cut, impairments, min(limits_bps, default=math.inf))
 
-    def _after_s(self, written: WrittenFault) -> float:
-        """Return the time since the fault began, which all affected processes share."""
-        return self._clock.now() - written.fault.at_s
-
-    def _sides(
-        self, written: WrittenFault
-    ) -> Iterator[tuple[LinkFault, frozenset[str], tuple[Direction, ...]]]:
-        """Yield the fault with the peers and the directions that it affects from this process."""
-        fault = written.fault.parameters
-        if not isinstance(fault, LinkFault) or written.of_management:
-            return
-        targets, peers = self._all(written.fault.targets), self._all(fault.peers)
-        own = self._all((self._name,))
+    def _effects_of(self, fault: Fault) -> Iterator[_Effect]:
+        links = fault.parameters
+        assert isinstance(links, LinkFault)
+        targets = self._all(fault.targets)
+        peers = self._all(links.peers)
+        own = self.own_names
         if own & targets:
-            yield fault, peers - own, _WAYS[fault.direction]
+            yield _Effect(links, peers - own, _WAYS[links.direction])
         if own & peers:
-            yield fault, targets - own, _WAYS[_SEEN_BY_PEERS[fault.direction]]
+            yield _Effect(links, targets - own, _WAYS[_SEEN_BY_PEERS[links.direction]])
 
     def _all(self, names: Collection[str]) -> frozenset[str]:
         """Return ``names`` with all parties in the same processes, since these share links."""
@@ -134,13 +114,6 @@ class ProcessLinks:
             except NotFound:  # not started yet, or removed
                 continue
         return frozenset(found)
-
-
-def _cuts(fault: LinkFault, after_s: float) -> bool:
-    """Return whether the link is cut ``after_s`` the fault began."""
-    return isinstance(fault, LinkCut) or (
-        isinstance(fault, LinkFlapping) and fault.is_down(after_s)
-    )
 
 
 _WAYS = {

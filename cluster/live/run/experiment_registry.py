@@ -12,7 +12,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import asdict
 from pathlib import Path
 
-from cluster.live.run.fault_registry import FaultRegistry
+from cluster.live.run.fault_registry import FaultRegistry, Mark, WrittenFault
 from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.machines import machines_of
 from cluster.live.run.permissions import write_private
@@ -33,6 +33,8 @@ class ExperimentRegistry:
         self._folder = folder / _FOLDER
         self._faults = FaultRegistry(folder)
         self._healed = HealedFaults(folder)
+        #: Ends of the faults that were over while they still had a record, by their names.
+        self._ended_s: dict[str, float] = {}
 
     @contextmanager
     def running(self, name: str) -> Iterator[None]:
@@ -57,18 +59,25 @@ class ExperimentRegistry:
 
     def spans(self, now_s: float, healed: int) -> list[FaultSpan]:
         """Return the recorded faults, and the last ``healed`` ones; none of unreadable records."""
-        spans = []
+        spans: dict[str, FaultSpan] = {}
+        # A healed fault is kept before its record is removed, so this order misses none.
         with suppress(OSError, FusionError):
-            spans += [
-                FaultSpan(it.fault, it.fault.at_s, ended_s=now_s if it.is_over(now_s) else None)
-                for it in self._faults.faults()
-            ]
+            for written in self._faults.faults():
+                ended_s = self._end_s(written, now_s)
+                spans[written.name] = FaultSpan(written.fault, written.fault.at_s, ended_s=ended_s)
         with suppress(OSError, FusionError):
-            spans += [
-                FaultSpan(fault, fault.at_s, ended_s=fault.ends_s)
-                for fault in self._healed.faults(healed)
-            ]
-        return spans
+            for name, fault in self._healed.by_name(healed).items():
+                ended_s = min(fault.ends_s, self._ended_s.get(name, fault.ends_s))
+                spans[name] = FaultSpan(fault, fault.at_s, ended_s=ended_s)
+        return list(spans.values())
+
+    def _end_s(self, written: WrittenFault, now_s: float) -> float | None:
+        """Return the end of a recorded fault. If that has no date, it is when it was first seen."""
+        ends_s = [float(at_s) for at_s in self._faults.marked(written.name, Mark.HEALED) if at_s]
+        if written.is_over(now_s):
+            has_expired = written.fault.at_s < written.until_s <= now_s
+            ends_s.append(written.until_s if has_expired else now_s)
+        return self._ended_s.setdefault(written.name, min(ends_s)) if ends_s else None
 
     def running_here(self) -> dict[RecordedProcess, str]:
         """Return the names of the experiments that run on this machine, by their commands."""

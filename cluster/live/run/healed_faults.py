@@ -59,21 +59,22 @@ class HealedFaults:
         draft.replace(self._folder / f"{name}.json")
         self._file(_number(name) - KEPT).unlink(missing_ok=True)
 
-    def faults(self, last: int | None = None) -> Schedule:
-        """Return the kept faults, or the ``last`` ones of them to begin.
+    def faults(self) -> Schedule:
+        """Return the kept faults. Raises ``FusionError`` where a file is damaged."""
+        return in_order(self.by_name().values())
 
-        Raises ``FusionError`` where a file is damaged.
-        """
+    def by_name(self, last: int | None = None) -> dict[str, Fault]:
+        """Return the kept faults, or the ``last`` ones of them to begin; raises as ``faults``."""
         files = list(self._folder.glob(f"{_PREFIX}*.json"))
         if last is not None:
             files = sorted(files, key=lambda file: (len(file.name), file.name))[-last:]
-        found: list[Fault] = []
+        found: dict[str, Fault] = {}
         for file in files:
             try:
-                found += from_records(json.loads(file.read_text(encoding="utf-8")))
+                (found[file.stem],) = from_records(json.loads(file.read_text(encoding="utf-8")))
             except (ValueError, InvalidInput) as error:
                 raise FusionError(f"{file}: damaged ({error}); remove it by hand") from error
-        return in_order(found)
+        return found
 
     @property
     def complete(self) -> bool:

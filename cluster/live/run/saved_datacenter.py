@@ -44,14 +44,36 @@ def file_version(folder: Path) -> tuple[int, int, int] | None:
     return found.st_ino, found.st_size, found.st_ctime_ns
 
 
-def load_datacenter(folder: Path) -> PresentDatacenter:
+def load_datacenter(folder: Path, *, with_vms: bool = True) -> PresentDatacenter:
     """Return the datacenter of the run in ``folder``, with the hosts that it has now.
 
     Raises ``Refused`` where a version with another form of the file has launched it.
     """
     try:
-        return PresentDatacenter(from_json(json.loads(file_of(folder).read_bytes())))
+        tree = json.loads(file_of(folder).read_bytes())
+        return PresentDatacenter(from_json(tree if with_vms else {**tree, "vms": []}))
     except FileNotFoundError as error:
         raise launched_by_other_version(folder.parent.name) from error
     except (InvalidInput, ValueError) as error:
         raise launched_by_other_version(folder.parent.name, "another version") from error
+
+
+class SavedTopology:
+    """The datacenter of the run in ``folder`` without its VMs, loaded again only after a change.
+
+    Every process needs it at a fault of links, and thousands of VMs would take seconds to load.
+    """
+
+    def __init__(self, folder: Path) -> None:
+        self._folder = folder
+        self._loaded: PresentDatacenter | None = None
+        #: The ``file_version`` at the last ``read``.
+        self.version: object = None
+
+    def read(self) -> PresentDatacenter:
+        """Return it with its present hosts; raises as ``load_datacenter``."""
+        version = file_version(self._folder)
+        if self._loaded is None or version != self.version:
+            self._loaded = load_datacenter(self._folder, with_vms=False)
+            self.version = version
+        return self._loaded

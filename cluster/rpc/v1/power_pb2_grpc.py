@@ -496,3 +496,81 @@ class Watchdogs(object):
             timeout,
             metadata,
             _registered_method=True)
+
+
+class WithdrawalsStub(object):
+    """Hosts that have left their pools as planned. The launcher or the supervisor passes them on to
+    all processes, which need them for the sides of a split.
+    """
+
+    def __init__(self, channel):
+        """Constructor.
+
+        Args:
+            channel: A grpc.Channel.
+        """
+        self.ReportWithdrawn = channel.unary_unary(
+                '/fusion.v1.Withdrawals/ReportWithdrawn',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_power__pb2.ReportWithdrawnRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_power__pb2.ReportWithdrawnReply.FromString,
+                _registered_method=True)
+
+
+class WithdrawalsServicer(object):
+    """Hosts that have left their pools as planned. The launcher or the supervisor passes them on to
+    all processes, which need them for the sides of a split.
+    """
+
+    def ReportWithdrawn(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+
+def add_WithdrawalsServicer_to_server(servicer, server):
+    rpc_method_handlers = {
+            'ReportWithdrawn': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReportWithdrawn,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_power__pb2.ReportWithdrawnRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_power__pb2.ReportWithdrawnReply.SerializeToString,
+            ),
+    }
+    generic_handler = grpc.method_handlers_generic_handler(
+            'fusion.v1.Withdrawals', rpc_method_handlers)
+    server.add_generic_rpc_handlers((generic_handler,))
+    server.add_registered_method_handlers('fusion.v1.Withdrawals', rpc_method_handlers)
+
+
+ # This class is part of an EXPERIMENTAL API.
+class Withdrawals(object):
+    """Hosts that have left their pools as planned. The launcher or the supervisor passes them on to
+    all processes, which need them for the sides of a split.
+    """
+
+    @staticmethod
+    def ReportWithdrawn(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.Withdrawals/ReportWithdrawn',
+            cluster_dot_rpc_dot_v1_dot_power__pb2.ReportWithdrawnRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_power__pb2.ReportWithdrawnReply.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)

@@ -17,9 +17,7 @@ from cluster.live.network.fault_watch import FaultWatch
 from cluster.live.network.link_direction import LinkDirection
 from cluster.live.network.links import ProcessLinks
 from cluster.live.network.network import LiveNetwork, NetworkFaults
-from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
-from cluster.live.run.process_table import myself
-from cluster.live.run.run_state import RecordedProcess
+from cluster.live.run.fault_registry import FaultRegistry
 from cluster.live.timing.clock import LiveClock
 from cluster.runtime.network import Plane
 from cluster.simulated.network.fabric import Fabric
@@ -35,7 +33,6 @@ from fusion.chaos.faults.parameters import (
     Direction,
     LinkCut,
     LinkFault,
-    LinkFlapping,
     LinkImpairment,
 )
 from fusion.chaos.faults.schedule import Fault
@@ -124,13 +121,12 @@ async def play(stage: Stage, case: Case, heal: Callable[[], None]) -> object:
 
 def links_under(*faults: LinkFault) -> ProcessLinks:
     links = ProcessLinks("client", lambda name: {name}, CLOCK, seeds.generator(1, "links"))
-    links.apply([written(fault) for fault in faults])
+    links.apply([fault_of(fault) for fault in faults])
     return links
 
 
-def written(parameters: LinkFault, *targets: str) -> WrittenFault:
-    fault = Fault(FaultKind.PARTITION, 0.0, 0.0, targets or ("client",), parameters)
-    return WrittenFault("fault-1", fault, None)
+def fault_of(parameters: LinkFault, *targets: str) -> Fault:
+    return Fault(FaultKind.PARTITION, 0.0, 0.0, targets or ("client",), parameters)
 
 
 async def over_tcp(tmp_path: Path, case: Case) -> object:
@@ -237,18 +233,18 @@ def test_a_calm_link_and_limits_by_the_clock_are_like_plain_grpc(name: str, tmp_
 
 
 def test_each_side_sees_its_own_directions() -> None:
-    def sides(name: str, other: str, *faults: WrittenFault) -> tuple[bool, bool]:
+    def sides(name: str, other: str, *faults: Fault) -> tuple[bool, bool]:
         links = ProcessLinks(name, lambda name: {name}, CLOCK, seeds.generator(1, "links"))
         link = links.link(other, Plane.STORAGE)
         links.apply(faults)
         assert links.link("somebody", Plane.STORAGE).healthy
         return link.out.healthy, link.back.healthy
 
-    to_array = written(LinkCut(peers=("san",), direction=OUT), "cna-01", "cna-02")
+    to_array = fault_of(LinkCut(peers=("san",), direction=OUT), "cna-01", "cna-02")
     assert sides("cna-01", "san", to_array) == (False, True)
     assert sides("san", "cna-02", to_array) == (True, False)
     assert sides("cna-03", "san", to_array) == (True, True)
-    management = written(LinkCut(peers=("san",), planes=("management",)), "cna-01")
+    management = fault_of(LinkCut(peers=("san",), planes=("management",)), "cna-01")
     assert sides("cna-01", "san", management) == (True, True)
 
 
@@ -273,23 +269,6 @@ def test_messages_of_one_way_share_its_bandwidth_whatever_becomes_of_it() -> Non
     assert in_virtual_time(scenario()) == pytest.approx([4.0, 4.0, 8.0, 8.0])
 
 
-def test_a_link_flaps_by_itself_and_is_whole_behind_the_fault() -> None:
-    async def scenario() -> None:
-        links = ProcessLinks("client", lambda name: {name}, CLOCK, seeds.generator(1, "links"))
-        way = links.link("peer", Plane.STORAGE).out
-        flap = LinkFlapping(peers=PEERS, planes=("storage",), down_s=0.02, up_s=0.02)
-        links.apply([written(flap)])
-        async with asyncio.timeout(30):
-            for _ in range(2):
-                while way.healthy:  # noqa: ASYNC110 - there is no event to wait for
-                    await asyncio.sleep(0.001)
-                await way.wait_until_open(30.0, lost=False)
-        links.apply([])
-        assert way.healthy
-
-    asyncio.run(scenario())
-
-
 def test_hosts_of_one_process_share_its_links() -> None:
     processes = {name: {"chassis-0", "cna-01", "cna-02"} for name in ("cna-01", "chassis-0")}
 
@@ -299,36 +278,8 @@ def test_hosts_of_one_process_share_its_links() -> None:
         return processes.get(name, {name})
 
     links = ProcessLinks("chassis-0", sharing, CLOCK, seeds.generator(1, "links"))
-    assert links.apply([written(LinkCut(peers=("vrm", "gone")), "cna-01")])
+    links.apply([fault_of(LinkCut(peers=("vrm", "gone")), "cna-01")])
     assert not links.link("vrm", Plane.MANAGEMENT).healthy
     vrm = ProcessLinks("vrm", sharing, CLOCK, seeds.generator(1, "links"))
-    vrm.apply([written(LinkCut(peers=("vrm",)), "cna-01")])
+    vrm.apply([fault_of(LinkCut(peers=("vrm",)), "cna-01")])
     assert not vrm.link("cna-02", Plane.MANAGEMENT).healthy
-
-
-def test_what_is_written_down_is_felt_until_it_is_over(tmp_path: Path) -> None:
-    book = FaultRegistry(tmp_path)
-    links = ProcessLinks("client", lambda name: {name}, CLOCK, seeds.generator(1, "links"))
-    link = links.link("peer", Plane.STORAGE)
-    watch = FaultWatch(book, "client", CLOCK)
-    watch.follow(links.apply)
-
-    def healthy() -> bool:
-        watch.look()
-        return link.healthy
-
-    assert healthy()
-    fault = written(LinkCut(peers=PEERS)).fault
-    lasting = book.add(WrittenFault("", fault, myself("test"), ()))
-    assert not healthy()
-    assert book.applied_by(lasting.name) == {"client"}
-    book.remove(lasting.name)
-    assert healthy()
-    assert book.applied_by(lasting.name) == frozenset()
-    orphan = book.add(
-        WrittenFault("", fault, RecordedProcess(myself("test").pid, "another", "gone"), ())
-    )
-    assert orphan.name != lasting.name
-    assert healthy()  # the owner of the fault is dead
-    book.add(WrittenFault("", fault, None, (), 1e-9))
-    assert healthy()  # the fault has expired

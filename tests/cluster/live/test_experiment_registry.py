@@ -9,7 +9,8 @@ import sys
 from pathlib import Path
 
 from cluster.live.run.experiment_registry import ExperimentRegistry
-from cluster.live.run.fault_registry import FaultRegistry, WrittenFault
+from cluster.live.run.fault_registry import FaultRegistry, Mark, WrittenFault
+from cluster.live.run.healed_faults import HealedFaults
 from cluster.live.run.process_table import myself
 from cluster.live.run.processes import identify
 from cluster.telemetry.metrics.experiments import ExperimentMetrics
@@ -80,3 +81,31 @@ def test_what_cannot_be_read_is_no_experiment(tmp_path: Path) -> None:
     (tmp_path / "experiments").mkdir()
     (tmp_path / "experiments" / "1.json").write_text("{")
     assert shown(tmp_path) == []
+
+
+HANG = Fault(FaultKind.HOST_HANG, 1.0, 0.0, ("h1",))
+
+
+def ends_s(registry: ExperimentRegistry, now_s: float) -> list[float | None]:
+    return [span.ended_s for span in registry.spans(now_s, 10)]
+
+
+def test_a_fault_has_one_span_at_each_step_of_its_healing(tmp_path: Path) -> None:
+    book, registry = FaultRegistry(tmp_path), ExperimentRegistry(tmp_path)
+    name = book.add(WrittenFault("", HANG, None)).name
+    assert ends_s(registry, 2.0) == [None]
+    book.mark(name, Mark.HEALED, "3.0")  # only on several machines
+    assert ends_s(registry, 4.0) == [3.0]
+    HealedFaults(tmp_path).keep(name, HANG, 3.0, ())
+    assert ends_s(registry, 5.0) == [3.0]
+    book.remove(name)
+    assert ends_s(registry, 6.0) == [3.0]
+
+
+def test_the_end_of_a_fault_that_nobody_has_healed_does_not_move(tmp_path: Path) -> None:
+    book, registry = FaultRegistry(tmp_path), ExperimentRegistry(tmp_path)
+    expired = book.add(WrittenFault("", HANG, None, until_s=3.0))
+    book.end(book.add(WrittenFault("", HANG, None)))
+    assert ends_s(registry, 4.0) == [3.0, 4.0]
+    HealedFaults(tmp_path).keep(expired.name, HANG, 8.0, ())
+    assert ends_s(registry, 9.0) == [3.0, 4.0]
