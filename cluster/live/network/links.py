@@ -24,8 +24,8 @@ from fusion.chaos.faults.parameters import (
     LinkImpairment,
 )
 from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.splits.lanes import can_fail
 from fusion.errors import NotFound
-from fusion.storage.pool_spec import LOCAL_ROLE
 
 if TYPE_CHECKING:
     import numpy as np  # not loaded by the command line
@@ -81,7 +81,7 @@ class ProcessLinks:
                 self._update(peer, plane, link)
 
     def _update(self, peer: str, plane: Plane, link: PeerLink) -> None:
-        if peer == LOCAL_ROLE:  # no network lies between a host and its own disks
+        if not can_fail(self._name, peer, plane):
             return
         for way, direction in ((link.out, Direction.OUT), (link.back, Direction.IN)):
             found = [
