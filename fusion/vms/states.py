@@ -149,6 +149,9 @@ REQUESTS = (
     A.DELETE,
 )
 
+#: States that the VRM shows for a frozen VM. It stays migrating until its migration is decided.
+MAY_BE_FROZEN = frozenset({VmState.PAUSED, VmState.MIGRATING})
+
 #: States in which a host holds memory for the VM.
 ON_HOST = frozenset(S) - {S.CREATING, S.STOPPED, S.HIBERNATED, S.DELETING}
 

@@ -105,7 +105,7 @@ def health_row(health: Health) -> Row:
 def _trouble_of(vm: vrm_pb2.Vm) -> str:
     if vm.failing_over or vm.state == pb.VM_STATE_FAULT_RESUMING:
         return "restarting"
-    if vm.state == pb.VM_STATE_PAUSED and vm.held:
+    if vm.held:
         return "frozen"
     if vm.state in _COMING:
         return "starting"

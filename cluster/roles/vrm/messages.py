@@ -23,7 +23,7 @@ from fusion.errors import InvalidInput
 from fusion.hosts.states import HostState
 from fusion.spec import ArraySpec, ClusterSpec, Datacenter
 from fusion.storage.conditions import NEARLY_FULL
-from fusion.vms.states import ON_HOST, VmState
+from fusion.vms.states import MAY_BE_FROZEN, ON_HOST, VmState
 
 _STATUS = {status: vrm_pb2.TaskStatus.Value(f"TASK_STATUS_{status.name}") for status in TaskStatus}
 _SEVERITY = {severity: vrm_pb2.Severity.Value(f"SEVERITY_{severity.name}") for severity in Severity}
@@ -43,6 +43,7 @@ def states_answer(
     if len(present) < len(inventory.hosts):  # removed hosts have no row in the answer
         rows = [host.row for host in present]
         host_row = np.where(host_row < 0, host_row, np.searchsorted(rows, host_row))
+    may_be_frozen = sorted(row for state in MAY_BE_FROZEN for row in _rows(states, state))
     answer = vrm_pb2.States(
         now_s=now_s,
         host_state=[HOST_STATES[host.state] for host in present],
@@ -64,7 +65,7 @@ def states_answer(
             row for row, vm in enumerate(records) if vm.pair is not None and vm.protected
         ],
         abandoned_vm=[row for row in _rows(states, VmState.STOPPED) if records[row].abandoned],
-        frozen_vm=[row for row in _rows(states, VmState.PAUSED) if records[row].held],
+        frozen_vm=[row for row in may_be_frozen if records[row].held],
         elsewhere_vm=[
             row
             for state in (VmState.STOPPED, VmState.CREATING)
@@ -148,7 +149,7 @@ def add_vms(answer: vrm_pb2.Status | vrm_pb2.ListVmsAnswer, vms: Iterable[tuple[
         message.failing_over = vm.failing_over
         if vm.at_restart is not None:
             message.at_restart.CopyFrom(vm.at_restart)
-        if vm.state is VmState.PAUSED:
+        if vm.state in MAY_BE_FROZEN:
             message.held = vm.held
         if vm.state in ON_HOST:
             message.guest_fault = vm.guest_fault

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
-from fusion.vms.states import VmState
+from fusion.vms.states import MAY_BE_FROZEN, VmState
 
-_MAY_BE_DOWN = (VmState.UNKNOWN, VmState.PAUSED, VmState.FAULT_RESUMING, VmState.STOPPED)
+_MAY_BE_DOWN = (VmState.UNKNOWN, *MAY_BE_FROZEN, VmState.FAULT_RESUMING, VmState.STOPPED)
 
 
 class DownMetrics:
@@ -48,7 +48,7 @@ def _reason(vm: Vm) -> str:
     """Return why health counts ``vm`` as an outage; nothing if it does not."""
     if vm.failing_over or vm.state is VmState.FAULT_RESUMING:
         return "restarting"
-    if vm.state is VmState.PAUSED and vm.held:
+    if vm.state in MAY_BE_FROZEN and vm.held:
         return "frozen"
     if vm.state is VmState.UNKNOWN:
         return "silent"
