@@ -17,6 +17,8 @@ from tests.support.generated.truth import Truth
 _OF_CAPACITY = ("-usage", "cluster.reserve", "drs.unbalanced", "vm.scaling", "host.swapping")
 #: Alarms that last while their VM does not work.
 _OF_STOPPED_VMS = ("vm.halted", "vm.failover.gave-up", "vm.failover.waits", "vm.guest-fault")
+#: Tasks that create VMs by an order, and may start them.
+_CREATING = ("vm.create", "vm.clone", "template.deploy")
 #: Orders and keys of the file after which a VM need not run.
 _STOPPING_ORDERS = ("vm stop", "vm pause", "vm hibernate", "vm snapshot restore")
 _STOPPING_KEYS = {"start", "ha", "hibernation", "on_guest_fault"}
@@ -31,9 +33,9 @@ def remains(dc: Datacenter, truth: Truth, plan: Plan) -> dict[str, list[str]]:
     }
     alarms = [it for it in dc.alarms.to_dicts() if it["name"] not in failed]
     # A creation whose start has failed has the alarm of that start.
-    reasons = {
-        it["reason"] for it in tasks if (it["kind"], it["status"]) == ("vm.create", "failed")
-    }
+    creations = {it["id"] for it in tasks if it["kind"] in _CREATING and it["status"] == "failed"}
+    events = dc.events.to_dicts() if creations else ()
+    reasons = {it["message"] for it in events if it["task"] in creations}
     alarms = [it for it in alarms if not (it["name"] == "vm.start" and it["message"] in reasons)]
     # A scheduled VM is not started again if a fault has struck its first start, as after an order.
     scheduled = {it["name"] for it in plan.file["vms"] if "created_at" in it}
