@@ -20,6 +20,7 @@ from tests.support.live_launch import becomes
 from tests.support.machines import FUSION, ray_machines
 from tests.support.pools import losses
 from tests.support.prometheus_api import PrometheusApi
+from tests.support.splits import TWO_SITES, check_that_only_the_serving_site_splits_a_majority
 
 pytestmark = [pytest.mark.live, pytest.mark.timeout(900)]
 
@@ -338,3 +339,9 @@ def test_three_machines_agree_on_the_sides(tmp_path):
         spread.done(head, "chaos", "heal")
         becomes(lambda: on_all_machines("down_hosts"), [[]] * 3)
         spread.done(head, "down")
+
+
+@pytest.mark.nightly
+def test_members_count_at_the_site_that_serves_them(own_home):
+    with Datacenter.launch(TWO_SITES, speed=SPEED) as dc:
+        check_that_only_the_serving_site_splits_a_majority(dc)

@@ -72,3 +72,26 @@ def downtimes(dc, faults, lasts_s=40, after_s=15):
     lost_s = [it.lost_s - earlier_s for it, earlier_s in zip(dc.services, before_s, strict=True)]
     assert {client.lost_durable for client in dc.clients.verify()} == {0}
     return lost_s
+
+
+TWO_SITES = lab(
+    MAJORITY | {"second_site": {"name": "far"}, "site_groups": [{"name": "all", "vms": "v*"}]}
+)
+
+
+def check_that_only_the_serving_site_splits_a_majority(dc):
+    """Fail the members of ``TWO_SITES`` over during a split, and then split their new hosts."""
+
+    def wait_for(state):
+        dc.wait_until(lambda: dc.services["etcd"].state == state, timeout=90, every="1s")
+
+    dc.wait_until(lambda: dc.sites.groups["all"].state == "protected", every="1s")
+    start(dc, between("h* / h*", planes=["service"]))
+    wait_for("down")
+    dc.sites.groups["all"].fail_over(force=True)
+    wait_for("up")
+    far = dc.sites["far"]
+    hosts = " ".join(host.name for host in far.hosts)
+    with start(far, between(f"{hosts} / {hosts}", planes=["service"])):
+        wait_for("down")
+    wait_for("up")

@@ -12,12 +12,12 @@ from sqlite3 import Error
 from cluster.api.worlds.simulation import Simulation
 from cluster.files.saved_states.folder import store_file
 from cluster.live.actors.stores import WAL_BYTES, LiveStores
-from cluster.live.run.layout import pairs_of
 from cluster.live.run.machine import boot_identity
 from cluster.live.run.permissions import create_private
 from cluster.simulated.world.saved_states import store_power
 from cluster.simulated.world.stores import MemoryDisk, SimulatedStore
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.chaos.splits.ends import pairs_of
 from fusion.errors import FusionError
 
 

@@ -12,13 +12,13 @@ from cluster.api.served.entrance import SiteEntrance
 from cluster.api.served.ports import PartyPorts, metrics_url
 from cluster.api.served.threads import Threads
 from cluster.api.worlds.loop_thread import LoopThread
-from cluster.live.run.layout import pairs_of
 from cluster.live.run.libvirt_places import LibvirtPlaces
 from cluster.live.run.ports import LOOPBACK
 from cluster.runtime.hooks import Event
 from cluster.runtime.parties import ARBITER, BMC, GATEWAY, LAUNCHER, VRM
 from cluster.simulated.network.serving import ServedMethods
 from cluster.simulated.time.guard import off_guard
+from fusion.chaos.splits.ends import pairs_of
 
 if TYPE_CHECKING:  # each is imported by the first who needs it
     from cluster.api.served.libvirt import SiteLibvirt

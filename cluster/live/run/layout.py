@@ -7,7 +7,8 @@ from collections.abc import Set as AbstractSet
 from dataclasses import dataclass
 
 from cluster.live.run.ports import choose
-from cluster.runtime.parties import ARBITER, BMC, GATEWAY, LAUNCHER, PARTIES, VRM, VRM_NODES
+from cluster.runtime.parties import ARBITER, BMC, GATEWAY, LAUNCHER, PARTIES, VRM
+from fusion.chaos.splits.ends import pairs_of
 from fusion.errors import InvalidInput
 from fusion.hosts.changes import is_packed
 from fusion.hosts.chassis import chassis_of
@@ -136,12 +137,6 @@ def lay_out(datacenter: Datacenter, reserved: Iterable[int] = ()) -> ProcessLayo
             for each in held
         ),
     )
-
-
-def pairs_of(datacenter: Datacenter) -> dict[str, Sequence[str]]:
-    """Return the nodes of each role with a standby."""
-    pairs: dict[str, Sequence[str]] = {VRM: VRM_NODES} if datacenter.standby_vrm else {}
-    return pairs | {array.name: array.nodes for array in datacenter.arrays if array.nodes}
 
 
 def _role_of(node: str) -> str:

@@ -18,6 +18,7 @@ from cluster.rpc.v1 import recoveries_pb2 as pb
 from cluster.rpc.v1 import service_pb2
 from cluster.rpc.v1.recoveries_pb2_grpc import RecoveriesStub
 from cluster.runtime.clock import Clock
+from cluster.runtime.hooks import Event
 from cluster.runtime.log import Logger
 from cluster.runtime.network import Network, Plane, Registration, Server
 from cluster.runtime.parties import VRM, at_site
@@ -77,6 +78,9 @@ class FollowedSites:
         tasks: asyncio.TaskGroup,
     ) -> None:
         self._sites = here, there
+        self.guests = here.guests, there.guests
+        #: Called with each VM that has changed its site.
+        self.moved = Event[[str]]()
         self._log, self._clock, self._tasks = log, clock, tasks
         self._interval_s = here.guests.interval_s
         self._clients = defaultdict[str, list[LedgerClient]](list)  # by VM
@@ -167,6 +171,7 @@ class FollowedSites:
                 site.unanswered.setdefault(vm, False)
             if self._site_of(vm) is other:
                 self._elsewhere ^= {vm}
+                self.moved(vm)
                 moved += self._clients.get(vm, ())
         for client in moved:
             other.groups.remove(client)

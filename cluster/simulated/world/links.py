@@ -30,8 +30,10 @@ if TYPE_CHECKING:
 class WorldLinks:
     """Keeps the wires as ``Reachability`` has them, whenever one of its inputs changes."""
 
-    def __init__(self, world: SimulatedWorld) -> None:
+    def __init__(self, world: SimulatedWorld, first_site: SimulatedWorld | None) -> None:
         self._world = world
+        #: Sites whose gateways may measure VMs of this one.
+        self._measuring = (world,) if first_site is None else (world, first_site)
         self._in_force: list[Fault] = []
         #: Faults on the wires, each with the links that it had when it was applied.
         self._applied: list[tuple[Fault, list[LinkKey]]] = []
@@ -73,8 +75,9 @@ class WorldLinks:
         )
         self._apply([fault for fault in reachability.link_faults if fault.acts_at(now_s)])
         self.service_lanes = reachability.lanes(SERVICE)
-        if world.gateway is not None:
-            world.gateway.note_links()
+        for site in self._measuring:
+            if site.gateway is not None:
+                site.gateway.note_links()
 
     def _apply(self, wanted: Sequence[Fault]) -> None:
         """Change the wires to ``wanted``. Cuts end last, since that releases held messages."""

@@ -144,7 +144,7 @@ class ObservedServices:
         for at_s, lanes in self._links.changes(now_s):
             if at_s >= now_s:
                 self._host_of = host_of
-            meter.links.note(at_s + self._ahead_s, lanes, lambda vm: self._host_of.get(vm, ""))
+            meter.links.note(at_s + self._ahead_s, (lanes, self._host_of))
 
     def final_states(self) -> dict[str, Sequence[ServiceState]]:
         """Return ``states``, with the time after the last results as unmeasured."""

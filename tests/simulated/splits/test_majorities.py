@@ -5,7 +5,15 @@ import pytest
 from cluster import Datacenter
 from fusion.chaos.experiment.evidence import Judgement
 from tests.support.lab_experiments import simulate
-from tests.support.splits import MAJORITY, between, downtimes, lab, start
+from tests.support.splits import (
+    MAJORITY,
+    TWO_SITES,
+    between,
+    check_that_only_the_serving_site_splits_a_majority,
+    downtimes,
+    lab,
+    start,
+)
 
 
 def on_service(sides, kind="partition", **keys):
@@ -99,3 +107,8 @@ def test_an_experiment_gives_the_hosts_of_members_links_of_their_own(tmp_path):
     faults = [on_service("h* / h*", at=1, lasts=5)]
     evidence = simulate(tmp_path, packed, faults, 8, expectations=["service_lost_s <= 1s"])
     assert evidence.run.outcomes["service_lost_s"] == pytest.approx(5, abs=0.1)
+
+
+def test_members_count_at_the_site_that_serves_them():
+    with Datacenter.simulate(TWO_SITES) as dc:
+        check_that_only_the_serving_site_splits_a_majority(dc)

@@ -23,7 +23,7 @@ def course(faults_at, members="abc", silent_from=None, takeover_s=2):
     group = ServiceGroup(GroupKind.MAJORITY, "*", tuple(members), least, takeover_s=takeover_s)
     tracker = ServiceTracker([ServiceSpec("store", (group,))])
     for at_s, faults in faults_at.items():
-        tracker.links.note(at_s, Lanes(faults), str)
+        tracker.links.note(at_s, (Lanes(faults), {vm: vm for vm in members}))
     silences = {(vm, ""): [(at_s, math.inf)] for vm, at_s in (silent_from or {}).items()}
     states = tracker.changes({"store": ServiceState(has_answered=True)}, silences, 0, 100)["store"]
     assert [ServiceState.from_json(each.to_json(), 0) for each in states] == states

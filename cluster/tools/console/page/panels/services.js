@@ -52,7 +52,7 @@ export function Services(page) {
         h("b", h("i.sign", { class: SIGNS[state] }), ` ${name}`), h("span.push", { class: down.some((each) => each.name === name) && "bad" }, state === "up" ? "up" : `${state} for ${exact(Math.max(0, time - since))}`),
         reason && h("small", `${state === "degraded" ? "wants" : "needs"} ${groupInWords(reason)}${silent.length ? `; no answer from ${sentence(silent)}` : ""}`),
         cutOff.length > 0 && h("small", explainLinks(withPresentHosts(page, cutOff.map((member) => [member, ""])), state)),
-        leaders.length > 0 && state !== "unknown" && h("small", `${leaders.length === 1 ? "leader" : "leaders"}: ${leaders.map(([, leader]) => leader).join(", ")}`),
+        leaders.some(([, leader]) => !cutOff.includes(leader)) && state !== "unknown" && h("small", `${leaders.length === 1 ? "leader" : "leaders"}: ${leaders.map(([, leader]) => leader).join(", ")}`),
         hasTotals(name) && h("small", againstObjective(run, name, totals(name, time), time)));
     })),
     (rest > 0 || whole) && h("button.button", { onclick: () => go({ services: whole ? null : "all" }) }, whole ? "Show fewer" : `Show all ${number(all.length)}`));
