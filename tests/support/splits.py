@@ -92,6 +92,7 @@ def check_that_only_the_serving_site_splits_a_majority(dc):
     wait_for("up")
     far = dc.sites["far"]
     hosts = " ".join(host.name for host in far.hosts)
-    with start(far, between(f"{hosts} / {hosts}", planes=["service"])):
+    # That site has no services of its own, so it refuses a cut of their plane alone.
+    with start(far, between(f"{hosts} / {hosts}", planes=["service", "migration"])):
         wait_for("down")
     wait_for("up")
