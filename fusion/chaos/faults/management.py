@@ -49,6 +49,8 @@ def spares_node(fault: Fault, node: str) -> bool:
 
 
 def _is_only_vrm(end: Set[str], other_end: Set[str]) -> bool:
-    """Return whether ``end`` is the VRM, or nodes of it that keep the links of their pair."""
-    keeps_pair = other_end.isdisjoint((*VRM_NODES, ARBITER))
-    return end == {_VRM} or (end <= {_VRM, *VRM_NODES} and keeps_pair)
+    """Return whether ``end`` is the VRM, or nodes of it, and the cut causes no takeover."""
+    if end == {_VRM}:
+        return True
+    keeps_roles = end >= set(VRM_NODES) or other_end.isdisjoint((*VRM_NODES, ARBITER))
+    return end <= {_VRM, *VRM_NODES} and keeps_roles

@@ -28,14 +28,13 @@ def besides_hosts(datacenter: Datacenter) -> tuple[str, ...]:
 
 
 def is_towards_all(fault: Fault, datacenter: Datacenter) -> bool:
-    """Return whether the peers of ``fault`` are "all others": it names each machine of the file."""
+    """Return whether the peers of ``fault`` are "all others": it names each party of the file."""
     if not isinstance(fault.parameters, LinkFault):
         return False
-    pairs = pairs_of(datacenter)
-    machines = [host.name for host in datacenter.hosts if not host.added]
-    for party in besides_hosts(datacenter):
-        machines += pairs.get(party, (party,))
-    return {*fault.targets, *fault.parameters.peers}.issuperset(machines)
+    named = {*fault.targets, *fault.parameters.peers}
+    named |= {pair for pair, nodes in pairs_of(datacenter).items() if named.issuperset(nodes)}
+    hosts = (host.name for host in datacenter.hosts if not host.added)
+    return named.issuperset((*hosts, *besides_hosts(datacenter)))
 
 
 def with_added_hosts(fault: Fault, datacenter: Datacenter) -> Fault:

@@ -130,6 +130,7 @@ def test_two_pairs_are_apart_while_their_active_nodes_are(vrm, array):
     [
         ("h1", True),
         ("h1 san-1-b", True),
+        ("h1 san-1", True),
         ("h1 / *", True),
         ("h1 / h*", False),
         ("h1 / h* vrm arbiter", False),
@@ -145,6 +146,7 @@ def test_only_a_fault_towards_all_others_reaches_an_added_host(sides, is_cut):
     ("sides", "nodes"),
     [
         ("vrm", ["vrm-1", "vrm-2"]),
+        ("vrm-*", ["vrm-1", "vrm-2"]),
         ("h* / vrm-*", ["vrm-1", "vrm-2"]),
         ("vrm-2 / h*", ["vrm-2"]),
         ("vrm-1", []),
@@ -155,6 +157,12 @@ def test_the_nodes_on_which_a_cut_only_takes_management_down(sides, nodes):
     fault = fault_of(PAIRS, between(sides))
     struck = [node for node in ("vrm-1", "vrm-2") if not spares_node(fault, node)]
     assert (struck if strikes_management(fault, PAIRS) else []) == nodes
+
+
+@pytest.mark.parametrize(("pair", "plane"), [("san-1", "storage"), ("vrm", "management")])
+def test_a_pair_among_the_targets_stays_with_them(pair, plane):
+    lanes = links(PAIRS, between(f"h1 {pair}")).lanes(plane)
+    assert [lanes.is_cut(host, pair) for host in ("h1", "h2")] == [False, True]
 
 
 def test_predictions_leave_out_a_host_that_another_fault_has_stopped():
