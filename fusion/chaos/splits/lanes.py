@@ -89,12 +89,24 @@ class Lanes:
 
     def between(self, source: str, target: str) -> Lane:
         lane = Lane(source, target)
-        if source == target or target in self._sharing.get(source, ()):
+        if target in self.same_process(source):
             return lane
         for effect in self._effects:
             if effect.strikes(source, target):
                 lane = _with(lane, effect.links)
         return lane
+
+    def same_process(self, party: str) -> Collection[str]:
+        """Return ``party`` with all to which it needs no link."""
+        return self._sharing.get(party, (party,))
+
+    def alike(self, parties: Iterable[str]) -> list[list[str]]:
+        """Return ``parties`` in groups that are at the same ends of all faults."""
+        groups: dict[object, list[str]] = {}
+        for party in parties:
+            ends = tuple((party in each.targets, party in each.peers) for each in self._effects)
+            groups.setdefault(ends, []).append(party)
+        return list(groups.values())
 
     def both_ways(self, one: str, other: str) -> tuple[Lane, Lane]:
         return self.between(one, other), self.between(other, one)
@@ -118,7 +130,7 @@ class Lanes:
                 yield peer, target
 
     def _with_shared(self, names: Iterable[str]) -> frozenset[str]:
-        return frozenset(each for name in names for each in self._sharing.get(name, (name,)))
+        return frozenset(each for name in names for each in self.same_process(name))
 
 
 def _with(lane: Lane, effect: LinkFault) -> Lane:

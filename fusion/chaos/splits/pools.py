@@ -43,10 +43,8 @@ class SplitPool:
         working = self._with_disks - absent
         present = [host for host in self._spec.hosts if host in working]
         connected = [host for host in present if not self._is_broken(host, name)]
-        cut_from = {
-            host: {other for other in connected if self._is_broken(host, other)}
-            for host in connected
-        }
+        groups = lanes.alike(connected)
+        cut_from = {host: self._cut_from(host, groups) for host in connected}
         self.is_split = any(cut_from.values())
         #: Hosts that serve the pool. Unless they are split, the pool counts their votes itself.
         self.side = largest_side(cut_from, *self._votes()) if self.is_split else tuple(connected)
@@ -56,8 +54,10 @@ class SplitPool:
     def implied_faults(self) -> Iterator[Fault]:
         """Yield the faults that make each link to the pool as bad as those to its ``side``."""
         callers: dict[LinkFault, list[str]] = {}
+        groups = self._lanes.alike(self.side)
         for host in self._datacenter.hosts:
-            for effect in self._effects_for(host.name):
+            servers = list(self._one_of_each(host.name, groups))
+            for effect in self._effects_for(host.name, servers):
                 callers.setdefault(effect, []).append(host.name)
         # The VRM moves no data, so any one host can answer it.
         if self.side and all(self._is_broken(VRM, host) for host in self.side):
@@ -67,14 +67,33 @@ class SplitPool:
             links = replace(effect, peers=(self._name,), planes=(STORAGE,))
             yield Fault(_KINDS[type(effect)], 0.0, 0.0, tuple(names), links)
 
-    def _effects_for(self, host: str) -> Iterator[LinkFault]:
+    def _cut_from(self, host: str, groups: Sequence[Sequence[str]]) -> set[str]:
+        unreached: set[str] = set()
+        for other, group in self._one_of_each(host, groups).items():
+            if self._is_broken(host, other):
+                unreached.update(group)
+        return unreached.difference(self._lanes.same_process(host))
+
+    def _one_of_each(self, host: str, groups: Sequence[Sequence[str]]) -> dict[str, Sequence[str]]:
+        """Return the ``groups`` to which ``host`` has links, each by one member.
+
+        Its links to the other members are the same, and a large pool has too many to ask for all.
+        """
+        own = self._lanes.same_process(host)
+        found = {}
+        for group in groups:
+            if other := next((member for member in group if member not in own), None):
+                found[other] = group
+        return found
+
+    def _effects_for(self, host: str, servers: Sequence[str]) -> Iterator[LinkFault]:
         nobody_serves = self.is_split and not self.side
-        if nobody_serves or any(self._is_broken(host, other) for other in self.side):
+        if nobody_serves or any(self._is_broken(host, other) for other in servers):
             yield from self._missing_cut(host)
             return
         between = self._lanes.between
-        outward = [between(host, other) for other in self.side]
-        inward = [between(other, host) for other in self.side]
+        outward = [between(host, other) for other in servers]
+        inward = [between(other, host) for other in servers]
         yield from _missing_impairments(between(host, self._name), outward, Direction.OUT)
         yield from _missing_impairments(between(self._name, host), inward, Direction.IN)
 

@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 from itertools import combinations
+from unittest import mock
 
 import pytest
 from hypothesis import given
@@ -10,7 +11,7 @@ from hypothesis import strategies as st
 from fusion.chaos.faults.management import spares_node, strikes_management
 from fusion.chaos.faults.reach import taken_from_pools
 from fusion.chaos.faults.spans import FaultSpan
-from fusion.chaos.splits.lanes import Lane
+from fusion.chaos.splits.lanes import Lane, Lanes
 from fusion.chaos.splits.reachability import Reachability
 from fusion.chaos.splits.sides import largest_side
 from fusion.chaos.splits.spared import spared_links
@@ -63,6 +64,7 @@ def test_the_search_does_not_try_all_sides_of_many_single_cuts():
         (lab(pool()), between("h1 / h2", "lossy_link", loss="49%"), "", "h1 h2 h3"),
         (lab(pool()), between("h1 / tank h2"), "", "h2 h3"),
         (lab(pool(), 6), between("h1 h2 / h[3-6]"), "", "h1 h2"),
+        (lab(pool("vsan") | {"hosts_per_process": 2}, 4), between("h* / h*"), "", "h1 h2"),
         (lab(pool("vsan"), 5), between("h1 h2 / h[3-5]"), "", "h3 h4 h5"),
         (lab(pool("vsan")), between("h* / h*"), "", ""),
         (lab(pool("vsan"), 2), between("h2 / h1"), "", "h1"),
@@ -72,6 +74,14 @@ def test_the_search_does_not_try_all_sides_of_many_single_cuts():
 def test_the_side_that_serves_a_pool(file, fault, absent, side):
     found = links(spec_of(file), fault, absent_hosts=set(absent.split()))
     assert found.pools["tank"].side == tuple(side.split())
+
+
+def test_a_large_pool_asks_for_few_lanes_of_each_host():
+    large = spec_of(lab(pool(), 200, vms=[1]))
+    with mock.patch.object(Lanes, "between", autospec=True, side_effect=Lanes.between) as asked:
+        found = links(large, between("h2 / h*"), between("h* / h*", "slow_link", latency=1))
+        assert found.lanes("storage").between("h9", "tank").latency_s == 1
+    assert asked.call_count < 20 * 200
 
 
 def test_another_host_votes_in_place_of_a_removed_monitor():
