@@ -22,13 +22,11 @@ from cluster.rpc.v1.pools_pb2 import PoolStates, ReadPoolStatesQuery
 from cluster.rpc.v1.pools_pb2_grpc import PoolsStub
 from cluster.rpc.v1.power_pb2 import PowerListRequest, WatchdogLog
 from cluster.rpc.v1.power_pb2_grpc import PowerLogStub, WatchdogsStub
-from cluster.rpc.v1.replicas_pb2 import ReadTermRequest
-from cluster.rpc.v1.replicas_pb2_grpc import WitnessStub
 from cluster.rpc.v1.rolling_pb2 import ROLL_PHASE_DONE, ListRollsQuery
 from cluster.rpc.v1.rolling_pb2_grpc import RollingMaintenanceStub
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.network import Network, Plane
-from cluster.runtime.parties import ARBITER, BMC, VRM
+from cluster.runtime.parties import BMC, VRM
 from fusion.availability.guest_clusters.roles import Role
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError
@@ -112,7 +110,7 @@ async def read(
             unpowered=await _unpowered(network) if watchdogs.resets or hosts_boot else (),
             began_s=began_s,
             outage_s=_outage_s(status, events),
-            active_nodes={pair: await _active_node(network, pair) for pair in pairs},
+            active_nodes=await Inventory(network).active_nodes(pairs),
         )
         if pooled:
             pools = await PoolsStub(channel).ReadPoolStates(ReadPoolStatesQuery(), timeout=ANSWER_S)
@@ -140,11 +138,6 @@ async def _watchdogs(network: Network, status: pb.Status) -> WatchdogLog:
     stub = WatchdogsStub(network.channel(BMC, Plane.BMC))
     log: WatchdogLog = await stub.ReadWatchdogs(PowerListRequest(), timeout=ANSWER_S)
     return log
-
-
-async def _active_node(network: Network, pair: str) -> str:
-    witness = WitnessStub(network.channel(ARBITER))
-    return str((await witness.Read(ReadTermRequest(pair=pair), timeout=ANSWER_S)).holder)
 
 
 async def _unpowered(network: Network) -> Sequence[str]:

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from fusion.chaos.faults.management import spares_node, strikes_management
-from fusion.chaos.faults.reach import taken_from_pools
+from fusion.chaos.faults.reach import RunningVm, reach, taken_from_pools
 from fusion.chaos.faults.spans import FaultSpan
 from fusion.chaos.splits.lanes import Lane, Lanes
 from fusion.chaos.splits.reachability import Reachability
@@ -173,6 +173,13 @@ def test_the_nodes_on_which_a_cut_only_takes_management_down(sides, nodes):
 def test_a_pair_among_the_targets_stays_with_them(pair, plane):
     lanes = links(PAIRS, between(f"h1 {pair}")).lanes(plane)
     assert [lanes.is_cut(host, pair) for host in ("h1", "h2")] == [False, True]
+
+
+@pytest.mark.parametrize(("active", "hit"), [("san-1-a", ("v2",)), ("san-1-b", ())])
+def test_the_preview_has_the_vms_that_lose_the_active_node(active, hit):
+    vms = [RunningVm(f"v{n}", f"h{n}", frozenset({"san-1"})) for n in "12"]
+    cut = fault_of(PAIRS, between("san-1-a / h2"))
+    assert reach(cut, PAIRS, vms, active_nodes={"san-1": active}).vms == hit
 
 
 def test_predictions_leave_out_a_host_that_another_fault_has_stopped():
