@@ -63,7 +63,7 @@ def _lost(service: pb.Service, now_s: float) -> str:
 
 
 def _links(service: pb.Service) -> str:
-    how = "slow or lossy" if service.state == pb.SERVICE_STATE_UNKNOWN else "cut"
+    how = {"unknown": "slow or lossy", "degraded": "cut or poor"}.get(state_of(service), "cut")
     return f"{how} at {_with_hosts(service.cut_off)}" if service.cut_off else "-"
 
 

@@ -112,3 +112,11 @@ def test_an_experiment_gives_the_hosts_of_members_links_of_their_own(tmp_path):
 def test_members_count_at_the_site_that_serves_them():
     with Datacenter.simulate(TWO_SITES) as dc:
         check_that_only_the_serving_site_splits_a_majority(dc)
+
+
+def test_a_doubted_majority_only_degrades_a_service_that_wants_it():
+    shop = {"name": "shop", "needs": [{"all": "v1"}], "wants": [{"service": "etcd"}]}
+    with Datacenter.simulate(lab({"services": [*MAJORITY["services"], shop]})) as dc:
+        start(dc, on_service("h1 / h2 h3", "lossy_link", loss="20%"))
+        dc.run(5)
+        assert [each.state for each in dc.services] == ["unknown", "unknown", "degraded"]

@@ -73,7 +73,8 @@ class ServiceAlarms:
         if one.silent:
             clauses.append(f"there is no answer from {self._with_hosts(one.silent)}")
         if one.cut_off:
-            clauses.append(f"{self._with_hosts(one.cut_off)} cannot reach a majority")
+            reach = "reach" if one.state.is_outage else "reliably reach"
+            clauses.append(f"{self._with_hosts(one.cut_off)} cannot {reach} a majority")
         return ", and ".join(clauses)
 
     def _with_hosts(self, vms: Sequence[str]) -> str:

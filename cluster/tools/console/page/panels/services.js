@@ -66,7 +66,8 @@ const withPresentHosts = (page, silent) => silent.map(([vm, host], i) => {
 
 /** @param {Service["silent"]} members of a majority that answer @param {string} state */
 const explainLinks = (members, state) =>
-  state === "unknown" ? `slow or lossy links from ${sentence(members)} to other members` : `${sentence(members)} cannot reach a majority`;
+  state === "unknown" ? `slow or lossy links from ${sentence(members)} to other members`
+    : `${sentence(members)} cannot ${state === "degraded" ? "reliably " : ""}reach a majority`;
 
 /** @param {Service["silent"]} silent */
 const sentence = (silent) =>
