@@ -13,7 +13,7 @@ from fusion.spec import Datacenter
 
 
 def for_launch(fault: Fault, datacenter: Datacenter, active_nodes: Mapping[str, str]) -> Fault:
-    """Return ``fault`` with the nodes that have the same roles after a launch as its own now."""
+    """Swap the nodes of pairs whose second node is active."""
     if {PartyRole.VRM_NODE, PartyRole.ARRAY_NODE}.isdisjoint(fault.kind.spec.targets):
         return fault
     other_node: dict[str, str] = {}

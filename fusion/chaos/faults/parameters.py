@@ -143,7 +143,7 @@ class Turns:
         return (after_s + _TURN_ROUNDING_S) % (self.down_s + self.up_s) < self.down_s
 
     def turns_s(self, after_s: float = 0.0) -> Iterator[float]:
-        """Yield the times of all turns that follow ``after_s`` the fault began."""
+        """Yield the turns later than ``after_s``. Times count from the beginning of the fault."""
         cycle_s = self.down_s + self.up_s
         for cycles in count(int(after_s // cycle_s)):
             turns_s = (cycles * cycle_s + self.down_s, (cycles + 1) * cycle_s)

@@ -45,8 +45,8 @@ def _within_processes(fault: Fault, links: LinkFault, datacenter: Datacenter) ->
     for target in fault.targets:
         if reached := [it for it in sharing.get(target, ()) if it != target and it in peers]:
             yield (
-                f"{target} still reaches {some_of(reached)} in the same process, "
-                "whose links are struck too (to separate them, write hosts_per_process: 1)"
+                f"{target} still reaches {some_of(reached)}: hosts of one process share "
+                "their links (to separate them, write hosts_per_process: 1)"
             )
             return
 
