@@ -25,8 +25,28 @@ def spared_links(fault: Fault, datacenter: Datacenter) -> str:
         *_among_targets(fault, links, datacenter),
         *_within_processes(fault, links, datacenter),
         *_to_stretched_arrays(fault, links, datacenter),
+        *_of_added_hosts(fault, links, datacenter),
     )
     return "; ".join(clauses)
+
+
+def spares_added_hosts(fault: Fault, datacenter: Datacenter) -> bool:
+    """Return whether ``fault`` names all hosts of the file, and does not extend to later ones."""
+    if not isinstance(fault.parameters, LinkFault):
+        return False
+    hosts = {host.name for host in datacenter.hosts if not host.added}
+    names_all = hosts <= {*fault.targets, *fault.parameters.peers}
+    return names_all and not is_towards_all(fault, datacenter)
+
+
+def _of_added_hosts(fault: Fault, links: LinkFault, datacenter: Datacenter) -> Iterator[str]:
+    ends = {*fault.targets, *links.peers}
+    added = [host.name for host in datacenter.hosts if host.added and host.name not in ends]
+    if added and spares_added_hosts(fault, datacenter):
+        yield (
+            f"both sides still reach {some_of(added)} (to include added hosts, leave peers out, "
+            "or write another fault)"
+        )
 
 
 def _among_targets(fault: Fault, links: LinkFault, datacenter: Datacenter) -> Iterator[str]:
@@ -63,10 +83,11 @@ def _to_stretched_arrays(fault: Fault, links: LinkFault, datacenter: Datacenter)
     if not (is_between_racks and has_all_hosts and STORAGE in links.planes):
         return
     for array in datacenter.arrays:
-        if array.standby and ends.isdisjoint((array.name, *array.nodes)):
+        unnamed = [node for node in array.nodes if node not in ends]
+        if unnamed and array.name not in ends:
             yield (
-                f"both sides still reach {array.name}, whose nodes are in no rack (to split it, "
-                f"list {' and '.join(array.nodes)} with the hosts in targets and peers)"
+                f"both sides still reach {' and '.join(unnamed)} (nodes of arrays are in no rack; "
+                "list each with its hosts in targets or peers)"
             )
 
 

@@ -66,13 +66,15 @@ def test_a_fault_of_a_removed_host_is_inconclusive(tmp_path: Path) -> None:
     assert carry_out(loaded(tmp_path, faults=faults)).verdict.judgement == "inconclusive"
 
 
-@pytest.mark.parametrize(("peers", "missed"), [({}, ("h4",)), ({"peers": "vrm"}, ())])
-def test_a_host_that_is_added_during_a_fault_of_all_links_is_missed(peers, missed, tmp_path):
+@pytest.mark.parametrize(
+    ("peers", "is_named"), [({}, False), ({"peers": "vrm"}, False), ({"peers": "h*"}, True)]
+)
+def test_a_host_that_escapes_a_fault_between_all_hosts_is_named(peers, is_named, tmp_path):
     fault = {"kind": "slow_link", "targets": "h2", "at": 1, "lasts": 6, "latency": "1ms"} | peers
     keys = {"orders": ORDERS[:1], "duration": 8, "expectations": ["violations == 0"]}
     evidence = carry_out(loaded(tmp_path, faults=[fault], **keys))
-    assert evidence.run.faults[0].missed == missed
-    assert evidence.verdict.judgement == ("inconclusive" if missed else "pass")
+    assert ("h4" in evidence.run.faults[0].spared_links) == is_named
+    assert evidence.verdict.judgement == "pass"
 
 
 def test_a_fault_cannot_precede_its_host(tmp_path: Path) -> None:

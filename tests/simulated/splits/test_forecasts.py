@@ -59,3 +59,9 @@ def test_a_forecast_says_that_a_quorum_over_poor_links_is_unknown():
     with Datacenter.simulate(lab(MAJORITY)) as dc:
         [note] = forecast(dc, between("h1 / h2 h3", "lossy_link", loss="20%")).notes
     assert "is unknown" in note
+
+
+def test_a_forecast_names_the_links_that_the_fault_spares():
+    with Datacenter.simulate(lab(MAJORITY | {"hosts_per_process": 2})) as dc:
+        [note] = forecast(dc, between("h* / h*")).notes
+    assert "hosts_per_process: 1" in note
