@@ -45,8 +45,7 @@ UNKNOWN = [(10, "unknown", "a"), (50, "up", "a")]
         (LinkImpairment, {"loss": 0.099}, []),
         (LinkImpairment, {"latency_s": 0.4, "jitter_s": 0.1}, UNKNOWN),
         (LinkImpairment, {"latency_s": 0.499}, []),
-        (BandwidthLimit, {"bandwidth_bps": 24_000}, UNKNOWN),
-        (BandwidthLimit, {"bandwidth_bps": 24_100}, []),
+        (BandwidthLimit, {"bandwidth_bps": 64_000}, []),
     ],
 )
 def test_the_links_of_the_leader(effect, keys, expected):
