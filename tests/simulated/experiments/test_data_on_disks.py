@@ -76,7 +76,7 @@ CASES = {
     "no VRM": ({}, [CRASH, fault("vrm_hang")], "none"),
     "new gateway": ({}, [CRASH, fault("gateway_crash", at=9) | {"lasts": 2}], "none"),
     "dead array": ({}, [CRASH, fault("array_crash", "san-1")], "unknown"),
-    "array cut off": ({}, [CRASH, fault("partition", "san-1")], "unknown"),
+    "array cut off": ({}, [CRASH, fault("partition", "san-1")], "none"),
     "other array dead": (TWO_ARRAYS, [CRASH, fault("array_crash", "san-2")], "none"),
     "own array dead": (TWO_ARRAYS, [CRASH, fault("array_crash", "san-1")], "unknown"),
     "moved": (
