@@ -94,7 +94,7 @@ def test_every_listing_fits_its_messages(listing: quick_names.Listing) -> None:
         ("vm migrate --compression=z", "--compression=zstd"),
         ("vm clone a b --no-s", "--no-start"),
         ("status ", "--watch --datacenter --json --help"),
-        ("sim two-", "files two-sites two-vrms"),
+        ("sim two-", "files two-rooms two-sites two-vrms"),
         ("sim --for 1m --log 'two-v", "files two-vrms"),
         ("sim demo --for ", ""),
         ("sim demo --out ", "folders"),
