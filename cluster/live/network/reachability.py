@@ -25,13 +25,10 @@ class RecordedReachability:
         self._state = state
         self._inputs: object = None
         self._present: Reachability | None = None
-        self._computed_s = 0.0
 
     @property
     def link_faults(self) -> list[Fault]:
-        """The faults to apply to links. Flapping ones are among them only while they are down."""
-        faults = self._present.link_faults if self._present else []
-        return [fault for fault in faults if fault.acts_at(self._computed_s)]
+        return self._present.link_faults if self._present else []
 
     @property
     def service_lanes(self) -> Lanes:
@@ -58,7 +55,6 @@ class RecordedReachability:
         if inputs == self._inputs:
             return False
         self._inputs = inputs
-        self._computed_s = now_s
         self._present = Reachability(
             datacenter, faults, now_s, active_nodes=active_nodes, absent_hosts=absent_hosts
         )

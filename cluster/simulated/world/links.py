@@ -65,15 +65,14 @@ class WorldLinks:
 
     def _update(self) -> None:
         world = self._world
-        now_s = world.loop.now_s
         reachability = Reachability(
             world.datacenter,
             self._in_force,
-            now_s,
+            world.loop.now_s,
             active_nodes={pair.pair: pair.addressed for pair in self._pairs},
             absent_hosts=world.supply.not_working | world.storage.withdrawn,
         )
-        self._apply([fault for fault in reachability.link_faults if fault.acts_at(now_s)])
+        self._apply(reachability.link_faults)
         self.service_lanes = reachability.lanes(SERVICE)
         for site in self._measuring:
             if site.gateway is not None:

@@ -56,7 +56,7 @@ class Reachability:
 
     @cached_property
     def link_faults(self) -> list[Fault]:
-        """The faults of links that a world applies, in place of the given ones."""
+        """The faults of links that a world applies now; flapping ones only while they are down."""
         of_pools = (fault for pool in self.pools.values() for fault in pool.implied_faults())
         return [*self._between_machines, *of_pools]
 
@@ -81,7 +81,7 @@ class Reachability:
         of_links = [
             with_served_pairs(with_added_hosts(fault, datacenter), self._active_nodes)
             for fault in self._faults
-            if fault.kind.spec.of_links
+            if fault.kind.spec.of_links and fault.acts_at(self._now_s)
         ]
         return [*of_links, *self._of_network_cards()]
 
