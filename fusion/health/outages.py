@@ -9,6 +9,7 @@ from enum import StrEnum
 
 from fusion.availability.services.outages import Step
 from fusion.chaos.faults.kinds import FaultKind, FaultSort
+from fusion.health.faults import InjectedFault as InjectedFault
 
 #: A loss begins with the last sign of life, up to this time before its fault.
 BEFORE_S = 2.5
@@ -56,16 +57,6 @@ class Loss:
     @property
     def lasts_s(self) -> float:
         return self.to_s - self.from_s
-
-
-@dataclass(frozen=True, slots=True)
-class InjectedFault:
-    """A fault that was started on purpose. Its kind is a text, since records outlive versions."""
-
-    kind: str
-    targets: tuple[str, ...]
-    from_s: float
-    to_s: float = math.inf
 
 
 @dataclass(slots=True)

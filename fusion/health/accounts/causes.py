@@ -1,0 +1,132 @@
+"""Causes of downtime, each with its words and with the key of the file that governs it."""
+
+from __future__ import annotations
+
+from enum import Enum, StrEnum, auto
+from typing import NamedTuple
+
+
+class Ending(Enum):
+    """Way in which a wait ends."""
+
+    TIMER = auto()
+    SETTING = auto()  # by a repair, unless the setting of its key acts
+    REPAIR = auto()  # or by an operator
+    UNKNOWN = auto()
+
+
+class Cause(StrEnum):
+    """Reason why a VM or a service waits. Stores, JSON and a metric have these values."""
+
+    TAKEOVER = "takeover"
+    STANDBY_TAKEOVER = "standby-takeover"
+    MEMBER_TAKEOVER = "member-takeover"
+    ARRAY_TAKEOVER = "array-takeover"
+    DETECTION = "detection"
+    FENCING = "fencing"
+    ISOLATION_DELAY = "isolation-delay"
+    STORAGE_DELAY = "storage-delay"
+    MANAGEMENT = "management"
+    QUEUE = "queue"
+    HOST_BOOT = "host-boot"
+    GUEST_BOOT = "guest-boot"
+    POOL_STALL = "pool-stall"
+    SITE_RECOVERY = "site-recovery"
+
+    HA_OFF = "ha-off"
+    GUEST_FAULT = "guest-fault"
+    ISOLATED = "isolated"
+
+    HOST_DOWN = "host-down"
+    SITE_DOWN = "site-down"
+    VRM_DOWN = "vrm-down"
+    NO_ROOM = "no-room"
+    NO_HOST = "no-host"
+    NO_QUORUM = "no-quorum"
+    NO_MAJORITY = "no-majority"
+    NO_NETWORK = "no-network"
+    NO_STORAGE = "no-storage"
+    DATASTORE_FULL = "datastore-full"
+    POOL_BLOCKED = "pool-blocked"
+    VOLUME_LOST = "volume-lost"
+    ORDER = "order"
+
+    NO_ANSWER = "no-answer"
+
+    @property
+    def spec(self) -> CauseSpec:
+        return _SPECS[self]
+
+
+class CauseSpec(NamedTuple):
+    """Traits of a cause. ``words`` have a place for the subject of a wait."""
+
+    ending: Ending
+    words: str
+    key: str = ""
+
+
+_TIMER = Ending.TIMER
+_SETTING = Ending.SETTING
+_REPAIR = Ending.REPAIR
+
+_SPECS = {
+    Cause.TAKEOVER: CauseSpec(_TIMER, "takeover from {}", "services.needs.takeover"),
+    Cause.STANDBY_TAKEOVER: CauseSpec(_TIMER, "failover of the fault-tolerant pair of {}"),
+    Cause.MEMBER_TAKEOVER: CauseSpec(
+        _TIMER, "takeover in guest cluster {}", "guest_clusters.takeover"
+    ),
+    Cause.ARRAY_TAKEOVER: CauseSpec(_TIMER, "takeover by the other node of array {}"),
+    Cause.DETECTION: CauseSpec(_TIMER, "detection of the failure of {}", "heartbeat.misses"),
+    Cause.FENCING: CauseSpec(_TIMER, "fencing of {}", "storage.lease"),
+    Cause.ISOLATION_DELAY: CauseSpec(
+        _TIMER, "HA's delay after {} was isolated", "clusters.isolation_delay"
+    ),
+    Cause.STORAGE_DELAY: CauseSpec(
+        _TIMER, "HA's delay after {} lost storage", "clusters.storage_fault_delay"
+    ),
+    Cause.MANAGEMENT: CauseSpec(_TIMER, "management down, which HA needs", "vrm.takeover"),
+    Cause.QUEUE: CauseSpec(_TIMER, "other restarts before {}", "clusters.restarts_per_host"),
+    Cause.HOST_BOOT: CauseSpec(_TIMER, "boot of host {}", "hosts.boot"),
+    Cause.GUEST_BOOT: CauseSpec(_TIMER, "boot of {}", "vms.boot"),
+    Cause.POOL_STALL: CauseSpec(_TIMER, "stall of pool {}", "storage.pools.stall"),
+    Cause.SITE_RECOVERY: CauseSpec(_TIMER, "recovery at site {}"),
+    Cause.HA_OFF: CauseSpec(_SETTING, "no HA for {}", "vms.ha"),
+    Cause.GUEST_FAULT: CauseSpec(_SETTING, "failed guest of {}", "vms.on_guest_fault"),
+    Cause.ISOLATED: CauseSpec(
+        _SETTING, "{} isolated, with its VMs left running", "clusters.isolation_response"
+    ),
+    Cause.HOST_DOWN: CauseSpec(_REPAIR, "host {} down"),
+    Cause.SITE_DOWN: CauseSpec(_REPAIR, "site {} down"),
+    Cause.VRM_DOWN: CauseSpec(_REPAIR, "VRM down, which HA needs"),
+    Cause.NO_ROOM: CauseSpec(_REPAIR, "no host with room for {}"),
+    Cause.NO_HOST: CauseSpec(_REPAIR, "no host for {}"),
+    Cause.NO_QUORUM: CauseSpec(_REPAIR, "{} without quorum"),
+    Cause.NO_MAJORITY: CauseSpec(_REPAIR, "{} split, with no majority on any side"),
+    Cause.NO_NETWORK: CauseSpec(_REPAIR, "{} unreachable over the network"),
+    Cause.NO_STORAGE: CauseSpec(_REPAIR, "no answer from storage {}"),
+    Cause.DATASTORE_FULL: CauseSpec(_REPAIR, "datastore {} full"),
+    Cause.POOL_BLOCKED: CauseSpec(_REPAIR, "pool {} blocked"),
+    Cause.VOLUME_LOST: CauseSpec(_REPAIR, "lost volume of {}"),
+    Cause.ORDER: CauseSpec(_REPAIR, "{} stopped or paused by order"),
+    Cause.NO_ANSWER: CauseSpec(Ending.UNKNOWN, "unexplained: no answer from {}"),
+}
+
+#: Causes that only delay a restart. They explain nothing if the guest goes on without one.
+OF_RESTARTS = frozenset(
+    {
+        Cause.DETECTION,
+        Cause.FENCING,
+        Cause.ISOLATION_DELAY,
+        Cause.STORAGE_DELAY,
+        Cause.MANAGEMENT,
+        Cause.QUEUE,
+        Cause.HOST_BOOT,
+        Cause.HA_OFF,
+        Cause.HOST_DOWN,
+        Cause.VRM_DOWN,
+        Cause.NO_ROOM,
+        Cause.NO_HOST,
+        Cause.NO_QUORUM,
+    }
+)

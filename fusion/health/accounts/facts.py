@@ -1,0 +1,36 @@
+"""The facts from which accounts are made."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+from fusion.availability.guest_record.outages import GuestOutage
+from fusion.availability.services.silences import Periods
+from fusion.availability.services.states import ServiceState
+from fusion.health.accounts.waits import Wait
+from fusion.health.faults import InjectedFault
+from fusion.spec import Datacenter
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Facts:
+    """What was observed from ``from_s`` to ``now_s``, by one clock. What lasts ends at infinity."""
+
+    datacenter: Datacenter
+    from_s: float = 0.0
+    now_s: float
+    #: Changes of each service, as the gateway has measured them.
+    states: Mapping[str, Sequence[ServiceState]] = field(default_factory=dict)
+    #: As the VRM has recorded them.
+    waits: Sequence[Wait] = ()
+    #: Outages of each guest, also ordered ones; None if the record of guests is incomplete.
+    guests: Mapping[str, Sequence[GuestOutage]] | None = None
+    #: Periods in which clients had no answers, by VM. Only the accounts of VMs use them.
+    gaps: Mapping[str, Periods] = field(default_factory=dict)
+    faults: Sequence[InjectedFault] = ()
+
+    @property
+    def slack_s(self) -> float:
+        """Time by which clients, hosts and the VRM may see one change apart."""
+        return 0.5 + 2 * max(self.datacenter.heartbeat_interval_s, 1.0)

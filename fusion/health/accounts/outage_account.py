@@ -1,0 +1,94 @@
+"""The account of a service or a VM: its downtime, divided into phases with one cause each."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from enum import StrEnum
+
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
+from fusion.health.faults import InjectedFault
+
+
+class AccountKind(StrEnum):
+    SERVICE = "service"
+    VM = "vm"  # or a guest cluster or a probe, which clients name in place of a VM
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Phase:
+    """Part of an outage in which one wait kept the service from returning."""
+
+    wait: Wait
+    from_s: float
+    to_s: float
+    #: Its length, weighted with the share of the users without answers.
+    lost_s: float
+    #: The missing need, as ``str(ServiceGroup)``; empty in the account of a VM.
+    need: str = ""
+    #: Other services through which that need is missed. The last one has the need.
+    via: tuple[str, ...] = ()
+    #: VMs of the need that did not answer.
+    silent: tuple[str, ...] = ()
+    #: Whether a longer wait began meanwhile, so that the key of its cause did not set its length.
+    is_overtaken: bool = False
+    #: The likeliest fault, where faults are known. It is only a label.
+    fault: InjectedFault | None = None
+
+    @property
+    def cause(self) -> Cause:
+        return self.wait.cause
+
+    @property
+    def vm(self) -> str:
+        """The VM for which the need waited; empty for a split."""
+        return self.wait.vm
+
+
+@dataclass(frozen=True, slots=True)
+class OutageAccount:
+    """All downtime of a service or a VM in a period. The ``lost_s`` of its phases add up to it."""
+
+    kind: AccountKind
+    name: str
+    #: In the order of time.
+    phases: tuple[Phase, ...] = ()
+    #: Waits that have to end before it returns, the decisive one first; empty if it is not down.
+    awaited: tuple[Wait, ...] = ()
+
+    @property
+    def lost_s(self) -> float:
+        return sum((phase.lost_s for phase in self.phases), 0.0)
+
+    @property
+    def unexplained_s(self) -> float:
+        return sum((it.lost_s for it in self.phases if it.cause is Cause.NO_ANSWER), 0.0)
+
+    @property
+    def is_open(self) -> bool:
+        return bool(self.awaited)
+
+    @property
+    def returns_s(self) -> float:
+        """Expected end of its open outage; infinite if it has none, or if no timer ends it."""
+        return expected_return_s(self.awaited)
+
+    def outages(self) -> list[OutageAccount]:
+        """Return an account for each uninterrupted outage, the oldest first."""
+        groups: list[list[Phase]] = []
+        for phase in self.phases:
+            if not groups or groups[-1][-1].to_s < phase.from_s:
+                groups.append([])
+            groups[-1].append(phase)
+        return [
+            replace(self, phases=tuple(own), awaited=self.awaited if own is groups[-1] else ())
+            for own in groups
+        ]
+
+
+def expected_return_s(awaited: Sequence[Wait]) -> float:
+    """Return the instant at which a VM with these open waits should work again."""
+    due_s = max((wait.due_s for wait in awaited), default=math.inf)
+    return due_s + max((wait.then_queue_s + wait.then_boot_s for wait in awaited), default=0.0)

@@ -1,0 +1,44 @@
+"""Waits: periods in which a VM could not work, or not be restarted, for one cause."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass, replace
+
+from fusion.health.accounts.causes import Cause
+
+
+@dataclass(frozen=True, slots=True)
+class Wait:
+    """One wait of a VM. The waits of a VM may overlap, and one that lasts ends at infinity."""
+
+    #: Empty if it concerns many VMs: the absence of the VRM, or the takeover of an array.
+    vm: str
+    cause: Cause
+    #: Host, VM, datastore or site that the words of the cause name.
+    subject: str
+    from_s: float
+    to_s: float = math.inf
+    #: Expected end; infinite if no timer ends it.
+    due_s: float = math.inf
+    #: Clause for people. No code reads it.
+    detail: str = ""
+    #: If a boot has to follow: the expected wait for other restarts, and the time of the boot.
+    then_queue_s: float = 0.0
+    then_boot_s: float = 0.0
+
+    @property
+    def is_open(self) -> bool:
+        return self.to_s == math.inf
+
+    @property
+    def has_timer(self) -> bool:
+        return self.due_s < math.inf
+
+    def within(self, zero_s: float, lasts_s: float) -> Wait | None:
+        """Return it as of the end of a run of ``lasts_s``, with instants from ``zero_s``."""
+        end_s = zero_s + lasts_s
+        if self.to_s < zero_s or self.from_s > end_s:
+            return None
+        to_s = self.to_s - zero_s if self.to_s <= end_s else math.inf
+        return replace(self, from_s=self.from_s - zero_s, to_s=to_s, due_s=self.due_s - zero_s)

@@ -1,0 +1,127 @@
+"""The words of accounts, for all views."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from fusion.availability.services.spec import format_group
+from fusion.base.names import format_names
+from fusion.health.accounts.causes import Cause, Ending
+from fusion.health.accounts.outage_account import OutageAccount, Phase
+from fusion.health.accounts.waits import Wait
+from fusion.units import format_duration
+
+NO_TIMER = "no timer ends this; it needs a repair or an operator"
+NO_KNOWN_END = "no timer is known to end this"
+
+#: Names that a sentence lists; more are counted.
+MOST_NAMES = 3
+
+
+class CauseRow(NamedTuple):
+    """Downtime with one cause, in rounded ``seconds``, and the longest of its phases."""
+
+    seconds: float
+    phase: Phase
+    #: Subjects of all its phases, those with the most downtime first.
+    subjects: tuple[str, ...]
+
+    def text(self, *, with_key: bool = True) -> str:
+        """Return its words: ``fencing of h1 (storage.lease)``."""
+        subjects = format_names(self.subjects, MOST_NAMES)
+        return _format(self.phase.wait, subjects, with_key and not self.phase.is_overtaken)
+
+
+def format_span(seconds: float) -> str:
+    """Return whole seconds, unless there is less than one."""
+    return format_duration(round(seconds) if seconds >= 1.0 else round(seconds, 2))
+
+
+def format_wait(wait: Wait, *, with_key: bool = True) -> str:
+    """Return the words of a wait, with its detail or else its key."""
+    return _format(wait, wait.subject, with_key)
+
+
+def _format(wait: Wait, subject: str, with_key: bool) -> str:
+    spec = wait.cause.spec
+    words = spec.words.format(subject)
+    remark = wait.detail or (spec.key if with_key else "")
+    return f"{words} ({remark})" if remark else words
+
+
+def cause_rows(account: OutageAccount) -> list[CauseRow]:
+    """Return a row for each cause, in the order of time. They add up to the rounded downtime."""
+    by_cause: dict[Cause, list[Phase]] = {}
+    for phase in account.phases:
+        by_cause.setdefault(phase.cause, []).append(phase)
+    digits = 0 if account.lost_s >= 1.0 else 2
+    rows = []
+    exact_s = 0.0
+    shown_s = 0.0
+    for phases in by_cause.values():
+        exact_s += sum(phase.lost_s for phase in phases)
+        seconds = round(round(exact_s, digits) - shown_s, digits)
+        shown_s += seconds
+        phases.sort(key=lambda phase: -phase.lost_s)
+        subjects = tuple(dict.fromkeys(phase.wait.subject for phase in phases))
+        rows.append(CauseRow(seconds, phases[0], subjects))
+    return [row for row in rows if row.seconds] or rows[:1]
+
+
+def main_phase(account: OutageAccount) -> Phase:
+    """Return the longest phase of the cause with the most downtime. There has to be a phase."""
+    return max(cause_rows(account), key=lambda row: row.seconds).phase
+
+
+def format_need(account: OutageAccount) -> str:
+    """Return what was missing: ``dns needs any dns-*; dns-1, dns-2 did not answer``."""
+    phase = main_phase(account)
+    group = format_group(phase.need)
+    needed = ", which needs ".join((*phase.via, group))
+    if needed in ("", account.name):
+        return f"{account.name} did not answer"
+    if phase.silent in ((), (group,)):
+        return f"{account.name} needs {needed}"
+    return f"{account.name} needs {needed}; {format_names(phase.silent, MOST_NAMES)} did not answer"
+
+
+def format_causes(account: OutageAccount) -> str:
+    """Return all causes on one line: ``6s fencing of h1, 31s boot of dns-2``."""
+    rows = cause_rows(account)
+    return ", ".join(f"{format_span(row.seconds)} {row.text(with_key=False)}" for row in rows)
+
+
+class Outlook(NamedTuple):
+    """Clauses on an open outage."""
+
+    #: What it waits for. With a timer, this is one wait.
+    now: tuple[str, ...]
+    #: ``about 35s more``, or that no timer ends it.
+    end: str
+    has_timer: bool
+    #: What follows; may be empty.
+    then: str = ""
+
+    def lines(self) -> list[str]:
+        if not self.has_timer:
+            return [*(f"now: {wait}" for wait in self.now), self.end]
+        now = f"now: {self.now[0]}, {self.end}"
+        return [now, f"then: {self.then}"] if self.then else [now]
+
+
+def outlook(account: OutageAccount, now_s: float) -> Outlook:
+    """Return what an open account waits for, and until when."""
+    awaited = account.awaited
+    if endless := [wait for wait in awaited if not wait.has_timer]:
+        is_known = any(wait.cause.spec.ending is not Ending.UNKNOWN for wait in endless)
+        end = NO_TIMER if is_known else NO_KNOWN_END
+        return Outlook(tuple(map(format_wait, endless)), end, has_timer=False)
+    wait = awaited[0]
+    end = f"about {format_span(max(wait.due_s - now_s, 1.0))} more"
+    steps = []
+    if (queue_s := max(each.then_queue_s for each in awaited)) >= 1.0:
+        steps.append(f"other restarts, {format_span(queue_s)}")
+    if boot_s := max(each.then_boot_s for each in awaited):
+        condition = "" if wait.cause is Cause.GUEST_FAULT else ", if a host has room"
+        steps.append(f"boot of {wait.vm}, {format_span(boot_s)}{condition}")
+    return Outlook((format_wait(wait),), end, has_timer=True, then="; ".join(steps))

@@ -1,0 +1,65 @@
+"""Faults that were started on purpose, and the one that most likely led to an outage."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence, Set
+from dataclasses import dataclass
+
+from fusion.chaos.faults.kinds import FaultKind, FaultSort
+
+#: An outage begins with the last sign of life, up to this time before its fault.
+BEFORE_S = 2.5
+#: An outage can begin this long after the end of a fault, for example when a lease ends.
+AFTER_S = 10.0
+#: ``AFTER_S`` for faults without a duration: a host detects a hung guest after 30 s.
+AFTER_INSTANT_S = 35.0
+
+_NETWORK_SORTS = (FaultSort.LINK, FaultSort.PORT, FaultSort.UPLINK)
+_OF_NETWORKS = frozenset(kind.value for kind in FaultKind if kind.spec.sort in _NETWORK_SORTS)
+_STOP_VMS = frozenset(kind.value for kind in FaultKind if kind.spec.stops_vms)
+
+#: Faults that can cut users off by themselves. Others slow something down.
+_SEVERE = _OF_NETWORKS.union(
+    kind.value
+    for kind in FaultKind
+    if kind.spec.stops_vms or kind.spec.stops_target or kind.spec.sort is FaultSort.DATASTORE
+)
+
+
+@dataclass(frozen=True, slots=True)
+class InjectedFault:
+    """A fault that was started on purpose. Its kind is a text, since records outlive versions."""
+
+    kind: str
+    targets: tuple[str, ...]
+    from_s: float
+    to_s: float = math.inf
+    #: Planes of a fault of links; empty for other faults.
+    planes: tuple[str, ...] = ()
+
+    @property
+    def disturbs_requests(self) -> bool:
+        """Whether it strikes the network over which VMs are asked."""
+        return self.kind in _OF_NETWORKS and (not self.planes or "service" in self.planes)
+
+
+def likeliest_fault(
+    faults: Sequence[InjectedFault], names: Set[str], from_s: float, to_s: float
+) -> InjectedFault | None:
+    """Return the fault that best explains an outage. ``names`` are those of what was lost."""
+
+    def is_near(fault: InjectedFault) -> bool:
+        after_s = AFTER_S if fault.to_s - fault.from_s > 1.0 else AFTER_INSTANT_S
+        return fault.from_s <= min(to_s, from_s + AFTER_S) and from_s <= fault.to_s + after_s
+
+    def rank(fault: InjectedFault) -> tuple[bool, bool, bool, bool, bool, float]:
+        is_late = fault.from_s > from_s + BEFORE_S
+        is_direct = not names.isdisjoint(fault.targets)
+        is_over = fault.to_s < from_s and not (is_direct and fault.kind in _STOP_VMS)
+        is_mild = fault.kind not in _SEVERE
+        is_of_vrm = fault.kind.startswith("vrm_")  # it prolongs an outage, but stops no VM
+        apart_s = abs(fault.from_s - from_s)
+        return is_late, is_over, is_mild, not is_direct, is_of_vrm, apart_s
+
+    return min(filter(is_near, faults), key=rank, default=None)
