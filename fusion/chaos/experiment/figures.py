@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
-from enum import StrEnum
+from enum import Enum, StrEnum, auto
 
 
 class FigureKind(StrEnum):
@@ -22,6 +22,18 @@ class FigureScope(StrEnum):
     CHECK = "checks"
 
 
+class Downtime(Enum):
+    """Outages that a figure counts, and whose accounts therefore explain it."""
+
+    SERVICES = auto()
+    CLIENTS = auto()  # gaps in the answers of VMs
+    TRAFFIC = auto()  # gaps in the answers to other VMs
+    GUESTS = auto()
+    FAILOVERS = auto()  # outages that HA has ended, or is to end
+    UNFINISHED_FAILOVERS = auto()
+    DETECTIONS = auto()  # failovers until the failure was detected
+
+
 @dataclass(frozen=True, slots=True)
 class Figure:
     """A figure; ``by`` is set if a pattern can restrict it to VMs, kinds of alarms, or services."""
@@ -31,6 +43,9 @@ class Figure:
     unit: str  # s, share, or a plural noun
     meaning: str
     by: FigureScope | None = None
+    downtime: Downtime | None = None
+    #: Whether the longest of those outages decides it alone.
+    is_longest: bool = False
 
 
 #: Figure of checks.
@@ -52,15 +67,29 @@ FIGURES: dict[str, Figure] = {
             "hosts",
             "hosts that are not normal, except those switched off on purpose",
         ),
-        Figure("vms_running", FigureKind.GAUGE, "VMs", "running VMs", by=FigureScope.VM),
+        Figure(
+            "vms_running",
+            FigureKind.GAUGE,
+            "VMs",
+            "running VMs",
+            by=FigureScope.VM,
+            downtime=Downtime.GUESTS,
+        ),
         Figure(
             "vms_running_share",
             FigureKind.GAUGE,
             "share",
             "share of the VMs that should run and do run",
             by=FigureScope.VM,
+            downtime=Downtime.GUESTS,
         ),
-        Figure("vms_waiting", FigureKind.GAUGE, "VMs", "VMs that wait to be restarted"),
+        Figure(
+            "vms_waiting",
+            FigureKind.GAUGE,
+            "VMs",
+            "VMs that wait to be restarted",
+            downtime=Downtime.FAILOVERS,
+        ),
         Figure(
             "vms_hibernated", FigureKind.GAUGE, "VMs", "VMs that are hibernated", by=FigureScope.VM
         ),
@@ -78,6 +107,7 @@ FIGURES: dict[str, Figure] = {
             "share",
             "share of client requests answered since the last measurement",
             by=FigureScope.VM,
+            downtime=Downtime.CLIENTS,
         ),
         Figure(
             "latency_p95_s",
@@ -92,6 +122,7 @@ FIGURES: dict[str, Figure] = {
             "share",
             "share of requests between VMs answered since the last measurement",
             by=FigureScope.VM,
+            downtime=Downtime.TRAFFIC,
         ),
         Figure(
             "traffic_latency_p95_s",
@@ -106,6 +137,7 @@ FIGURES: dict[str, Figure] = {
             "share",
             "share of a service's users who get answers now, for the worst service",
             by=FigureScope.SERVICE,
+            downtime=Downtime.SERVICES,
         ),
         Figure(
             "datastore_used_share", FigureKind.GAUGE, "share", "used share of the fullest datastore"
@@ -134,14 +166,24 @@ FIGURES: dict[str, Figure] = {
             FigureKind.OUTCOME,
             "s",
             "the longest outage of a guest that a failover has ended",
+            downtime=Downtime.FAILOVERS,
+            is_longest=True,
         ),
-        Figure("detection_s", FigureKind.OUTCOME, "s", "the longest time to detect a VM's failure"),
+        Figure(
+            "detection_s",
+            FigureKind.OUTCOME,
+            "s",
+            "the longest time to detect a VM's failure",
+            downtime=Downtime.DETECTIONS,
+            is_longest=True,
+        ),
         Figure("failovers", FigureKind.OUTCOME, "failovers", "VMs restarted after a failure"),
         Figure(
             "given_up",
             FigureKind.OUTCOME,
             "failovers",
             "failed VMs that still wait for a restart",
+            downtime=Downtime.UNFINISHED_FAILOVERS,
         ),
         Figure(
             "site_rto_s",
@@ -168,6 +210,8 @@ FIGURES: dict[str, Figure] = {
             "s",
             "the longest time in which a client got no answer",
             by=FigureScope.VM,
+            downtime=Downtime.CLIENTS,
+            is_longest=True,
         ),
         Figure(
             "availability",
@@ -175,6 +219,7 @@ FIGURES: dict[str, Figure] = {
             "share",
             "share of client requests that were answered",
             by=FigureScope.VM,
+            downtime=Downtime.CLIENTS,
         ),
         Figure(
             "lost_entries",
@@ -217,6 +262,7 @@ FIGURES: dict[str, Figure] = {
             "requests",
             "client requests that failed",
             by=FigureScope.VM,
+            downtime=Downtime.CLIENTS,
         ),
         Figure(
             "traffic_availability",
@@ -224,6 +270,7 @@ FIGURES: dict[str, Figure] = {
             "share",
             "share of requests between VMs that were answered",
             by=FigureScope.VM,
+            downtime=Downtime.TRAFFIC,
         ),
         Figure(
             "traffic_errors",
@@ -231,6 +278,7 @@ FIGURES: dict[str, Figure] = {
             "requests",
             "requests between VMs that were lost",
             by=FigureScope.VM,
+            downtime=Downtime.TRAFFIC,
         ),
         Figure(
             "traffic_longest_gap_s",
@@ -238,6 +286,8 @@ FIGURES: dict[str, Figure] = {
             "s",
             "the longest time in which a VM got no answer from another VM",
             by=FigureScope.VM,
+            downtime=Downtime.TRAFFIC,
+            is_longest=True,
         ),
         Figure(
             "service_lost_s",
@@ -245,6 +295,7 @@ FIGURES: dict[str, Figure] = {
             "s",
             "downtime, weighted by the share of users affected, for the worst service",
             by=FigureScope.SERVICE,
+            downtime=Downtime.SERVICES,
         ),
         Figure(
             SERVICE_AVAILABILITY,
@@ -252,6 +303,7 @@ FIGURES: dict[str, Figure] = {
             "share",
             "share of the experiment's duration that was not downtime, for the worst service",
             by=FigureScope.SERVICE,
+            downtime=Downtime.SERVICES,
         ),
         Figure(
             ERROR_BUDGET_USED,
@@ -259,6 +311,7 @@ FIGURES: dict[str, Figure] = {
             "share",
             "downtime as a share of what the objective allows in 30 days, for the worst service",
             by=FigureScope.SERVICE,
+            downtime=Downtime.SERVICES,
         ),
         Figure(
             "service_longest_outage_s",
@@ -266,6 +319,8 @@ FIGURES: dict[str, Figure] = {
             "s",
             "the longest outage of a service for any of its users",
             by=FigureScope.SERVICE,
+            downtime=Downtime.SERVICES,
+            is_longest=True,
         ),
         Figure(
             "service_degraded_s",

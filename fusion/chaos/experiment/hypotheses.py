@@ -72,6 +72,15 @@ def is_tolerating(
     return fails and not last.failed and _covers_end(hypothesis, faults)
 
 
+def failing_period(hypothesis: Hypothesis, run: Run) -> tuple[float, float] | None:
+    """Return the failure by which ``hypothesis`` is judged, also a tolerated one, if it has one."""
+    condition = hypothesis.condition
+    found = _found(hypothesis, run, until_requests_end(condition, key_of(condition), run))
+    if found.value is None or condition.holds(found.value):
+        return None
+    return found.from_s, found.from_s + found.lasted_s
+
+
 @dataclass(frozen=True, slots=True)
 class _Found:
     """Result of a hypothesis over some measurements: whether it failed (``None``: unknown), from

@@ -23,7 +23,7 @@ class QuorumLosses:
     def of(events: Sequence[ObservedEvent], until_s: float) -> QuorumLosses:
         def hosts(kind: str) -> frozenset[str]:
             found = (each for each in events if each.kind == kind and each.at_s <= until_s)
-            return frozenset(each.message.split()[1] for each in found)  # "host NAME …"
+            return frozenset(each.host for each in found)
 
         return QuorumLosses(hosts("host.no-quorum"), hosts("host.watchdog-reset"))
 

@@ -48,16 +48,9 @@ def judge(experiment: Experiment, control: Run, run: Run) -> Verdict:
         ),
     ]
     findings = [_with_epilogue(each, run) for each in findings]
-    judgement, why = _overall(experiment, run, findings, unsteady)
-    if (stalls := (*run.stalls, *control.stalls)) and not (run.aborted or run.violations):
-        judgement, why = (
-            INCONCLUSIVE,
-            f"A machine was overloaded or cut off: {stalls[0]}, although no fault caused it.",
-        )
-    doubts = [each.programs.doubt for each in (run, control) if each.programs is not None]
-    if any(doubts) and not (run.aborted or run.violations):
-        judgement, why = INCONCLUSIVE, next(filter(None, doubts))
-    return Verdict(judgement, why, tuple(findings))
+    if overruling := _overruling(experiment, control, run, findings, unsteady):
+        return Verdict(*overruling, tuple(findings), is_by_findings=False)
+    return Verdict(*_by_findings(findings), tuple(findings))
 
 
 def _with_epilogue(finding: Finding, run: Run) -> Finding:
@@ -71,26 +64,47 @@ def meets_abort_condition(condition: Condition, look: Measurement) -> bool:
     return value is not None and condition.comparison.holds(value, condition.bound)
 
 
-def _overall(
-    experiment: Experiment, run: Run, findings: Sequence[Finding], unsteady: Sequence[Hypothesis]
-) -> tuple[Judgement, str]:
-    """Return the judgement of the experiment, and the sentence that decided it."""
+def _overruling(
+    experiment: Experiment,
+    control: Run,
+    run: Run,
+    findings: Sequence[Finding],
+    unsteady: Sequence[Hypothesis],
+) -> tuple[Judgement, str] | None:
+    """Return the judgement and its sentence if something other than the findings decides."""
     if run.aborted:
         return Judgement.ABORTED, run.aborted
+    if not run.violations and (disturbance := _disturbance(control, run)):
+        return INCONCLUSIVE, disturbance
     if unsteady:
         names = ", ".join(hypothesis.name for hypothesis in unsteady)
         return INCONCLUSIVE, f"There was no steady state before the first fault: {names}."
     if run.violations:
         return FAIL, f"An invariant was violated: {run.violations[0]}"
+    judgements = {finding.judgement for finding in findings}
+    if FAIL in judgements:
+        return None
+    doubt = _reason_for_doubt(experiment, run)
+    if not doubt and INCONCLUSIVE not in judgements:
+        doubt = run.why_no_epilogue
+    return (INCONCLUSIVE, doubt) if doubt else None
+
+
+def _disturbance(control: Run, run: Run) -> str:
+    """Return a sentence on what has disturbed the emulator itself; empty if nothing has."""
+    for each in (run, control):
+        if each.programs is not None and each.programs.doubt:
+            return each.programs.doubt
+    if stalls := (*run.stalls, *control.stalls):
+        return f"A machine was overloaded or cut off: {stalls[0]}, although no fault caused it."
+    return ""
+
+
+def _by_findings(findings: Sequence[Finding]) -> tuple[Judgement, str]:
     for judgement in (FAIL, INCONCLUSIVE):
-        decided = [finding for finding in findings if finding.judgement is judgement]
-        if judgement is INCONCLUSIVE and (doubt := _reason_for_doubt(experiment, run)):
-            return judgement, doubt
-        if decided:
+        if decided := [finding for finding in findings if finding.judgement is judgement]:
             more = f" ({len(decided) - 1} more did not hold.)" if len(decided) > 1 else ""
             return judgement, explain_finding(decided[0]) + (more if judgement is FAIL else "")
-    if run.why_no_epilogue:
-        return INCONCLUSIVE, run.why_no_epilogue
     if len(findings) == 1:
         return PASS, explain_finding(findings[0])
     return PASS, f"All {len(findings)} conditions held."
