@@ -7,6 +7,7 @@ from collections.abc import Sequence, Set
 from dataclasses import dataclass
 
 from fusion.chaos.faults.kinds import FaultKind, FaultSort
+from fusion.chaos.faults.parameters import LinkFault
 
 #: An outage begins with the last sign of life, up to this time before its fault.
 BEFORE_S = 2.5
@@ -17,6 +18,7 @@ AFTER_INSTANT_S = 35.0
 
 _NETWORK_SORTS = (FaultSort.LINK, FaultSort.PORT, FaultSort.UPLINK)
 _OF_NETWORKS = frozenset(kind.value for kind in FaultKind if kind.spec.sort in _NETWORK_SORTS)
+_OF_LINKS = frozenset(kind.value for kind in FaultKind if kind.spec.sort is FaultSort.LINK)
 _STOP_VMS = frozenset(kind.value for kind in FaultKind if kind.spec.stops_vms)
 
 #: Faults that can cut users off by themselves. Others slow something down.
@@ -42,6 +44,16 @@ class InjectedFault:
     def disturbs_requests(self) -> bool:
         """Whether it strikes the network over which VMs are asked."""
         return self.kind in _OF_NETWORKS and (not self.planes or "service" in self.planes)
+
+    @property
+    def is_intermittent(self) -> bool:
+        """Whether some requests pass, so that it can lead to many short silences."""
+        return self.kind in _OF_LINKS and self.kind != FaultKind.PARTITION
+
+
+def planes_of(parameters: object) -> tuple[str, ...]:
+    """Return the planes in the parameters of a fault of links; none for other faults."""
+    return tuple(parameters.planes) if isinstance(parameters, LinkFault) else ()
 
 
 def likeliest_fault(

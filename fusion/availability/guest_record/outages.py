@@ -54,21 +54,21 @@ class GuestOutage:
 
     def time_in_s(self, causes: Collection[DownCause]) -> float:
         """Return the total length of the steps with these ``causes``."""
-        return sum(to_s - step.from_s for step, to_s in self._periods() if step.cause in causes)
+        return sum(to_s - step.from_s for step, to_s in self.periods() if step.cause in causes)
 
     def within(self, zero_s: float, lasts_s: float) -> GuestOutage | None:
         """Return its part in a run of ``lasts_s``, with instants that count from ``zero_s``."""
         end_s = zero_s + lasts_s
         steps = tuple(
             OutageStep(max(step.from_s - zero_s, 0.0), step.cause, step.host)
-            for step, to_s in self._periods()
+            for step, to_s in self.periods()
             if to_s >= zero_s and step.from_s <= end_s
         )
         if not steps:
             return None
         return GuestOutage(self.vm, steps, self.to_s - zero_s if self.to_s <= end_s else math.inf)
 
-    def _periods(self) -> Iterator[tuple[OutageStep, float]]:
+    def periods(self) -> Iterator[tuple[OutageStep, float]]:
         """Return each step with its end."""
         ends_s = [*(step.from_s for step in self.steps[1:]), self.to_s]
         return zip(self.steps, ends_s, strict=True)

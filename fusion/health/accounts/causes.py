@@ -103,7 +103,7 @@ _SPECS = {
     Cause.NO_HOST: CauseSpec(_REPAIR, "no host for {}"),
     Cause.NO_QUORUM: CauseSpec(_REPAIR, "{} without quorum"),
     Cause.NO_MAJORITY: CauseSpec(_REPAIR, "{} split, with no majority on any side"),
-    Cause.NO_NETWORK: CauseSpec(_REPAIR, "{} unreachable over the network"),
+    Cause.NO_NETWORK: CauseSpec(_REPAIR, "network fault on the way to {}"),
     Cause.NO_STORAGE: CauseSpec(_REPAIR, "no answer from storage {}"),
     Cause.DATASTORE_FULL: CauseSpec(_REPAIR, "datastore {} full"),
     Cause.POOL_BLOCKED: CauseSpec(_REPAIR, "pool {} blocked"),

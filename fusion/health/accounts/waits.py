@@ -35,6 +35,10 @@ class Wait:
     def has_timer(self) -> bool:
         return self.due_s < math.inf
 
+    def ended(self, at_s: float) -> Wait:
+        """Return it as ended by ``at_s``."""
+        return replace(self, to_s=min(self.to_s, at_s))
+
     def within(self, zero_s: float, lasts_s: float) -> Wait | None:
         """Return it as of the end of a run of ``lasts_s``, with instants from ``zero_s``."""
         end_s = zero_s + lasts_s

@@ -1,0 +1,121 @@
+"""The one function that makes accounts of outages from facts."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from fusion.availability.services.outages import Outage, Step
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.facts import Facts
+from fusion.health.accounts.needs import Needs
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
+from fusion.health.accounts.silences import Silences, with_ends
+from fusion.health.accounts.timeline import Stretch, clipped
+from fusion.health.accounts.waits import Wait
+from fusion.health.faults import AFTER_S, likeliest_fault
+
+
+def all_accounts(facts: Facts) -> tuple[OutageAccount, ...]:
+    """Return the accounts of all services with downtime, and then those of such VMs."""
+    silences = Silences(facts)
+    needs = Needs(facts, silences)
+    accounts = [_of_service(name, facts, needs) for name in facts.states]
+    accounts += (_of_vm(vm, facts, silences) for vm in silences.vms)
+    return tuple(_with_faults(account, facts) for account in accounts if account.phases)
+
+
+def _of_vm(vm: str, facts: Facts, silences: Silences) -> OutageAccount:
+    phases: list[Phase] = []
+    awaited: tuple[Wait, ...] = ()
+    for silence in silences.of_vm(vm):
+        stretches, awaited = silences.explain(silence)
+        phases += (_phase(each, each.to_s - each.from_s, (vm,), facts) for each in stretches)
+    return OutageAccount(AccountKind.VM, vm, tuple(phases), awaited)
+
+
+def _of_service(name: str, facts: Facts, needs: Needs) -> OutageAccount:
+    """Go back from the end of each outage, from one missed need to the one before it."""
+    steps = _steps(name, facts)
+    phases: list[Phase] = []
+    awaited: tuple[Wait, ...] = ()
+    while steps:
+        to_s = steps[-1].to_s
+        missed = needs.missed(name, to_s)
+        if to_s >= facts.now_s:
+            awaited = missed.why.awaited
+        part = Outage(_take_steps(steps, missed.since_s, facts.slack_s))
+        for stretch in reversed(clipped(missed.why.stretches, part.steps[0].from_s, to_s)):
+            phase = _phase(stretch, part.within(stretch.from_s, stretch.to_s), missed.silent, facts)
+            phases.append(replace(phase, need=missed.need, via=missed.via))
+    return OutageAccount(AccountKind.SERVICE, name, _merged(phases[::-1]), awaited)
+
+
+def _steps(name: str, facts: Facts) -> list[Step]:
+    """Return a step for each state of a service in which users had no answers."""
+    steps = (
+        Step(max(state.at_s, facts.from_s), min(to_s, facts.now_s), state.share, state.reason)
+        for state, to_s in with_ends(facts.states[name], facts.now_s)
+        if state.state.is_outage
+    )
+    return [step for step in steps if step.from_s < step.to_s]
+
+
+def _take_steps(steps: list[Step], since_s: float, slack_s: float) -> tuple[Step, ...]:
+    """Remove and return the last of ``steps``, as far as a need that is missed ``since_s`` covers.
+
+    It does not cover steps in which more users had no answers. The clients of VMs that fail
+    together notice that a little apart, so it also takes such a short beginning of an outage.
+    """
+    taken = [steps.pop()]
+    share = taken[0].share
+    while steps and steps[-1].to_s == taken[-1].from_s and steps[-1].share >= share:
+        if steps[-1].to_s <= since_s and steps[-1].from_s < since_s - slack_s / 2:
+            break
+        taken.append(steps.pop())
+    first = taken[-1]
+    if first.from_s + slack_s / 2 < since_s < first.to_s:
+        steps.append(replace(first, to_s=since_s))
+        taken[-1] = replace(first, from_s=since_s)
+    return tuple(reversed(taken))
+
+
+def _phase(stretch: Stretch, lost_s: float, silent: tuple[str, ...], facts: Facts) -> Phase:
+    waited_until_s = min(stretch.wait.to_s, facts.now_s)
+    return Phase(
+        wait=stretch.wait,
+        from_s=stretch.from_s,
+        to_s=stretch.to_s,
+        lost_s=lost_s,
+        silent=silent,
+        is_overtaken=waited_until_s > stretch.to_s + facts.slack_s,
+    )
+
+
+def _merged(phases: Sequence[Phase]) -> tuple[Phase, ...]:
+    """Join neighbours that have the same wait."""
+    merged: list[Phase] = []
+    for phase in phases:
+        if merged and (merged[-1].wait, merged[-1].to_s) == (phase.wait, phase.from_s):
+            lost_s = merged[-1].lost_s + phase.lost_s
+            merged[-1] = replace(phase, from_s=merged[-1].from_s, lost_s=lost_s)
+        else:
+            merged.append(phase)
+    return tuple(merged)
+
+
+def _with_faults(account: OutageAccount, facts: Facts) -> OutageAccount:
+    """Label each phase with a fault: one that began with it, or else that of the phase before."""
+    if not facts.faults:
+        return account
+    phases = []
+    for outage in account.outages():
+        fault = None
+        for phase in outage.phases:
+            names = {phase.vm, phase.wait.subject}
+            likeliest = likeliest_fault(facts.faults, names, phase.from_s, phase.to_s)
+            is_new = likeliest is not None and abs(likeliest.from_s - phase.from_s) <= AFTER_S
+            if fault is None or (is_new and phase.cause is not Cause.GUEST_BOOT):
+                fault = likeliest
+            phases.append(replace(phase, fault=fault))
+    return replace(account, phases=tuple(phases))

@@ -1,0 +1,170 @@
+"""The waits that explain one silence of one VM.
+
+The VRM's waits come first, since they say why a guest stayed down. The record of guests fills their
+gaps. Only time in which the guest worked can be due to the network. All else stays unexplained.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from fusion.availability.guest_record.entries import OFF_HOST
+from fusion.availability.guest_record.outages import GuestOutage
+from fusion.health.accounts.causes import OF_RESTARTS, Cause
+from fusion.health.accounts.facts import Facts
+from fusion.health.accounts.guest_waits import guest_waits
+from fusion.health.accounts.timeline import Stretch, timeline, without_slivers
+from fusion.health.accounts.waits import Wait
+
+
+class Silence(NamedTuple):
+    """Period in which a VM did not work, or did not answer. One that lasts ends at infinity."""
+
+    vm: str
+    from_s: float
+    to_s: float
+
+    @property
+    def is_open(self) -> bool:
+        return self.to_s == math.inf
+
+    def overlaps(self, other: Wait | GuestOutage | Silence) -> bool:
+        return other.from_s < self.to_s and other.to_s > self.from_s
+
+
+class Explanation(NamedTuple):
+    """Stretches that cover a silence, and the waits that are open, the decisive one first."""
+
+    stretches: list[Stretch]
+    awaited: tuple[Wait, ...]
+
+
+class VmWaits:
+    """Explains silences of VMs by ``facts``."""
+
+    def __init__(self, facts: Facts) -> None:
+        self._facts = facts
+        self._specs = {vm.spec.name: vm.spec for vm in facts.datacenter.vms}
+        self._clusters_with_ha = {it.name for it in facts.datacenter.clusters if it.ha}
+        self._recorded: dict[str, list[Wait]] = {}
+        for wait in facts.waits:
+            self._recorded.setdefault(wait.vm, []).append(wait)
+
+    def explain(self, silence: Silence, of_others: Sequence[Wait] = ()) -> Explanation:
+        """Return why ``silence`` lasted. ``of_others`` are waits of VMs on which it depends."""
+        facts = self._facts
+        outages = [it for it in (facts.guests or {}).get(silence.vm, ()) if silence.overlaps(it)]
+        of_guest = guest_waits(outages, self._specs.get(silence.vm))
+        recorded = [it for it in self._recorded.get(silence.vm, ()) if silence.overlaps(it)]
+        isolations = [wait for wait in recorded if wait.cause is Cause.ISOLATED]
+        decided = [wait for wait in recorded if wait.cause is not Cause.ISOLATED]
+        decided += self._of_many_vms(silence, decided, of_guest)
+        decided += self._unnoticed_losses(decided, of_guest)
+        decided = self._in_effect(silence, _with_exact_boots(decided, of_guest), outages)
+        if not any(it.cause in OF_RESTARTS or it.cause in _IN_PLACE_OF_RESTARTS for it in decided):
+            decided += (wait for wait in of_guest if wait.cause is Cause.HOST_DOWN)
+        unexplained = Wait(silence.vm, Cause.NO_ANSWER, silence.vm, silence.from_s, silence.to_s)
+        if facts.guests is not None and silence.vm in self._specs and not outages:
+            unexplained = replace(unexplained, detail="its guest worked")
+        sources = (
+            decided,
+            of_guest,
+            of_others,
+            isolations,
+            [*self._of_network(silence)],
+            [unexplained],
+        )
+        stretches = timeline(sources, silence.from_s, min(silence.to_s, facts.now_s), facts.slack_s)
+        awaited = self._awaited(stretches[-1].wait, decided) if silence.is_open else ()
+        smooth = without_slivers(stretches, facts.slack_s, facts.datacenter.renewal_s)
+        return Explanation(smooth, awaited)
+
+    def _has_ha(self, vm: str) -> bool:
+        spec = self._specs.get(vm)
+        return spec is None or (spec.ha and spec.cluster in self._clusters_with_ha)
+
+    def _of_many_vms(
+        self, silence: Silence, own: Sequence[Wait], of_guest: Sequence[Wait]
+    ) -> list[Wait]:
+        """Return the takeovers of its arrays, and the absences of the VRM while it was lost."""
+        spec = self._specs.get(silence.vm)
+        slack_s = self._facts.slack_s
+        losses = [wait for wait in (*own, *of_guest) if wait.cause in OF_RESTARTS]
+        found = []
+        for wait in filter(silence.overlaps, self._recorded.get("", ())):
+            if wait.cause is Cause.VRM_DOWN:
+                end_s = min(wait.to_s, self._facts.now_s)
+                is_lost = any(it.from_s - slack_s <= end_s <= it.to_s + slack_s for it in losses)
+                applies = is_lost and self._has_ha(silence.vm)
+            else:
+                applies = spec is not None and wait.subject in spec.arrays
+            if applies:
+                found.append(replace(wait, vm=silence.vm))
+        return found
+
+    def _unnoticed_losses(self, decided: Sequence[Wait], of_guest: Sequence[Wait]) -> list[Wait]:
+        """Return the fencing of a host that has just failed, before its report is overdue."""
+        facts = self._facts
+        loss = next((it for it in of_guest if it.is_open and it.cause is Cause.HOST_DOWN), None)
+        if loss is None or facts.now_s - loss.from_s > 2 * facts.slack_s:
+            return []
+        is_noticed = any(wait.is_open and wait.cause is not Cause.GUEST_BOOT for wait in decided)
+        spec = self._specs.get(loss.vm)
+        if is_noticed or spec is None or spec.local_host or not self._has_ha(loss.vm):
+            return []
+        if spec.fault_tolerance is not None:
+            return [Wait(loss.vm, Cause.STANDBY_TAKEOVER, loss.vm, loss.from_s, due_s=facts.now_s)]
+        due_s = loss.from_s + facts.datacenter.lease_s
+        return [replace(loss, cause=Cause.FENCING, detail="", due_s=due_s, then_boot_s=spec.boot_s)]
+
+    def _in_effect(
+        self, silence: Silence, waits: Sequence[Wait], outages: Sequence[GuestOutage]
+    ) -> list[Wait]:
+        """Return ``waits`` without those for a restart that never came, as after a short hang."""
+        needed_until_s = [wait.from_s for wait in waits if wait.cause is Cause.GUEST_BOOT]
+        for outage in outages:
+            needed_until_s += (to_s for step, to_s in outage.periods() if step.cause in OFF_HOST)
+        if silence.is_open and any(wait.is_open and wait.cause in OF_RESTARTS for wait in waits):
+            needed_until_s.append(math.inf)
+        last_s = max(needed_until_s, default=-math.inf)
+        return [wait for wait in waits if wait.cause not in OF_RESTARTS or wait.from_s < last_s]
+
+    def _of_network(self, silence: Silence) -> Iterator[Wait]:
+        """Yield the faults of the network that began or ended together with ``silence``."""
+        slack_s = self._facts.slack_s
+        for fault in self._facts.faults:
+            wait = Wait(silence.vm, Cause.NO_NETWORK, silence.vm, fault.from_s, fault.to_s)
+            began_together = abs(fault.from_s - silence.from_s) <= slack_s
+            ended_together = math.isclose(fault.to_s, silence.to_s, abs_tol=slack_s)
+            is_within = fault.from_s <= silence.from_s and silence.to_s <= fault.to_s
+            recurs = is_within and fault.is_intermittent
+            if fault.disturbs_requests and (began_together or ended_together or recurs):
+                yield replace(wait, detail=fault.kind)
+
+    def _awaited(self, last: Wait, decided: Sequence[Wait]) -> tuple[Wait, ...]:
+        """Return one open wait of each cause. If the ``last`` has just ended, an answer is due."""
+        if not last.is_open:
+            return (replace(last, due_s=self._facts.now_s),)
+        others = {it.cause: it for it in decided if it.is_open and it.cause is not last.cause}
+        return (last, *others.values())
+
+
+#: Waits after which the guest of a lost host runs elsewhere, without a restart by HA.
+_IN_PLACE_OF_RESTARTS = (Cause.STANDBY_TAKEOVER, Cause.SITE_DOWN, Cause.SITE_RECOVERY, Cause.ORDER)
+
+
+def _with_exact_boots(decided: Sequence[Wait], of_guest: Sequence[Wait]) -> list[Wait]:
+    """Return the VRM's waits with the boots of the record, where there is one.
+
+    The VRM sees a boot only through reports, but it expects the end better if disks are slow.
+    """
+    if not of_guest:
+        return list(decided)
+    waits = [wait for wait in decided if wait.cause is not Cause.GUEST_BOOT]
+    expected_s = [it.due_s for it in decided if it.cause is Cause.GUEST_BOOT and it.is_open]
+    for boot in (wait for wait in of_guest if wait.cause is Cause.GUEST_BOOT):
+        waits.append(replace(boot, due_s=expected_s[0]) if boot.is_open and expected_s else boot)
+    return waits
