@@ -34,6 +34,10 @@ class Power(Protocol):
         """
         ...
 
+    async def without_power(self) -> Sequence[str]:
+        """Return the hosts that are off. Raises ``FusionError``."""
+        ...
+
     async def change_hosts(self, changes: Sequence[HostChange]) -> None:
         """Install and remove hosts, by all ``changes`` since the launch; new ones have no power.
 

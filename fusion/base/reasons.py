@@ -16,7 +16,8 @@ Subject = TypeVar("Subject")
 class LackOfRoom(str):
     """Reason that hosts, the failover reserve or a datastore have too little capacity."""
 
-    __slots__ = ()
+    #: Its figures alone, from a placement: "memory: at most 25 GiB free, 40 GiB needed".
+    shortage = ""
 
     def __str__(self) -> str:
         return self  # so that ``str(error)`` has the type of the error's reason

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import numpy as np
 
 from fusion.arrays import some
-from fusion.base.reasons import typed_reason
+from fusion.base.reasons import LackOfRoom
 from fusion.hosts.states import HostState
 from fusion.policy.amounts import AMOUNTS
 from fusion.policy.rules import sentence
@@ -49,19 +49,23 @@ def why_none(request: PlacementRequest, hosts: HostsSnapshot) -> str:
     if back:
         reasons.append(f"{back} {'is' if back == 1 else 'are'} kept back")
     shortages = list(_shortages(request, hosts, in_use))
-    reasons += shortages
-    lacks_room = bool(shortages) and not some(possible(request, hosts))
-    return typed_reason(
-        f"no host of cluster {request.cluster} fits: {', '.join(reversed(reasons))}", lacks_room
-    )
+    reasons += (_lacking(*each) for each in shortages)
+    text = f"no host of cluster {request.cluster} fits: {', '.join(reversed(reasons))}"
+    if not shortages or some(possible(request, hosts)):
+        return text
+    lack = LackOfRoom(text)
+    lack.shortage = "; ".join(f"{what}: {compared}" for _, what, compared in shortages)
+    return lack
 
 
-def _shortages(request: PlacementRequest, hosts: HostsSnapshot, left: Mask) -> Iterator[str]:
-    """Yield what hosts lack, of which ``left`` meet all other conditions."""
+def _shortages(
+    request: PlacementRequest, hosts: HostsSnapshot, left: Mask
+) -> Iterator[tuple[Mask, str, str]]:
+    """Yield hosts, what they lack, and its figures. Those ``left`` meet all other conditions."""
     short = left & (hosts.cores < request.vcpus)
     if some(short):
         most = int(hosts.cores[short].max())
-        yield _lacking(short, "CPUs", f"at most {most}, {request.vcpus} needed")
+        yield short, "CPUs", f"at most {most}, {request.vcpus} needed"
     left = left & ~short
     for amount in AMOUNTS:
         need, there = amount.need(request), amount.left(hosts)
@@ -70,7 +74,7 @@ def _shortages(request: PlacementRequest, hosts: HostsSnapshot, left: Mask) -> I
         short = left & (there < need - amount.rounding)
         if some(short):
             clause = amount.compared(amount.of_many, there[short].max(), need)
-            yield _lacking(short, amount.name, clause)
+            yield short, amount.name, clause
         left = left & ~short
 
 

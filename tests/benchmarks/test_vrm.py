@@ -125,6 +125,9 @@ class Site(Wire):
     async def change_hosts(self, changes: object) -> None:
         raise Refused("the hosts of this harness are fixed")
 
+    async def without_power(self):
+        return []
+
     async def lost_ago_s(self, host: str, incarnation: int) -> float | None:
         return None
 

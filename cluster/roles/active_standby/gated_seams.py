@@ -127,6 +127,9 @@ class GatedPower:
         await self._gate.passed()
         return await self._plain.reset(host)
 
+    async def without_power(self) -> Sequence[str]:
+        return await self._plain.without_power()
+
     async def lost_ago_s(self, host: str, incarnation: int) -> float | None:
         return await self._plain.lost_ago_s(host, incarnation)
 

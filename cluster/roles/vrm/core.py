@@ -13,6 +13,7 @@ from cluster.roles.vrm.inventory.migration_log import MigrationLog
 from cluster.roles.vrm.inventory.operations import VmOperations
 from cluster.roles.vrm.inventory.pair_log import PairLog
 from cluster.roles.vrm.inventory.storage_reach import StorageReach
+from cluster.roles.vrm.inventory.wait_log import WaitLog
 from cluster.roles.vrm.published import Published
 from cluster.roles.vrm.tasks.events import Events
 from cluster.roles.vrm.tasks.kinds import TaskKinds
@@ -42,6 +43,7 @@ class Core:
     inventory: Inventory
     operations: VmOperations
     failovers: FailoverLog
+    waits: WaitLog
     migrations: MigrationLog
     evacuated: Evacuated
     pairs: PairLog
@@ -70,6 +72,7 @@ class Core:
             inventory=inventory,
             operations=VmOperations(inventory),
             failovers=FailoverLog(store, inventory, tasks),
+            waits=WaitLog(store),
             migrations=MigrationLog(store, inventory, tasks),
             evacuated=Evacuated(store),
             pairs=PairLog(store, inventory),

@@ -303,6 +303,9 @@ class SimulatedPower:
     async def reset(self, host: str) -> int:
         return await self._run(self._supply.reset, host)
 
+    async def without_power(self) -> Sequence[str]:
+        return self._supply.without_power
+
     async def lost_ago_s(self, host: str, incarnation: int) -> float | None:
         return self._supply.lost_ago_s(host, incarnation)
 

@@ -12,6 +12,7 @@ from cluster.rpc.v1.pools_pb2_grpc import ArrayPoolsServicer
 from fusion.base.names import some_of
 from fusion.base.reasons import typed_reason
 from fusion.errors import Refused
+from fusion.storage.pool_outlook import ends_of_waits
 from fusion.storage.pool_sentences import rebuild_clause
 from fusion.storage.pool_spec import Condition, Departure
 from fusion.storage.replication import Pool, RebuildStep
@@ -34,6 +35,8 @@ class PoolService(ArrayPoolsServicer):
         for name, pool in keeper.pools.items():
             if pool.condition is not Condition.HEALTHY or pool.absences:
                 reply.pools.append(status_of(name, pool))
+            for waiting, end_s in ends_of_waits(pool).items():
+                reply.ends.add(datastore=name, condition=waiting, left_s=end_s - pool.now_s)
         if request.version != keeper.version and keeper.unserved:
             for vm in dict.fromkeys([*self._volumes, *self._volumes.shares]):
                 for index, volume in self._volumes.attached_to(vm).items():

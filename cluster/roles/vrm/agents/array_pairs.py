@@ -13,8 +13,14 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc.v1 import replicas_pb2, replicas_pb2_grpc
 from cluster.runtime.clock import rest_of_interval_s
 from cluster.runtime.network import Network, Stubs
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
 from fusion.policy.active_standby import ACTIVE, PairRole
 from fusion.spec import ArraySpec
+from fusion.storage.pairs import PAIR_INTERVAL, PAIR_LEASE
+
+#: Heartbeat intervals from the failure of an active node to the takeover, at most.
+_TAKEOVER = PAIR_LEASE + 2 * PAIR_INTERVAL
 
 
 async def role_of(node: replicas_pb2_grpc.VrmNodeStub, limit_s: float) -> replicas_pb2.NodeRole:
@@ -80,6 +86,10 @@ class ArrayPairWatch:
             if self._has_risen(f"takeovers of {array}", last.total - last.total_planned):
                 text = f"a node of array {array} stopped responding; it continues on {last.target}"
                 events.emit(Severity.WARNING, "array.takeover", text, about=array)
+                from_s = last.at_s - _TAKEOVER * self._core.interval_s
+                self._core.waits.add(
+                    Wait("", Cause.ARRAY_TAKEOVER, array, from_s, last.at_s, last.at_s)
+                )
             if self._has_risen(f"switchovers of {array}", last.total_planned):
                 text = f"array {array} was switched over, and continues on {last.target}"
                 events.emit(Severity.INFO, "array.switchover", text, about=array)

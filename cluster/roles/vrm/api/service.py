@@ -35,6 +35,7 @@ from cluster.rpc.enumerations import Members
 from cluster.rpc.errors import streaming, unary
 from cluster.rpc.host_changes import change_from_message
 from cluster.rpc.v1 import agent_pb2, common_pb2, vrm_pb2, vrm_pb2_grpc
+from cluster.rpc.waits import wait_to_message
 from fusion.errors import FusionError, InvalidInput, NotFound
 from fusion.hosts.memory.spec import FileProfile
 from fusion.spec import VmSpec
@@ -103,6 +104,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         self._client_requests = client_requests
         self._hosts = hosts
         self._failovers = core.failovers
+        self._waits = core.waits
         self._migrations = core.migrations
         self._migration_service = migration_service
         self._arrays = arrays
@@ -129,6 +131,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         status.hosts.extend(
             messages.host_answer(self._inventory, host) for host in self._inventory.present_hosts
         )
+        status.waits.extend(wait_to_message(*each) for each in self._waits.open())
         status.services.extend(self._services.present())
         await self._vm_lists.add_all(status, list(self._inventory.vms.values()))
         return status
@@ -145,6 +148,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         answer.task_changes = self._tasks.changes
         answer.alarm_changes = self._alarms.revision
         answer.service_changes = self._services.changes
+        answer.wait_changes = self._waits.changes
         answer.management_down = bool(self._management_down())
         if troubled := self._troubled_pools():
             answer.troubled_pools.extend(troubled)

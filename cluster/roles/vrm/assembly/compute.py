@@ -21,6 +21,7 @@ from cluster.roles.vrm.placement import build as placement
 from cluster.roles.vrm.pools import build as pools
 from cluster.roles.vrm.services import build as services
 from cluster.roles.vrm.vms import build as vms
+from cluster.roles.vrm.waits import build as waits
 from cluster.runtime.network import Network
 from cluster.runtime.policies.interface import CustomPolicies
 from cluster.runtime.power import Power
@@ -77,6 +78,7 @@ class ComputeParts:
             lost_in_migration=lost_in_migration,
             restarted=restarted,
         )
+        waits.build(core, power)
         self.pools = pools.build(core, datacenter, network, self.availability.failover)
         self.vms = vms.build(
             core,

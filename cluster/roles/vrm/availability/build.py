@@ -20,9 +20,11 @@ from cluster.roles.vrm.availability.pending_losses import PendingLosses
 from cluster.roles.vrm.availability.power_losses import LossInstants
 from cluster.roles.vrm.availability.restart_queue import RestartQueue
 from cluster.roles.vrm.availability.restart_room import RestartRoom
+from cluster.roles.vrm.availability.silent_host_waits import SilentHostWaits
 from cluster.roles.vrm.availability.state_resolver import VmStateResolver
 from cluster.roles.vrm.availability.storage_access import StorageAccess
 from cluster.roles.vrm.availability.storage_heartbeats import StorageHeartbeats
+from cluster.roles.vrm.availability.storage_waits import StorageWaits
 from cluster.roles.vrm.availability.watchdog_events import WatchdogEvents
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Cause
@@ -112,6 +114,8 @@ def build(
         limit_s=silence_s,
         isolation_s=datacenter.heartbeat_misses * core.interval_s,
     )
+    core.hooks.declare_waits.follow(SilentHostWaits(core, detection).declare_waits)
+    core.hooks.declare_waits.follow(StorageWaits(core, detection).declare_waits)
     host_power = HostPower(
         core, liveness=liveness, availability=failover, restarted=restarted, power=power
     )

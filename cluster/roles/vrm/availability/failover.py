@@ -7,17 +7,23 @@ from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.agents.stale_copies import StaleCopies
 from cluster.roles.vrm.availability.fencing import Fencing
-from cluster.roles.vrm.availability.pending_losses import why_given_up, why_not_restarted
+from cluster.roles.vrm.availability.pending_losses import (
+    wait_without_restart,
+    why_given_up,
+    why_not_restarted,
+)
 from cluster.roles.vrm.availability.power_losses import LossInstants
 from cluster.roles.vrm.availability.restart_queue import RestartQueue
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import KIND, Cause, Failover
 from cluster.roles.vrm.inventory.image_orders import image_task
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm, name_of
+from cluster.roles.vrm.inventory.wait_log import ONGOING
 from cluster.roles.vrm.tasks.events import Severity, active_objects
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
 from cluster.runtime.hooks import Event
+from fusion.health.accounts.waits import Wait
 from fusion.policy.availability.quorum import round_s
 from fusion.vms.states import TRANSIENT, VmState
 
@@ -46,6 +52,7 @@ class HighAvailability:
 
     def __post_init__(self) -> None:
         self.core.kinds.register(KIND, self._resume)
+        self.core.hooks.declare_waits.follow(self._declare_waits)
         #: Called with each new failover, within its transaction.
         self.on_start = Event[[Failover]]()
         # A VM that a failure has left off still counts as lost after a restart of the VRM.
@@ -53,6 +60,16 @@ class HighAvailability:
             identities = active_objects(self.core.store, alarm)
             for vm in filter(None, map(self.core.inventory.known_vm, identities)):
                 vm.loss_count = 1
+
+    def _declare_waits(self, waits: list[Wait]) -> None:
+        for failover in self.core.failovers.under_way():
+            vm = failover.vm
+            if not vm.being_fenced or vm.desired is not Desired.RUNNING:
+                continue
+            if left_off := wait_without_restart(self.core.inventory, vm, ONGOING):
+                waits.append(left_off)
+            else:
+                waits += self.fencing.waits_of(vm, (vm.host or failover.from_host).name)
 
     # Start of a failover
 

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterator
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.agents.array_client import ArrayClient
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.inventory.wait_log import ONGOING
 from cluster.roles.vrm.tasks.events import Severity
 from fusion.errors import FusionError
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,6 +39,21 @@ class Fencing:
 
     def __post_init__(self) -> None:
         self._requests: dict[str, dict[int, _Request]] = {}  # open ones, by array and VM number
+        #: Arrays that have not answered the last call.
+        self._silent: set[str] = set()
+        #: End of the last lease of each VM that is barred.
+        self._leased_until_s: dict[Vm, float] = {}
+
+    def waits_of(self, vm: Vm, host: str) -> Iterator[Wait]:
+        """Yield what the fencing of ``vm`` on ``host`` waits for."""
+        silent = [array for array in vm.writable_arrays if array in self._silent]
+        if until_s := self._leased_until_s.get(vm):
+            from_s = until_s - self.core.inventory.datacenter.lease_s
+            yield Wait(vm.name, Cause.FENCING, host, from_s, due_s=until_s)
+        elif silent:
+            yield from (Wait(vm.name, Cause.NO_STORAGE, array, ONGOING) for array in silent)
+        else:
+            yield Wait(vm.name, Cause.FENCING, host, ONGOING, due_s=self.core.clock.now())
 
     async def fence(self, vm: Vm) -> None:
         """Return once no copy of ``vm`` of an epoch below its present one can act.
@@ -42,7 +61,11 @@ class Fencing:
         By then every array of the VM has barred them durably, and all leases that they had at the
         last answer have ended.
         """
-        await self.core.clock.sleep(await self.bar(vm))
+        remaining_s = await self.bar(vm)
+        if remaining_s > 0:
+            self._leased_until_s[vm] = self.core.clock.now() + remaining_s
+        await self.core.clock.sleep(remaining_s)
+        self._leased_until_s.pop(vm, None)
 
     async def bar(self, vm: Vm) -> float:
         """Have all arrays of ``vm`` bar its older epochs; return the time that leases may last."""
@@ -60,7 +83,7 @@ class Fencing:
 
     async def _call(self, array: str) -> None:
         """Call ``array`` until it has answered for all VMs that wait for it."""
-        waiting, silent = self._requests[array], False
+        waiting = self._requests[array]
         while waiting:
             sent = dict(waiting)
             try:
@@ -68,12 +91,12 @@ class Fencing:
                     array, {number: request.epoch for number, request in sent.items()}
                 )
             except FusionError as error:
-                if not silent:
+                if array not in self._silent:
                     self._report_silence(array, len(sent), error)
-                silent = True
+                self._silent.add(array)
                 await self.core.clock.sleep(self.retry_s)
                 continue
-            silent = False
+            self._silent.discard(array)
             for number, request in sent.items():
                 request.remaining_s.set_result(remaining_s[number])
                 if waiting[number] is request:

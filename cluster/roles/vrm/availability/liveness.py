@@ -88,6 +88,7 @@ class Liveness:
                 self._due_s = self.core.clock.now()
             else:
                 self.sweep()
+                self.core.hooks.swept()
             swept()
 
     def sweep(self) -> None:

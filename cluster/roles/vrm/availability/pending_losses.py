@@ -17,6 +17,8 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import Desired, Vm
 from cluster.rpc.v1.vrm_pb2 import States
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
 from fusion.spec import StorageFault
 from fusion.vms.guest_faults.faults import GuestFaultResponse
@@ -24,6 +26,9 @@ from fusion.vms.states import VmState
 
 #: Heartbeat intervals without a report after which a host is in doubt.
 LATE = 1.5
+
+#: Heartbeat intervals without a report after which the VMs of a host count as waiting.
+OVERDUE = 2.5
 
 #: States of hosts that may have died without being detected yet.
 _IN_DOUBT = (
@@ -133,6 +138,22 @@ def why_not_restarted(inventory: Inventory, vm: Vm) -> str:
     if not vm.spec.ha:
         return "HA is off for this VM"
     return ""
+
+
+def wait_without_restart(inventory: Inventory, vm: Vm, from_s: float) -> Wait | None:
+    """Return the wait of a lost VM that should run, if HA does not restart it."""
+    if not inventory.cluster(vm.spec.cluster).ha:
+        return Wait(vm.name, Cause.HA_OFF, vm.name, from_s, detail="clusters.ha")
+    if not vm.spec.ha:
+        return Wait(vm.name, Cause.HA_OFF, vm.name, from_s)
+    if not vm.spec.volumes:
+        return Wait(vm.name, Cause.HA_OFF, vm.name, from_s, detail="it has no volumes")
+    return None
+
+
+def overdue_before_s(core: Core) -> float:
+    """Return the instant before which the last report of a host is overdue."""
+    return core.clock.now() - OVERDUE * core.interval_s
 
 
 def why_given_up(inventory: Inventory, vm: Vm) -> str:

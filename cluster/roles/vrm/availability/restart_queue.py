@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import KW_ONLY, dataclass, field
+from dataclasses import KW_ONLY, dataclass, field, replace
 
 import numpy as np
 
@@ -14,12 +14,16 @@ from cluster.roles.vrm.availability.pending_losses import PendingLosses, awaits_
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Cause, Failover
 from cluster.roles.vrm.inventory.records import Host, Vm, VmOperation
+from cluster.roles.vrm.inventory.wait_log import ONGOING
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.runtime.quiet import Skip, SkipConditions
 from fusion.arrays import Bools, grown
+from fusion.base.reasons import LackOfRoom
 from fusion.errors import FusionError
+from fusion.health.accounts.causes import Cause as WaitCause
+from fusion.health.accounts.waits import Wait
 from fusion.policy.availability.restarts import (
     LONGEST_BACK_OFF_S,
     Turn,
@@ -48,8 +52,12 @@ class _Entry:
     attempts_without_host: int = 0  # in a row
     avoided: dict[str, None] = field(default_factory=dict)
     reported: str = ""  # the last reason to wait that was emitted
+    refusal: str = ""  # the last one by a host
     awaits_management: bool = False  # in the last round
     awaits_storage: bool = False  # in the last round
+    #: Why no host took it at its last turn, and whether it has been waiting for a turn since.
+    lack: Wait | None = None
+    awaits_turn: bool = True
     #: Its last request for a place, after all that it was made from.
     request: tuple[tuple[object, ...], Waiting] | None = None
 
@@ -106,6 +114,21 @@ class RestartQueue:
         self.core.hooks.management_returned.follow(self.retry_now)
         self.core.hooks.migration_ended.follow(self._retry_cluster_of)
         self.core.hooks.skip.follow(self._skip)
+        self.core.hooks.declare_waits.follow(self._declare_waits)
+
+    def _declare_waits(self, waits: list[Wait]) -> None:
+        """Declare why each VM is in the queue. Pools declare the waits for their volumes."""
+        for entry in self._waiting.values():
+            vm = entry.vm
+            if vm.holds.barred or entry.awaits_storage:
+                continue
+            if entry.awaits_management:
+                waits += filter(None, [self.core.hooks.management_wait(vm)])
+            elif entry.lack is not None and not entry.awaits_turn:
+                waits.append(entry.lack)
+            else:
+                now_s = self.core.clock.now()
+                waits.append(Wait(vm.name, WaitCause.QUEUE, vm.name, ONGOING, due_s=now_s))
 
     def _judge_quiet(self, conditions: SkipConditions) -> None:
         """Let time be skipped while VMs wait for a host, once they are tried at equal intervals."""
@@ -168,6 +191,8 @@ class RestartQueue:
     def host_returned(self, host: Host) -> None:
         """Retry all VMs on ``host`` as well, once other hosts had time to return."""
         self._returns.begin(host.spec.cluster, self.core.clock.now())
+        for entry in self._entries(host.spec.cluster):
+            entry.awaits_turn = True
         self.retry_now()
 
     def retry_now(self) -> None:
@@ -230,6 +255,8 @@ class RestartQueue:
             self._drop_unwanted()
             self._kept_places = False
             for (cluster, avoided), entries in self._due():
+                for entry in entries:
+                    entry.awaits_turn = True
                 for turn in self._next_turns(cluster, avoided, entries):
                     entry = self._waiting[turn.waiting.vm_number]
                     if turn.host is None:
@@ -238,6 +265,7 @@ class RestartQueue:
                         if entry.attempts_without_host and len(avoided) == len(entry.avoided):
                             without_host.append(entry.vm)
                         blocked.append(entry.vm)
+                        self._note_lack(entry, turn.why)
                         self._put_off(entry, turn.why)
                     else:
                         host = self.core.inventory.host(turn.host)
@@ -247,6 +275,8 @@ class RestartQueue:
             )
         for host, group in starts.items():
             self.core.spawn(self._start_on(host, group))
+        if starts or self._waiting:
+            self.core.hooks.waits_changed()
         if blocked:
             self.core.hooks.restarts_blocked(blocked)
         if without_host and self.core.hooks.management_down():  # power management is suspended
@@ -366,6 +396,23 @@ class RestartQueue:
         )
         return operation
 
+    def _note_lack(self, entry: _Entry, reason: str) -> None:
+        """Note why no host takes a VM. The wait goes on for as long as its cause is the same."""
+        vm = entry.vm
+        now_s = self.core.clock.now()
+        silent = [array for array in self._silent.avoided(now_s) if array in vm.spec.arrays]
+        if silent:
+            lack = Wait(vm.name, WaitCause.NO_STORAGE, silent[0], now_s)
+        elif isinstance(reason, LackOfRoom):
+            lack = Wait(vm.name, WaitCause.NO_ROOM, vm.name, now_s, detail=reason.shortage)
+        else:
+            detail = entry.refusal if entry.avoided and entry.refusal else reason
+            lack = Wait(vm.name, WaitCause.NO_HOST, vm.name, now_s, detail=detail)
+        if entry.lack is not None and entry.lack.cause is lack.cause:
+            lack = replace(lack, from_s=entry.lack.from_s)
+        entry.lack = lack
+        entry.awaits_turn = False
+
     def _put_off(self, entry: _Entry, reason: str) -> None:
         """Retry a VM that no host takes after a pause, on all hosts."""
         entry.attempts_without_host += 1
@@ -434,7 +481,8 @@ class RestartQueue:
             entry.avoided[host.name] = None
         entry.not_before_s = 0.0
         self._waiting[entry.vm.number] = entry
-        self._report_waiting(entry, f"{host.name} refused it: {refusal.reason}")
+        entry.refusal = f"{host.name} refused it: {refusal.reason}"
+        self._report_waiting(entry, entry.refusal)
 
     async def _follow(self, entry: _Entry, host: Host, operation: VmOperation) -> None:
         """Wait until the VM has settled; then its place among those that boot is free."""

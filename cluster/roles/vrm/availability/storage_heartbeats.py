@@ -38,6 +38,10 @@ class StorageHeartbeats:
         # it boot: until then it cannot renew anything.
         self._incarnation = np.full(len(self.core.inventory.hosts), -1, dtype=np.int64)
         self._since_s = np.zeros(len(self.core.inventory.hosts))
+        #: Arrays without an answer in the last reading, with the beginning of their silence.
+        self.unanswered: dict[str, float] = {}
+        #: Instant since which each array has recorded heartbeats.
+        self.up_since_s: dict[str, float] = {}
         self.core.hooks.hosts_changed.follow(lambda _: self._grow())
 
     def _grow(self) -> None:
@@ -76,7 +80,10 @@ class StorageHeartbeats:
         try:
             answer = await self.arrays.heartbeats(array)
         except FusionError:
+            self.unanswered.setdefault(array, sent_s)
             return None
+        self.unanswered.pop(array, None)
+        self.up_since_s[array] = self.core.clock.now() - answer.up_s
         return answer if self.core.clock.now() - sent_s <= self.limit_s else None
 
     def _enter(

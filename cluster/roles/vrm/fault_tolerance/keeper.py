@@ -33,6 +33,8 @@ from cluster.runtime.quiet import SkipConditions
 from fusion.availability.fault_tolerance.outcome import Outcome, outcome_at
 from fusion.availability.fault_tolerance.settings import pair_violations
 from fusion.errors import FusionError, NotFound, Refused
+from fusion.health.accounts.causes import Cause as WaitCause
+from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
 from fusion.vms.rules import check
 from fusion.vms.states import VmState
@@ -432,6 +434,12 @@ class PairKeeper:
         planned = pair.planned and pair.takeover is not None and pair.takeover.requested
         pair.left, pair.left_s = primary, self.core.clock.now()
         pair.left_paused_s = pair.takeover.lasted_s if pair.takeover else None
+        if pair.takeover is not None:
+            to_s = pair.left_s - pair.takeover.ago_s
+            from_s = to_s - pair.takeover.lasted_s
+            self.core.waits.add(
+                Wait(vm.name, WaitCause.STANDBY_TAKEOVER, vm.name, from_s, to_s, to_s)
+            )
         pair.suspect = None if planned else primary
         if not planned:
             self.room.doubt(primary)

@@ -35,3 +35,4 @@ def build(
     hooks.restores_vrm.answer_with(vms.restores_vrm)
     if manager.needed_for_ha:
         hooks.awaits_management.answer_with(lambda _: bool(switch.update()))
+        hooks.management_wait.answer_with(switch.wait_of)

@@ -66,6 +66,11 @@ class ManagerVms:
             ends_s = self._active.lost_s + self._manager.takeover_s
             conditions.end_within(ends_s - self._core.clock.now())
 
+    def outage(self) -> tuple[float, float]:
+        """Return the loss of the active VM, and the end of a takeover; infinity without one."""
+        lost_s = math.inf if self._active.lost_s is None else self._active.lost_s
+        return lost_s, lost_s + self._manager.takeover_s if self.any_works() else math.inf
+
     def _works(self, name: str) -> bool:
         vm = self._core.inventory.vm_named(name)
         return vm is not None and vm.works and not vm.guest_fault and not vm.is_blocked

@@ -2,15 +2,19 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.management.manager_vms import ManagerVms
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity, active_objects
 from cluster.rpc.errors import MANAGEMENT_DOWN
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
 
 #: Kind of the event and the alarm.
 KIND = "vrm.management-down"
@@ -61,6 +65,21 @@ class ManagementSwitch:
             self._returned.notify()
             self._core.hooks.management_returned()
         return why
+
+    def wait_of(self, vm: Vm) -> Wait | None:
+        """Return the wait of a VM that HA has to restart; None while management is up."""
+        why = self.why_down()
+        if not why:
+            return None
+        lost_s, due_s = self.vms.outage()
+        wait = Wait(vm.name, Cause.MANAGEMENT, "", lost_s, due_s=due_s)
+        if self.faults.reasons():
+            return replace(wait, due_s=math.inf, detail=why)
+        if wait.has_timer:
+            return wait
+        boots = (self._core.waits.find(name, Cause.GUEST_BOOT, name) for name in self.vms.names)
+        due_s = min((boot.due_s for boot in boots if boot), default=math.inf)
+        return replace(wait, due_s=due_s, detail=why)
 
     async def wait_until_up(self) -> None:
         while self.update():

@@ -28,6 +28,7 @@ def build(
         _publish_metrics(core, watch)
         core.hooks.serving.follow(watch.start)
         core.hooks.vms_specified.follow(lambda _: watch.mark_vms())
+        core.hooks.declare_waits.follow(watch.declare_waits)
         core.hooks.check_startable.follow(_check_not_lost)
         core.hooks.troubled_pools.answer_with(watch.troubled)
         core.hooks.volume_conditions.answer_with(watch.conditions)

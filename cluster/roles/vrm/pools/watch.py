@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import KW_ONLY, dataclass
@@ -11,13 +12,16 @@ from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Cause
 from cluster.roles.vrm.inventory.records import Desired, UnservedVolume, Vm
+from cluster.roles.vrm.inventory.wait_log import ONGOING
 from cluster.roles.vrm.pools.alarms import PoolAlarms
 from cluster.roles.vrm.pools.client import PoolClient
 from cluster.rpc.v1 import pools_pb2 as pb
 from cluster.runtime.clock import rest_of_interval_s
 from fusion.errors import FusionError
+from fusion.health.accounts.causes import Cause as WaitCause
+from fusion.health.accounts.waits import Wait
 from fusion.storage.attached_volumes import id_of
-from fusion.storage.pool_spec import UNKNOWN, Condition, worst
+from fusion.storage.pool_spec import UNKNOWN, Condition, PoolKind, worst
 
 
 @dataclass(eq=False)
@@ -40,6 +44,8 @@ class PoolWatch:
         self._silent: set[str] = set()  # roles whose last reading has failed
         #: VMs whose ``unserved`` is set, each with its value.
         self._marked: dict[Vm, UnservedVolume] = {}
+        #: Expected end of the stall or the block of each datastore, where a timer ends it.
+        self._due_s: dict[UnservedVolume, float] = {}
         # Roles leave healthy datastores out of their answers; these entries stand for them.
         self._healthy = {
             name: pb.PoolStatus(
@@ -96,6 +102,36 @@ class PoolWatch:
         counts = Counter(name for name, _ in wanted)
         return {name: counts[name] for name in self.status}
 
+    def declare_waits(self, waits: list[Wait]) -> None:
+        for vm, volume in self._marked.items():
+            if vm.desired is Desired.RUNNING:
+                waits.append(self._wait_of(vm, volume))
+
+    def _wait_of(self, vm: Vm, volume: UnservedVolume) -> Wait:
+        name = volume.datastore
+        spec = self.client.specs[name]
+        due_s = self._due_s.get(volume, math.inf)
+        if volume.condition is Condition.LOST:
+            return Wait(vm.name, WaitCause.VOLUME_LOST, vm.name, ONGOING, detail=f"on {name}")
+        if spec.kind is PoolKind.LOCAL:
+            return Wait(vm.name, WaitCause.HOST_DOWN, vm.spec.local_host, ONGOING)
+        if name not in self.status:
+            return Wait(vm.name, WaitCause.NO_STORAGE, name, ONGOING)
+        if volume.condition is Condition.STALLED:
+            return Wait(vm.name, WaitCause.POOL_STALL, name, due_s - spec.stall_s, due_s=due_s)
+        from_s = ONGOING
+        if stall := self.core.waits.find(vm.name, WaitCause.POOL_STALL, name):
+            # A pool misses hosts that fail together one by one, each at its next renewal.
+            renewal_s = self.core.inventory.datacenter.renewal_s
+            from_s = max(stall.from_s, self.core.clock.now() - 2 * renewal_s)
+        detail = self.status[name].reason
+        return Wait(vm.name, WaitCause.POOL_BLOCKED, name, from_s, due_s=due_s, detail=detail)
+
+    def _note_ends(self, ends: Iterable[pb.ReadPoolsReply.End]) -> None:
+        for end in ends:
+            volume = UnservedVolume(end.datastore, Condition(end.condition))
+            self._due_s[volume] = self.core.clock.now() + end.left_s
+
     async def _keep_reading(self, role: str) -> None:
         clock = self.core.clock
         while True:
@@ -122,6 +158,7 @@ class PoolWatch:
             return
         self.status |= {name: self._healthy[name] for name in names}
         self.status |= {each.datastore: each for each in reply.pools}
+        self._note_ends(reply.ends)
         if reply.version != version:
             self.answers[role] = reply
             self.mark_vms()
@@ -140,6 +177,7 @@ class PoolWatch:
                 vm.unserved = marked.get(vm)
             self._marked = marked
             self.availability.restarts.wake_soon()
+            self.core.hooks.waits_changed()
 
     def _stop_lost_vms(self) -> None:
         """Stop VMs with lost volumes by a failover, so that they do not seem stopped by intent."""

@@ -70,6 +70,7 @@ QUESTIONS = frozenset(
             "Services": "ListServices",
             "Sites": "GetSites",
             "Templates": "ListTemplates",
+            "Waits": "ListWaits",
             "Traffic": "ReadTraffic",
             "VmSnapshots": "ListVmSnapshots ListRestores",
             "VmTransfers": "ExportVm",

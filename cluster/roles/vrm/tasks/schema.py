@@ -282,4 +282,12 @@ CREATE TABLE rolls (number INTEGER PRIMARY KEY, roll BLOB NOT NULL);
     """
 ALTER TABLE tasks ADD COLUMN lacks_room INTEGER NOT NULL DEFAULT 0;
 """,
+    # Waits of VMs, as messages, each with the number of its last change.
+    """
+CREATE TABLE waits (
+    number INTEGER PRIMARY KEY, changed INTEGER NOT NULL, is_open INTEGER NOT NULL,
+    wait BLOB NOT NULL
+);
+CREATE INDEX waits_by_change ON waits (changed);
+""",
 )

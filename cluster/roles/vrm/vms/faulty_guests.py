@@ -15,6 +15,8 @@ from cluster.roles.vrm.vms.lifecycle import VmLifecycle
 from cluster.roles.vrm.vms.migration_check import check_not_migrating
 from cluster.rpc.v1 import common_pb2
 from fusion.errors import FusionError, Refused
+from fusion.health.accounts.causes import Cause as WaitCause
+from fusion.health.accounts.waits import Wait
 from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFaultResponse
 
 
@@ -33,9 +35,22 @@ class FaultyGuests:
 
     def __post_init__(self) -> None:
         self._responding: set[Vm] = set()
+        #: VMs that were reported with a faulty guest, and the beginnings of these faults.
+        self._failed_s: dict[Vm, float] = {}
+        self.core.hooks.declare_waits.follow(self._declare_waits)
+
+    def _declare_waits(self, waits: list[Wait]) -> None:
+        self._failed_s = {vm: at_s for vm, at_s in self._failed_s.items() if vm.guest_fault}
+        for vm, from_s in self._failed_s.items():
+            stays = vm.spec.on_guest_fault in (GuestFaultResponse.LEAVE, GuestFaultResponse.STOP)
+            if stays and vm.works:
+                waits.append(Wait(vm.name, WaitCause.GUEST_FAULT, vm.name, from_s))
 
     def respond(self, vm: Vm, faulty_for_s: float) -> None:
         """Stop or restart ``vm``, whose guest does not work, if that is its configured response."""
+        if vm not in self._failed_s:
+            self._failed_s[vm] = self.core.clock.now() - faulty_for_s
+            self.core.hooks.waits_changed()
         if vm not in self._responding and _faulty_on(vm) is not None:
             self._responding.add(vm)
             self.core.spawn(self._respond(vm, faulty_for_s))

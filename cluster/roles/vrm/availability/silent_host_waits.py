@@ -1,0 +1,95 @@
+"""Waits of the VMs on hosts that do not report, until failure detection takes them."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+
+from cluster.roles.vrm.availability.failure_detection import FailureDetection
+from cluster.roles.vrm.availability.pending_losses import overdue_before_s, wait_without_restart
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Desired, Host, Vm
+from cluster.roles.vrm.inventory.wait_log import ONGOING
+from fusion.arrays import places
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
+from fusion.hosts.states import HostState
+from fusion.spec import IsolationResponse
+
+
+@dataclass(eq=False)
+class SilentHostWaits:
+    """Declares what ``detection`` waits for, from its last reading."""
+
+    core: Core
+    detection: FailureDetection
+
+    def __post_init__(self) -> None:
+        self._began_s = self.core.clock.now()
+
+    def declare_waits(self, waits: list[Wait]) -> None:
+        inventory = self.core.inventory
+        overdue_s = overdue_before_s(self.core)
+        if self._began_s >= overdue_s:
+            return  # hosts have had no time to register with this run of the VRM
+        for row in places(inventory.host_figures.last_report_s < overdue_s).tolist():
+            host = inventory.hosts[row]
+            for vm in inventory.vms_on(host):
+                if vm.desired is Desired.RUNNING and not (vm.being_fenced or vm.awaits_resume):
+                    waits.append(self._wait_of(vm, host))
+
+    def _wait_of(self, vm: Vm, host: Host) -> Wait:
+        silent_s = max(self.core.inventory.last_report_s(host), self._began_s)
+        left_off = wait_without_restart(self.core.inventory, vm, silent_s)
+        if host.state is HostState.ISOLATED:
+            return self._of_isolated(vm, host, silent_s, has_ha=left_off is None)
+        if vm.spec.local_host:
+            return left_off or Wait(vm.name, Cause.HOST_DOWN, host.name, silent_s)
+        return left_off or self._of_suspected(vm, host, silent_s)
+
+    def _of_isolated(self, vm: Vm, host: Host, silent_s: float, *, has_ha: bool) -> Wait:
+        inventory = self.core.inventory
+        cluster = inventory.cluster(host.spec.cluster)
+        reading = self.detection.reading
+        if self._renewed_s(host) < self.detection.read_s - 2 * self.detection.renewal_s:
+            left_off = wait_without_restart(inventory, vm, ONGOING)
+            return left_off or self._of_suspected(vm, host, silent_s)  # it may have died since
+        is_stopped = cluster.isolation_response is IsolationResponse.STOP and has_ha
+        is_confirmed = reading is not None and reading.reports_isolated[host.row]
+        has_successor = not vm.spec.local_host and any(
+            other.state is HostState.NORMAL for other in inventory.hosts_of(cluster.name)
+        )
+        if is_stopped and is_confirmed and has_successor and cluster.isolation_delay_s:
+            from_s = self.detection.isolated_since_s(host)
+            due_s = from_s + cluster.isolation_delay_s
+            return Wait(vm.name, Cause.ISOLATION_DELAY, host.name, from_s, due_s=due_s)
+        return Wait(vm.name, Cause.ISOLATED, host.name, silent_s)
+
+    def _of_suspected(self, vm: Vm, host: Host, silent_s: float) -> Wait:
+        """Return the later of the end of its leases and the verdict of the failure detector."""
+        detection = self.detection
+        heartbeats = detection.heartbeats
+        for array in vm.spec.arrays:
+            if array in heartbeats.unanswered:
+                return Wait(vm.name, Cause.NO_STORAGE, array, heartbeats.unanswered[array])
+        # An array that has restarted knows no leases, and waits for a whole one.
+        starts_s = (heartbeats.up_since_s.get(array, -math.inf) for array in vm.spec.arrays)
+        renewed_s = max(
+            self._renewed_s(host), *starts_s, self._reported_s(host) - detection.renewal_s
+        )
+        leased_s = renewed_s + self.core.inventory.datacenter.lease_s
+        judged_s = silent_s + detection.isolation_s + detection.renewal_s / 2
+        still_renews = self._renewed_s(host) > silent_s + self.core.interval_s
+        if judged_s > leased_s or (still_renews and self.core.clock.now() < judged_s):
+            return Wait(vm.name, Cause.DETECTION, host.name, silent_s, due_s=judged_s)
+        return Wait(vm.name, Cause.FENCING, host.name, renewed_s, due_s=leased_s)
+
+    def _reported_s(self, host: Host) -> float:
+        return self.core.inventory.last_report_s(host)
+
+    def _renewed_s(self, host: Host) -> float:
+        """Return the instant of the last renewal that was read; minus infinity without one."""
+        reading = self.detection.reading
+        if reading is None or host.row >= len(reading.reports_isolated):
+            return -math.inf
+        return self.detection.read_s - reading.youngest_s(host.row)

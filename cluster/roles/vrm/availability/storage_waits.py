@@ -1,0 +1,78 @@
+"""Waits of the VMs on hosts that live, and do not reach an array."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from cluster.roles.vrm.availability.failure_detection import FailureDetection
+from cluster.roles.vrm.availability.pending_losses import overdue_before_s, why_not_restarted
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.inventory.wait_log import ONGOING
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
+from fusion.hosts.states import HostState
+from fusion.policy.availability.storage_heartbeats import HeartbeatReading
+from fusion.spec import StorageFault
+
+#: Intervals between renewals after which one is missing.
+_LATE_RENEWALS = 1.5
+
+
+@dataclass(eq=False)
+class StorageWaits:
+    """Declares these waits from the first missing renewal on, long before a lease ends."""
+
+    core: Core
+    detection: FailureDetection
+
+    def __post_init__(self) -> None:
+        self._reading: HeartbeatReading | None = None
+        #: Arrays on which the renewals of a host were late in ``_reading``, each with the last one.
+        self._late: dict[Host, dict[str, float]] = {}
+
+    def declare_waits(self, waits: list[Wait]) -> None:
+        self._read_late_renewals()
+        inventory = self.core.inventory
+        for host in dict.fromkeys((*self._late, *self.detection.storage.doubtful)):
+            reports = inventory.last_report_s(host) >= overdue_before_s(self.core)
+            if not reports and not (host.state is HostState.ISOLATED and host.missed):
+                continue
+            for vm in inventory.vms_on(host):
+                missed = self._missed(host, vm)
+                if missed and not vm.being_fenced:
+                    waits.append(self._wait_of(vm, host, missed[0]))
+
+    def _read_late_renewals(self) -> None:
+        reading = self.detection.reading
+        if reading is None or reading is self._reading:
+            return
+        self._reading = reading
+        self._late = {}
+        is_late = reading.renewed & (reading.age_s > _LATE_RENEWALS * self.detection.renewal_s)
+        for place, row in zip(*is_late.nonzero(), strict=True):
+            own = self._late.setdefault(self.core.inventory.hosts[row], {})
+            own[reading.arrays[place]] = self.detection.read_s - float(reading.age_s[place, row])
+
+    def _missed(self, host: Host, vm: Vm) -> list[str]:
+        late = self._late.get(host, ())
+        return [array for array in vm.spec.arrays if array in host.missed or array in late]
+
+    def _wait_of(self, vm: Vm, host: Host, array: str) -> Wait:
+        inventory = self.core.inventory
+        cluster = inventory.cluster(host.spec.cluster)
+        unanswered = self.detection.heartbeats.unanswered
+        from_s = self._late.get(host, {}).get(array, unanswered.get(array, ONGOING))
+        from_s = min(from_s, self.detection.storage.reported_since_s(host, array))
+        is_covered = cluster.storage_fault is StorageFault.RESTART and not vm.spec.local_host
+        others = (it for it in inventory.hosts_of(cluster.name) if it.state is HostState.NORMAL)
+        runs_elsewhere = array not in unanswered and any(not self._missed(it, vm) for it in others)
+        if not is_covered or not runs_elsewhere or why_not_restarted(inventory, vm):
+            known = self.core.waits.find(vm.name, Cause.NO_STORAGE, array)
+            return known or Wait(vm.name, Cause.NO_STORAGE, array, from_s)
+        from_s = min(from_s, self.core.clock.now())
+        lease_s = inventory.datacenter.lease_s
+        if cluster.storage_fault_delay_s < lease_s:
+            return Wait(vm.name, Cause.FENCING, host.name, from_s, due_s=from_s + lease_s)
+        due_s = from_s + cluster.storage_fault_delay_s
+        return Wait(vm.name, Cause.STORAGE_DELAY, host.name, from_s, due_s=due_s)

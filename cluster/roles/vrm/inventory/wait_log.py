@@ -1,0 +1,113 @@
+"""Durable record of the waits of VMs."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable
+from dataclasses import replace
+
+from cluster.roles.vrm.tasks.store import VrmStore
+from cluster.rpc.v1 import waits_pb2 as pb
+from cluster.rpc.waits import wait_from_message, wait_to_message
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
+
+#: Beginning of a declared wait that counts from the first time that it is declared.
+ONGOING = math.inf
+
+#: Changes after which an ended wait is deleted.
+KEPT_CHANGES = 50_000
+
+#: Estimates that differ by less are the same, and cause no write.
+_SAME_S = 1.0
+
+_CHANGES = "wait_changes"
+
+#: A VM, a cause and a subject.
+_Key = tuple[str, Cause, str]
+
+
+class WaitLog:
+    """Compares the waits that are declared now with the open ones, and stores the differences.
+
+    A wait ends as soon as nothing declares it, so no procedure can forget to end one.
+    """
+
+    def __init__(self, store: VrmStore) -> None:
+        self._store = store
+        #: Open waits with their numbers.
+        self._open: dict[_Key, tuple[int, Wait]] = {}
+        for number, blob in store.read("SELECT number, wait FROM waits WHERE is_open"):
+            wait = wait_from_message(pb.Wait.FromString(blob))
+            self._open[_key(wait)] = number, wait
+
+    @property
+    def changes(self) -> int:
+        return self._store.counter(_CHANGES)
+
+    def open(self) -> list[tuple[int, Wait]]:
+        return list(self._open.values())
+
+    def find(self, vm: str, cause: Cause, subject: str) -> Wait | None:
+        """Return such a wait, if it is open."""
+        found = self._open.get((vm, cause, subject))
+        return found[1] if found else None
+
+    def changed_after(self, changes: int) -> list[pb.Wait]:
+        rows = self._store.read("SELECT wait FROM waits WHERE changed > ?", (changes,))
+        return [pb.Wait.FromString(blob) for (blob,) in rows]
+
+    def add(self, wait: Wait) -> None:
+        """Record a wait that became known only after its end."""
+        with self._store.transaction():
+            self._write(wait)
+
+    def update(self, declared: Iterable[Wait], now_s: float, known_until_s: float) -> None:
+        """Make ``declared`` the open waits. The others are ``known_until_s`` to have lasted."""
+        waits = {_key(wait): wait for wait in declared}
+        if not waits and not self._open:
+            return
+        with self._store.transaction():
+            for key, (number, old) in list(self._open.items()):
+                # A later beginning means that its timer has started again.
+                if key not in waits or old.from_s + _SAME_S < waits[key].from_s < ONGOING:
+                    timer_s = min(old.due_s, now_s) if old.has_timer else -math.inf
+                    self._write(old.ended(max(known_until_s, timer_s)), number)
+                    del self._open[key]
+            for key, wait in waits.items():
+                self._keep_open(key, replace(wait, from_s=min(wait.from_s, now_s)))
+
+    def _keep_open(self, key: _Key, wait: Wait) -> None:
+        number, old = self._open.get(key, (0, None))
+        if old is not None:
+            wait = replace(wait, from_s=min(wait.from_s, old.from_s))
+        if old is None or _differ(old, wait):
+            self._open[key] = self._write(wait, number), wait
+
+    def _write(self, wait: Wait, number: int = 0) -> int:
+        """Store ``wait``, and return its number: that of the change which has added it."""
+        change = self._store.raise_counter(_CHANGES)
+        number = number or change
+        blob = wait_to_message(number, wait).SerializeToString()
+        self._store.write(
+            "REPLACE INTO waits VALUES (?, ?, ?, ?)", (number, change, wait.is_open, blob)
+        )
+        if change > KEPT_CHANGES:
+            oldest = change - KEPT_CHANGES
+            self._store.write("DELETE FROM waits WHERE changed = ? AND NOT is_open", (oldest,))
+        return number
+
+
+def _key(wait: Wait) -> _Key:
+    return wait.vm, wait.cause, wait.subject
+
+
+def _differ(old: Wait, new: Wait) -> bool:
+    times_s = (
+        (old.from_s, new.from_s),
+        (old.due_s, new.due_s),
+        (old.then_queue_s, new.then_queue_s),
+        (old.then_boot_s, new.then_boot_s),
+    )
+    has_same_times = all(math.isclose(*pair, abs_tol=_SAME_S / 2) for pair in times_s)
+    return old.detail != new.detail or not has_same_times

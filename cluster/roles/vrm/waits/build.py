@@ -1,0 +1,24 @@
+"""Construction of the record of waits."""
+
+from __future__ import annotations
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.waits.host_boots import HostBoots
+from cluster.roles.vrm.waits.restart_outlook import RestartOutlook
+from cluster.roles.vrm.waits.service import WaitsService
+from cluster.roles.vrm.waits.vm_conditions import VmConditions
+from cluster.roles.vrm.waits.watch import WaitWatch
+from cluster.runtime.power import Power
+
+
+def build(core: Core, power: Power) -> None:
+    """Record waits at each sweep for silent hosts, and whenever a failover takes a step."""
+    boots = HostBoots(core, power)
+    watch = WaitWatch(core, RestartOutlook(core, boots))
+    core.hooks.declare_waits.follow(VmConditions(core).declare_waits)
+    core.hooks.swept.follow(boots.look)
+    core.hooks.swept.follow(watch.update)
+    core.hooks.waits_changed.follow(watch.update)
+    core.published.serve(WaitsService(core))
+    text = "VMs that cannot work or be restarted now, by what they wait for"
+    core.published.gauge("fusion_vrm_open_waits", text, watch.count_open, "cause")

@@ -1,0 +1,80 @@
+"""Hosts that boot, also after a reset or a return of power that the VRM has not ordered."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+import grpc
+
+from cluster.roles.vrm.availability.liveness import among
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Host
+from cluster.runtime.power import Power
+from fusion.arrays import places
+from fusion.errors import FusionError
+from fusion.hosts.states import HostState
+
+_MAY_BOOT = among(HostState.DISCONNECTED, HostState.ISOLATED, HostState.FAULTY, HostState.BOOTING)
+
+#: Heartbeat intervals that a host may take to register after its boot.
+_REGISTERS = 5
+
+
+class HostBoots:
+    """Asks power control about the hosts that do not report. With none, it sends nothing."""
+
+    def __init__(self, core: Core, power: Power) -> None:
+        self._core = core
+        self._power = power
+        self._is_reading = False
+        #: Hosts without power at the last reading.
+        self.off: set[Host] = set()
+        #: Instant at which each host got the power for its present boot.
+        self._powered_s: dict[Host, float] = {}
+        core.hooks.host_ready.follow(self._forget)
+
+    def _forget(self, host: Host) -> None:
+        self.off.discard(host)
+        self._powered_s.pop(host, None)
+
+    def period_of(self, host: Host) -> tuple[float, float] | None:
+        """Return the beginning and the expected end of its boot; None if it does not boot."""
+        from_s = self._powered_s.get(host)
+        if from_s is None or host.state is HostState.POWERED_OFF:
+            return None
+        due_s = from_s + host.spec.boot_s
+        is_overdue = self._core.clock.now() > due_s + _REGISTERS * self._core.interval_s
+        return None if is_overdue else (from_s, due_s)
+
+    def look(self) -> None:
+        inventory = self._core.inventory
+        rows = places(_MAY_BOOT[inventory.host_figures.state]).tolist()
+        hosts = [host for row in rows if (host := inventory.hosts[row]).incarnation]
+        if hosts and not self._is_reading:
+            self._is_reading = True
+            self._core.spawn(self._read(hosts))
+
+    async def _read(self, hosts: list[Host]) -> None:
+        with suppress(TimeoutError, FusionError, grpc.aio.AioRpcError):  # the next look repeats it
+            async with self._core.clock.timeout(_REGISTERS * self._core.interval_s):
+                off = set(await self._power.without_power())
+                for host in hosts:
+                    if host.name in off:
+                        self._powered_s.pop(host, None)
+                        self.off.add(host)
+                    else:
+                        await self._note_power(host)
+        self._is_reading = False
+
+    async def _note_power(self, host: Host) -> None:
+        now_s = self._core.clock.now()
+        is_switched_on = host.state is HostState.BOOTING and host not in self._powered_s
+        if host in self.off or is_switched_on:
+            self.off.discard(host)
+            self._powered_s[host] = now_s
+        # A host that has power again without having been seen off was reset, maybe several times.
+        incarnation = host.incarnation
+        while (ago_s := await self._power.lost_ago_s(host.name, incarnation)) is not None:
+            if not host.reachable:
+                self._powered_s[host] = max(now_s - ago_s, self._powered_s.get(host, 0.0))
+            incarnation += 1

@@ -1,0 +1,148 @@
+"""What the restart of a lost VM has to wait for, beside the step that it has reached."""
+
+from __future__ import annotations
+
+import heapq
+import math
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from cluster.roles.vrm.availability.pending_losses import overdue_before_s
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Host, Vm, name_of
+from cluster.roles.vrm.inventory.wait_log import ONGOING
+from cluster.roles.vrm.waits.host_boots import HostBoots
+from fusion.base.names import format_names
+from fusion.health.accounts.causes import OF_RESTARTS, Cause
+from fusion.health.accounts.waits import Wait
+from fusion.hosts.states import HostState
+from fusion.policy.availability.restarts import rank
+
+#: Waits that the return of a host can end.
+_FOR_HOSTS = (Cause.NO_ROOM, Cause.NO_HOST, Cause.HOST_DOWN, Cause.HA_OFF)
+
+
+@dataclass(frozen=True, slots=True)
+class _Hosts:
+    """Hosts on which a VM could start."""
+
+    usable: list[Host]
+    #: Each with the beginning and the end of its boot, the first to be up first.
+    booting: list[tuple[Host, float, float]]
+    without_quorum: list[Host]
+    #: Whether none is up, and power management has none to switch on.
+    are_down: bool
+    last_report_s: float
+
+
+@dataclass(eq=False)
+class RestartOutlook:
+    """Adds management, hosts and other restarts, so that no status promises a return too early."""
+
+    core: Core
+    boots: HostBoots
+
+    def complete(self, declared: Sequence[Wait]) -> list[Wait]:
+        """Return ``declared``, with all that the restarts among them will wait for."""
+        by_cluster: dict[str, dict[Vm, list[Wait]]] = {}
+        for wait in declared:
+            if vm := self.core.inventory.vm_named(wait.vm):
+                by_cluster.setdefault(vm.spec.cluster, {}).setdefault(vm, []).append(wait)
+        return [wait for name, vms in by_cluster.items() for wait in self._of_cluster(name, vms)]
+
+    def _of_cluster(self, cluster: str, waits: dict[Vm, list[Wait]]) -> Iterator[Wait]:
+        lost = [vm for vm, own in waits.items() if _awaits_restart(vm, own)]
+        if lost:
+            hosts = self._survey(self.core.inventory.hosts_of(cluster))
+            for vm in lost:
+                waits[vm] = self._with_obstacles(vm, waits[vm], hosts)
+            places = max(len(hosts.usable) or len(hosts.booting), 1)
+            places *= self.core.inventory.cluster(cluster).restarts_per_host
+            self._add_turns(lost, waits, places)
+        return (wait for own in waits.values() for wait in own)
+
+    def _survey(self, hosts: Sequence[Host]) -> _Hosts:
+        reported_s = {host: self.core.inventory.last_report_s(host) for host in hosts}
+        overdue_s = overdue_before_s(self.core)
+        up = [host for host in hosts if host.reachable and reported_s[host] >= overdue_s]
+        booting = [(host, *period) for host in hosts if (period := self.boots.period_of(host))]
+        may_come = (HostState.INITIALISING, HostState.ISOLATED)
+        return _Hosts(
+            usable=[host for host in up if host.state is HostState.NORMAL],
+            booting=sorted((it for it in booting if not it[0].withdrawn), key=lambda it: it[2]),
+            without_quorum=self._without_quorum(hosts),
+            are_down=not up and not any(it.standby or it.state in may_come for it in hosts),
+            last_report_s=max(reported_s.values(), default=0.0),
+        )
+
+    def _without_quorum(self, hosts: Sequence[Host]) -> list[Host]:
+        """Return the hosts that lack the quorum, or will after their boot."""
+        quorum = self.core.inventory.cluster(hosts[0].spec.cluster).quorum if hosts else None
+        if quorum is None:
+            return []
+        voters = self.core.inventory.hosts_of(hosts[0].spec.cluster)
+        off = {it for it in voters if it in self.boots.off or it.state is HostState.POWERED_OFF}
+        if 2 * len(off) >= len(voters) + quorum.arbiter:
+            return [host for host in hosts if host not in off]
+        if any(map(self.boots.period_of, voters)):
+            return []
+        return [host for host in hosts if host.lacks_quorum]
+
+    def _with_obstacles(self, vm: Vm, waits: list[Wait], hosts: _Hosts) -> list[Wait]:
+        causes = {wait.cause for wait in waits}
+        has_ha = Cause.HA_OFF not in causes
+        own_name = vm.spec.local_host or name_of(vm.host) or vm.last_host
+        if vm.spec.local_host or not has_ha:
+            hosts = self._survey([*filter(None, [self.core.inventory.known_host(own_name)])])
+        lacks_host = not hosts.usable or not causes.isdisjoint(_FOR_HOSTS)
+        reason = _why_no_host(vm, own_name, hosts) if lacks_host else None
+        if reason is not None and (has_ha or reason.cause is Cause.HOST_BOOT):
+            waits = [*(wait for wait in waits if wait.cause not in _FOR_HOSTS), reason]
+        if has_ha and (management := self.core.hooks.management_wait(vm)):
+            waits = [*waits, management]
+        return waits
+
+    def _add_turns(self, lost: Sequence[Vm], waits: dict[Vm, list[Wait]], places: int) -> None:
+        """Estimate when each VM starts, if a cluster boots VMs in a number of ``places``."""
+        now_s = self.core.clock.now()
+        restarting = (wait for vm, own in waits.items() if vm.failing_over for wait in own)
+        free_s = sorted(wait.due_s for wait in restarting if wait.cause is Cause.GUEST_BOOT)
+        ready_s = {vm: max([now_s, *(wait.due_s for wait in waits[vm])]) for vm in lost}
+
+        def order(vm: Vm) -> tuple[float, int, int]:
+            return ready_s[vm], rank(vm.spec.restart_priority), vm.number
+
+        for vm in sorted((vm for vm in lost if ready_s[vm] < math.inf), key=order):
+            starts_s = max(ready_s[vm], heapq.heappop(free_s) if len(free_s) >= places else now_s)
+            heapq.heappush(free_s, starts_s + vm.spec.boot_s)
+            waits[vm] = [
+                replace(wait, due_s=starts_s, then_boot_s=vm.spec.boot_s)
+                if wait.cause is Cause.QUEUE
+                else replace(wait, then_queue_s=starts_s - ready_s[vm], then_boot_s=vm.spec.boot_s)
+                for wait in waits[vm]
+            ]
+
+
+def _awaits_restart(vm: Vm, waits: Sequence[Wait]) -> bool:
+    causes = {wait.cause for wait in waits}
+    if Cause.HA_OFF in causes:
+        return vm.spec.autostart
+    return not causes.isdisjoint(OF_RESTARTS) or (vm.failing_over and vm.host is None)
+
+
+def _why_no_host(vm: Vm, own_host: str, hosts: _Hosts) -> Wait | None:
+    """Return what a VM without a host waits for, if that is more than room or a rule."""
+    since_s = hosts.last_report_s if hosts.last_report_s >= 0 else ONGOING
+    if hosts.without_quorum and not hosts.usable:
+        names = format_names([host.name for host in hosts.without_quorum], 3)
+        return Wait(vm.name, Cause.NO_QUORUM, names, since_s)
+    if hosts.usable and all(host.misses(vm.spec.arrays) for host in hosts.usable):
+        array = next(it for it in vm.spec.arrays if it in hosts.usable[0].missed)
+        return Wait(vm.name, Cause.NO_STORAGE, array, ONGOING)
+    if hosts.booting:
+        host, from_s, due_s = hosts.booting[0]
+        return Wait(vm.name, Cause.HOST_BOOT, host.name, from_s, due_s=due_s)
+    if hosts.are_down:
+        detail = "it has the VM's disks" if vm.spec.local_host else "no other host is up"
+        return Wait(vm.name, Cause.HOST_DOWN, own_host, since_s, detail=detail)
+    return None

@@ -1,0 +1,71 @@
+"""Waits that the state of a VM shows by itself: boots, orders, freezes, and VMs left off."""
+
+from __future__ import annotations
+
+from cluster.roles.vrm.availability.pending_losses import wait_without_restart
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Desired, Vm
+from cluster.roles.vrm.inventory.wait_log import ONGOING
+from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.guest_waits import thin_datastores
+from fusion.health.accounts.waits import Wait
+from fusion.vms.guest_faults.faults import GuestFaultResponse
+from fusion.vms.states import VmState
+
+_BOOTING = (VmState.STARTING, VmState.FAULT_RESUMING, VmState.REBOOTING)
+
+
+class VmConditions:
+    """Declares these waits. Orders count only for VMs that clients ask, or that have failed."""
+
+    def __init__(self, core: Core) -> None:
+        self._core = core
+        datacenter = core.inventory.datacenter
+        self._asked = {client.vm for client in datacenter.clients}
+        self._asked.update(vm for each in datacenter.guest_clusters for vm in each.vms)
+        #: Revision of the inventory at which ``_not_running`` were chosen.
+        self._revision = -1
+        self._not_running: list[Vm] = []
+        core.hooks.vm_deleted.follow(self._note_deletion)
+
+    def _note_deletion(self, vm: Vm) -> None:
+        """Record that nobody waits for a lost VM any longer."""
+        if vm.loss_count:
+            now_s = self._core.clock.now()
+            self._core.waits.add(Wait(vm.name, Cause.ORDER, vm.name, now_s, now_s))
+
+    def declare_waits(self, waits: list[Wait]) -> None:
+        inventory = self._core.inventory
+        if self._revision != inventory.revisions.total:
+            self._revision = inventory.revisions.total
+            self._not_running = [
+                vm for vm in inventory.vms.values() if vm.state is not VmState.RUNNING and vm.epoch
+            ]
+        waits += filter(None, map(self._wait_of, self._not_running))
+
+    def _wait_of(self, vm: Vm) -> Wait | None:
+        if vm.held == HOLD_CAUSE_SPACE and vm.state is not VmState.UNKNOWN and vm.host is not None:
+            return Wait(vm.name, Cause.DATASTORE_FULL, thin_datastores(vm.spec), ONGOING)
+        if vm.holds.barred and vm.has_booted:
+            return Wait(vm.name, Cause.ORDER, vm.name, ONGOING, detail="the other site serves it")
+        is_of_interest = vm.loss_count or vm.name in self._asked
+        if not is_of_interest or vm.holds.barred or vm.awaits_resume:
+            return None
+        if vm.state in _BOOTING:
+            return self._boot_of(vm) if vm.has_booted else None
+        if vm.abandoned and not vm.has_lost_volume:
+            return wait_without_restart(self._core.inventory, vm, ONGOING)
+        if vm.paused or vm.desired is Desired.STOPPED:
+            # The stop of a failed guest is the work of its setting, and not of an operator.
+            failure = self._core.waits.find(vm.name, Cause.GUEST_FAULT, vm.name)
+            if failure is not None and vm.spec.on_guest_fault is GuestFaultResponse.STOP:
+                return failure
+            return Wait(vm.name, Cause.ORDER, vm.name, ONGOING)
+        return None
+
+    def _boot_of(self, vm: Vm) -> Wait:
+        known = self._core.waits.find(vm.name, Cause.GUEST_BOOT, vm.name)
+        from_s = known.from_s if known else self._core.clock.now()
+        boot_s = vm.spec.boot_s * self._core.inventory.disk_use.of(vm.number).slowness
+        return Wait(vm.name, Cause.GUEST_BOOT, vm.name, from_s, due_s=from_s + boot_s)

@@ -1,0 +1,70 @@
+"""Collection of the waits that the parts of the VRM declare."""
+
+from __future__ import annotations
+
+import math
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.waits.restart_outlook import RestartOutlook
+from cluster.runtime.quiet import Skip
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
+
+#: Durable counter: the last instant at which the VRM worked while a VM waited.
+_LOOKED_MS = "waits_looked_ms"
+
+#: Heartbeat intervals without an update after which the VRM itself was suspended.
+_SUSPENDED = 3.0
+
+
+class WaitWatch:
+    """Updates the log of waits, and records the absences of the VRM itself as waits."""
+
+    def __init__(self, core: Core, outlook: RestartOutlook) -> None:
+        self._core = core
+        self._outlook = outlook
+        self._is_restarted = core.generation > 1
+        self._looked_s = core.clock.now()
+        if self._is_restarted:
+            self._looked_s = core.store.counter(_LOOKED_MS) / 1e3
+        core.hooks.skip.follow(self._skip)
+
+    def _skip(self, skip: Skip) -> None:
+        self._looked_s += skip.lasting_s
+
+    def update(self) -> None:
+        core = self._core
+        now_s = core.clock.now()
+        declared: list[Wait] = []
+        core.hooks.declare_waits(declared)
+        was_away = self._is_restarted or now_s - self._looked_s > _SUSPENDED * core.interval_s
+        with core.store.transaction():
+            if was_away:
+                core.waits.add(Wait("", Cause.VRM_DOWN, "", self._looked_s, now_s))
+            known_until_s = self._looked_s if was_away else now_s
+            core.waits.update(self._outlook.complete(declared), now_s, known_until_s)
+            if was_away or any(wait.cause is not Cause.ORDER for wait in declared):
+                core.store.set_counter(_LOOKED_MS, math.floor(now_s * 1e3))
+        self._is_restarted = False
+        self._looked_s = now_s
+
+    def count_open(self) -> dict[tuple[str], int]:
+        """Return the number of open waits of each cause. Zeros let a graph return to its base."""
+        counts = {(cause.value,): 0 for cause in Cause if cause not in _NEVER_OPEN}
+        for _, wait in self._core.waits.open():
+            counts[wait.cause.value,] += 1
+        return counts
+
+
+#: Causes that the VRM does not see, or only afterwards.
+_NEVER_OPEN = (
+    Cause.TAKEOVER,
+    Cause.MEMBER_TAKEOVER,
+    Cause.ARRAY_TAKEOVER,
+    Cause.SITE_RECOVERY,
+    Cause.SITE_DOWN,
+    Cause.VRM_DOWN,
+    Cause.NO_MAJORITY,
+    Cause.NO_NETWORK,
+    Cause.NO_ANSWER,
+)

@@ -1,0 +1,83 @@
+"""Waits as messages, and a client that keeps a copy of those of the VRM."""
+
+from __future__ import annotations
+
+import math
+
+import grpc
+
+from cluster.rpc.errors import NO_ANSWER
+from cluster.rpc.v1 import waits_pb2 as pb
+from cluster.rpc.v1.vrm_pb2 import States
+from cluster.rpc.v1.waits_pb2_grpc import WaitsStub
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
+
+
+def wait_to_message(number: int, wait: Wait) -> pb.Wait:
+    return pb.Wait(
+        number=number,
+        vm=wait.vm,
+        cause=wait.cause,
+        subject=wait.subject,
+        from_s=wait.from_s,
+        to_s=None if wait.is_open else wait.to_s,
+        due_s=wait.due_s if wait.has_timer else None,
+        detail=wait.detail,
+        then_queue_s=wait.then_queue_s,
+        then_boot_s=wait.then_boot_s,
+    )
+
+
+def wait_from_message(message: pb.Wait) -> Wait:
+    return Wait(
+        vm=message.vm,
+        cause=Cause(message.cause),
+        subject=message.subject,
+        from_s=message.from_s,
+        to_s=message.to_s if message.HasField("to_s") else math.inf,
+        due_s=message.due_s if message.HasField("due_s") else math.inf,
+        detail=message.detail,
+        then_queue_s=message.then_queue_s,
+        then_boot_s=message.then_boot_s,
+    )
+
+
+class WaitReader:
+    """Reads only the changes since its last reading, and keeps what the VRM has deleted."""
+
+    def __init__(self, vrm: grpc.aio.Channel) -> None:
+        self._stub = WaitsStub(vrm)
+        self._waits: dict[int, Wait] = {}
+        self._changes = 0
+        #: Last instant at which the VRM has answered, by its clock.
+        self._answered_s = 0.0
+        self._is_silent = False
+
+    @property
+    def waits(self) -> list[Wait]:
+        """All waits so far. While the VRM does not answer, that is the only open one."""
+        if not self._is_silent:
+            return list(self._waits.values())
+        known = (wait.ended(self._answered_s) for wait in self._waits.values())
+        return [*known, Wait("", Cause.VRM_DOWN, "", self._answered_s)]
+
+    async def follow(self, states: States | None, limit_s: float) -> None:
+        """Read if ``states`` show a change. They are None if the VRM has not answered."""
+        self._is_silent = states is None
+        if states is not None:
+            self._answered_s = states.now_s
+            if states.wait_changes != self._changes:
+                await self.read(limit_s)
+
+    async def read(self, limit_s: float) -> None:
+        request = pb.ListWaitsRequest(after=self._changes)
+        try:
+            reply = await self._stub.ListWaits(request, timeout=limit_s)
+        except grpc.aio.AioRpcError as failure:
+            self._is_silent = failure.code() in NO_ANSWER  # an older VRM merely has no waits
+            return
+        self._is_silent = False
+        self._answered_s = reply.now_s
+        self._changes = reply.changes
+        self._waits |= {each.number: wait_from_message(each) for each in reply.waits}
