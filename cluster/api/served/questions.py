@@ -53,6 +53,7 @@ AT_ONCE = (QUESTIONS - _NEVER) | {
     "/fusion.v1.Faults/ListFaults",
     "/fusion.v1.Gateway/ReadAttempts",
     "/fusion.v1.PowerLog/ListOff",
+    "/fusion.v1.ServiceMeasurements/ReadServiceHistory",
 }
 
 

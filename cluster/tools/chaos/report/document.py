@@ -13,6 +13,7 @@ from fusion.chaos.experiment.reaction_times import (
     alerted_after_s,
     recovered_after_s,
 )
+from fusion.health.accounts.documents import account_to_json
 
 FORMAT = "fusion-chaos-report/1"
 
@@ -23,6 +24,7 @@ def to_json(evidence: Evidence) -> dict[str, Any]:
     facts = asdict(evidence)
     findings = facts.pop("verdict")["findings"]
     for run in (facts["control"], facts["run"]):
+        del run["accounts"]
         if run["programs"] is None:
             del run["programs"]
     return {
@@ -35,6 +37,7 @@ def to_json(evidence: Evidence) -> dict[str, Any]:
         "recovered_after_s": recovered_after_s(evidence.run),
         "epilogue_s": evidence.run.epilogue_s,
         "findings": plain(findings),
+        "accounts": [account_to_json(each) for each in evidence.run.accounts],
         **plain(facts),
     }
 

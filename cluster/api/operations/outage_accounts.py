@@ -1,0 +1,99 @@
+"""Accounts of the outages of a running datacenter."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from typing import NamedTuple
+
+from cluster.api.connection import Connection
+from cluster.api.operations.clients import read_clients
+from cluster.rpc.service_history import HistoryReader
+from cluster.rpc.v1.service_pb2 import ReadClientsReply
+from cluster.rpc.v1.waits_pb2 import ListWaitsRequest
+from cluster.rpc.v1.waits_pb2_grpc import WaitsStub
+from cluster.rpc.waits import wait_from_message
+from cluster.runtime.network import Plane
+from cluster.runtime.parties import GATEWAY
+from fusion.availability.services.states import ServiceState
+from fusion.errors import FusionError
+from fusion.health.accounts.accounting import all_accounts
+from fusion.health.accounts.facts import Facts
+from fusion.health.accounts.outage_account import OutageAccount
+from fusion.health.faults import InjectedFault, planes_of
+
+#: Time limit for the gateway: the rest of a status must not wait for one that hangs.
+GATEWAY_S = 3.0
+
+#: The clients with their gaps; None if the gateway does not answer.
+Clients = Sequence[ReadClientsReply.Client] | None
+
+
+class Accounts(NamedTuple):
+    """Accounts from the launch to ``now_s``, as far as their sources keep it."""
+
+    now_s: float
+    accounts: tuple[OutageAccount, ...] = ()
+
+    @property
+    def open(self) -> list[OutageAccount]:
+        """The outages that last, without earlier ones of their services and VMs."""
+        return [account.outages()[-1] for account in self.accounts if account.is_open]
+
+
+async def read_accounts(connection: Connection) -> Accounts:
+    return await accounts_with(connection, await clients_with_gaps(connection))
+
+
+async def clients_with_gaps(connection: Connection) -> Clients:
+    if not connection.deployment.has_party(GATEWAY):
+        return []
+    try:
+        return await read_clients(connection, gaps=True, limit_s=GATEWAY_S)
+    except FusionError:
+        return None
+
+
+async def accounts_with(connection: Connection, clients: Clients) -> Accounts:
+    """Return the accounts, given the answer of ``clients_with_gaps``."""
+    datacenter = connection.deployment.spec()
+    states = await _states(connection) if clients and datacenter.services else {}
+    record = await connection.deployment.guest_record()
+    recorded = await connection.call(WaitsStub(connection.channel).ListWaits, ListWaitsRequest())
+    now_s = recorded.now_s
+    gaps: dict[str, list[tuple[float, float]]] = {}
+    for client in (each for each in clients or () if each.answered):
+        own = ((gap.from_s, math.inf if gap.to_s < 0 else gap.to_s) for gap in client.gaps)
+        gaps.setdefault(client.vm, []).extend(own)
+    facts = Facts(
+        datacenter=datacenter,
+        now_s=now_s,
+        states=states,
+        waits=[wait_from_message(each) for each in recorded.waits],
+        guests=None if record.why_incomplete(now_s, math.inf) else record.outages,
+        gaps=gaps,
+    )
+    found = Accounts(now_s, all_accounts(facts))
+    # Listing faults probes their effects, so it is left out where they could explain nothing.
+    if any(account.unexplained_s for account in found.open):
+        with suppress(FusionError):
+            faults = await _active_faults(connection, now_s)
+            found = Accounts(now_s, all_accounts(replace(facts, faults=faults)))
+    return found
+
+
+async def _states(connection: Connection) -> Mapping[str, Sequence[ServiceState]]:
+    reader = HistoryReader(connection.network.channel(GATEWAY, Plane.SERVICE))
+    await reader.read(GATEWAY_S)
+    return reader.history.states
+
+
+async def _active_faults(connection: Connection, now_s: float) -> list[InjectedFault]:
+    return [
+        InjectedFault(
+            it.fault.kind, it.fault.targets, now_s - it.age_s, planes=planes_of(it.fault.parameters)
+        )
+        for it in await connection.faults.under_way()
+    ]
