@@ -311,7 +311,7 @@ def test_faults_are_marked(story: Story, dashboard: Dashboard) -> None:
         for values in choices(story.prometheus, dashboard, story.began_s)
         if story.prometheus.numbers(filled(each.expression, values), **over)
     }
-    befell = {"Experiment", "Fault", "Host unreachable", "VM restarted", "Migration"}
+    befell = {"Experiment", "Fault", "Host failure", "VM restarted", "Migration"}
     # Time is slow if the machine is busy.
     assert marked - {"Time"} == {each.name for each in dashboard.annotations} & befell
 

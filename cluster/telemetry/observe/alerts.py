@@ -114,7 +114,7 @@ def _of_hosts(of: str, times: RuleTimes, past: LastKnown) -> tuple[Alert, ...]:
             "Heartbeats of {{ $labels.host }} are late",
             "The last heartbeat is {{ $value | humanizeDuration }} old on average, with an "
             f"interval of {times.heartbeat} s: the host or its management network is overloaded. "
-            f"After {times.misses} missed heartbeats, the host counts as disconnected.",
+            f"After {times.misses} missed heartbeats, the host counts as silent.",
             times.settled,
         ),
         Alert(

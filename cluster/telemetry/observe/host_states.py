@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from cluster.telemetry.observe.panels import FULLNESS, Colour, Palette, States, Unit
-from cluster.telemetry.observe.queries import HERE, Query
+from cluster.telemetry.observe.queries import HERE, Query, relabelled
 from cluster.telemetry.observe.tables import Column, Table
+from fusion.health.verdict import HostTrouble
 from fusion.hosts.states import HostState
 
 #: Text of panels that have no data without the VRM.
@@ -22,8 +23,23 @@ HOST_COLOURS: Palette = (
     (HostState.FAULTY.value, Colour.BAD),
 )
 
+#: Words of the console and of ``fusion status`` for the states that metrics name differently.
+_WORDS = {
+    HostState.DISCONNECTED.value: HostTrouble.SILENT.value,
+    HostState.ISOLATED.value: HostTrouble.CUT_OFF.value,
+    HostState.FAULTY.value: HostTrouble.DEAD.value,
+}
+WORD_COLOURS: Palette = tuple((_WORDS.get(state, state), colour) for state, colour in HOST_COLOURS)
+
 #: As in ``fusion status``, the lack of a quorum is shown in place of the state that it causes.
-SHOWN_STATES: Palette = (*HOST_COLOURS, ("no quorum", Colour.BAD))
+SHOWN_STATES: Palette = (*WORD_COLOURS, ("no quorum", Colour.BAD))
+
+
+def with_words(expression: str) -> str:
+    """Return ``expression`` with the words of ``WORD_COLOURS`` in its label ``state``."""
+    for state, word in _WORDS.items():
+        expression = relabelled(expression, "state", word, "state", state)
+    return expression
 
 
 def _series_by_state(selector: str) -> list[str]:

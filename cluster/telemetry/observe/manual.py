@@ -40,7 +40,7 @@ def _on(dashboard: str, **texts: str) -> dict[str, Section]:
 SECTIONS = {
     **_on(
         "host",
-        HostDown="A host is dead, disconnected or isolated. If its storage heartbeats have ended "
+        HostDown="A host is silent, cut off or dead. If its storage heartbeats have ended "
         "too, its VMs are restarted elsewhere after `storage.lease`, which can be minutes: see "
         "`fusion failover list`. `fusion host on` starts a dead host again. An empty host in "
         "maintenance mode does not count.",

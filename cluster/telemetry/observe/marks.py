@@ -53,7 +53,7 @@ FAULTS = (
         "{{kind}} of {{targets}}",
     ),
     Annotation(
-        "Host unreachable",
+        "Host failure",
         f'max by (host) (fusion_vrm_host_state{{{HERE}, state=~"disconnected|isolated|faulty"}})',
         Colour.BAD,
         "{{host}} is dead or cut off",

@@ -40,6 +40,7 @@ from cluster.telemetry.observe.vm_states import (
 from fusion.policy.sites import SiteRole
 
 _RAISED = "fusion_vrm_alarm_raised_seconds"
+_WAITS = f"fusion_vrm_open_waits{{{HERE}}}"
 
 _NUMBERS = PanelRow(
     "Now",
@@ -74,7 +75,7 @@ _NUMBERS = PanelRow(
             absent=NO_VRM,
         ),
         Stat(
-            "Waiting for a host",
+            "Waiting for a restart",
             "VMs that are fenced and wait for a restart, for capacity or for management.",
             (Query(f"sum(fusion_vrm_restarts_waiting{{{HERE}}})", "VMs"),),
             Unit.NUMBER,
@@ -190,6 +191,21 @@ _GUEST_CLUSTERS = PanelRow(
 _PLATFORM = PanelRow(
     "Recovery",
     (
+        Lines(
+            "Waits by cause",
+            "VMs that cannot work or be restarted, by what they wait for. A VM can wait for "
+            "several things at once. 'fusion status' has the expected ends.",
+            (
+                Query(
+                    f"sum by (cause) ({_WAITS} and max_over_time({_WAITS}[$__range] @ end()) > 0)",
+                    "{{cause}}",
+                ),
+            ),
+            Unit.NUMBER,
+            width=24,
+            stacked=True,
+            absent="No VM has waited",
+        ),
         host_states(width=12),
         States(
             "Unresponsive processes",

@@ -12,10 +12,11 @@ from cluster.telemetry.observe.dashboards.trouble import (
     SERVICES_NOW,
 )
 from cluster.telemetry.observe.host_states import (
-    HOST_COLOURS,
     HOSTS_NOW,
     NO_VRM,
+    WORD_COLOURS,
     host_states,
+    with_words,
 )
 from cluster.telemetry.observe.marks import FAULTS, HELD_TIME
 from cluster.telemetry.observe.panels import (
@@ -53,8 +54,8 @@ _FLEET = PanelRow(
             absent=NO_VRM,
         ),
         Stat(
-            "Hosts unreachable",
-            "Hosts that are dead, disconnected or isolated.",
+            "Host failures",
+            "Hosts that are silent, cut off or dead.",
             (
                 Query(
                     f'sum(fusion_vrm_hosts{{{HERE}, state=~"disconnected|isolated|faulty"}})',
@@ -150,10 +151,10 @@ _STATES = PanelRow(
         Lines(
             "Hosts by state",
             "Number of hosts in each state; states without hosts are omitted.",
-            (Query(f"sum by (state) (fusion_vrm_hosts{{{HERE}}}) > 0", "{{state}}"),),
+            (Query(with_words(f"sum by (state) (fusion_vrm_hosts{{{HERE}}}) > 0"), "{{state}}"),),
             Unit.NUMBER,
             stacked=True,
-            colours=HOST_COLOURS,
+            colours=WORD_COLOURS,
         ),
         Lines(
             "VMs by state",

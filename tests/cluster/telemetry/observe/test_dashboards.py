@@ -155,7 +155,7 @@ def test_availability_is_marked_with_faults() -> None:
         *(
             "Experiment",
             "Fault",
-            "Host unreachable",
+            "Host failure",
             "VRM restarted",
             "Takeover",
             "Time",

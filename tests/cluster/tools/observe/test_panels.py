@@ -116,7 +116,7 @@ def test_a_lost_quorum_is_shown_as_in_the_status(panels: Panels) -> None:
     }
     rows = panels.rows("datacenter", "Hosts", 310)
     states = {row["host"]: SHOWN_STATES[int(row["state"])][0] for row in rows}
-    assert states == {"h1": "faulty", "h2": "disconnected", "h3": "no quorum", "h4": "no quorum"}
+    assert states == {"h1": "dead", "h2": "silent", "h3": "no quorum", "h4": "no quorum"}
     assert panels.courses("datacenter", "VMs lost or frozen")["VMs"][:3] == [0, 1, 0]
 
 
