@@ -117,7 +117,7 @@ def test_nothing_looks_healthy_without_evidence(page: Page, tmp_path: Path) -> N
         dc.run("50s")
         dc.write_run(tmp_path / "run")
     opened(page, tmp_path / "run", f"map?at={hung_s:.0f}&vm=vm-2", tmp_path)
-    page.shows("VMs 4/4 1 unreachable", "header")
+    page.shows("VMs 3/4 1 with no answer", "header")
     page.shows("runs, but gives no answer", "aside .headline:first-child + section")
     page.shows("needs vm-2;", "aside")
     page.show(f"map?at={blind_s:.0f}")

@@ -33,6 +33,7 @@ from cluster.telemetry.state_history.sections.snapshots import Snapshots
 from cluster.telemetry.state_history.sections.storage import Storage
 from cluster.telemetry.state_history.sections.tasks import Tasks
 from cluster.telemetry.state_history.states import NOT_ON_HOST, HostDisplayState
+from fusion.availability.platforms import PLATFORMS
 from fusion.spec import Datacenter
 
 log = Logger(__name__)
@@ -197,9 +198,11 @@ def _host_facts(places: _Places) -> dict[str, Any]:
 def about(datacenter: Datacenter, source: str) -> dict[str, Any]:
     """Return the facts of a datacenter for the page. Only those of its hosts may change."""
     starts = datacenter.starts_at
+    platform = PLATFORMS.get(datacenter.platform)
     return {
         "datacenter": datacenter.name,
         "source": source,
+        "platform": platform.title if platform else "",
         "starts": starts.hour * 3600 + starts.minute * 60 + starts.second,
         "interval": datacenter.heartbeat_interval_s,
         "speed": datacenter.speed,

@@ -6,6 +6,17 @@ import { h } from "./ui.js";
 
 const MOST = 3;
 
+/**
+ * The planned end of a fault. An experiment heals its faults when it ends, so their ends may only be upper limits.
+ * @param {Page} page @param {number | null} ends
+ */
+function endOf({ run, time }, ends) {
+  if (ends == null) return "until it is healed";
+  if (ends <= time) return "is being healed";
+  if (run.live) return `at most ${seconds(ends - time)} left`;
+  return ends > run.last ? "until the end of the run" : `${seconds(ends - time)} left`;
+}
+
 /** @param {Page} page */
 export function ActiveFaults(page) {
   const { run, time, state, go } = page;
@@ -20,8 +31,7 @@ export function ActiveFaults(page) {
     active.length > 1 && h("button.link.fold", { "aria-expanded": String(Boolean(state.faults)), onclick: () => go({ faults: state.faults ? null : "all" }) },
       plural(active.length, "injected fault")),
     shown.map(([fault, row]) => {
-      const name = whom(row.targets, run.about), left = row.ends == null ? 0 : row.ends - time;
-      const details = [row.with, left > 0 ? `${seconds(left)} left` : row.ends == null ? "until it is healed" : "is being healed"];
+      const name = whom(row.targets, run.about), details = [row.with, endOf(page, row.ends == null ? null : row.ended ?? row.ends)];
       return h("div.fault", { key: fault, title: row.targets.join(", ") },
         h("span", h("b", name), ` ${wordsOf(row)[2]} `, h("small", details.filter(Boolean).join(" · "))),
         ends && h("button.button", { onclick: () => order({ do: "fault.end", fault }, `Heal the fault of ${name}`) }, "Heal"));

@@ -8,7 +8,7 @@ import { isOver } from "./past.js";
 /** Conditions, the worst first, with what they mean for VMs. @type {{ [condition: string]: string }} */
 export const EFFECTS = {
   lost: "VMs with lost volumes stop, and cannot start.",
-  blocked: "Reads and writes wait until a host returns, or its data is rebuilt.",
+  blocked: "Reads and writes wait.",
   stalled: "Reads and writes wait for some seconds.",
   unknown: "It does not answer the VRM.",
   degraded: "All volumes are served, with fewer copies.",

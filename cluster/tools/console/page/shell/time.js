@@ -28,14 +28,16 @@ export function Time({ run, other, frame, time, state, go }, playback) {
   const map = state.view === "map" || (state.view === "runs" && other != null), runs = playback.runs, now = clock(time, run.about.starts);
   /** @type {[Run, { title?: string, ceiling?: number, branched?: number }][]} */
   const [above, below] = other && state.view === "runs" ? strips(run, other) : [[run, {}]];
+  // These controls replay the past. The header has those of the datacenter's own time.
+  const replays = !run.live || state.at != null;
   return h("div.time",
     h("div.transport",
-      h("button.play", { "aria-label": runs ? "Pause" : "Play", title: runs ? "Pause (space)" : "Play (space)",
+      replays && h("button.play", { "aria-label": runs ? "Pause" : "Play", title: runs ? "Pause (space)" : "Play (space)",
         onclick: () => playback.toggle() },
         h("svg", { viewBox: "0 0 12 12", "aria-hidden": "true" },
           h("path", { d: runs ? "M2 1h3v10H2zM7 1h3v10H7z" : "M3 1l8 5-8 5z" }))),
       h("span.clock", now),
-      h("div.choice", { role: "group", "aria-label": "Speed" },
+      replays && h("div.choice", { role: "group", "aria-label": "Speed" },
         SPEEDS.map((speed) =>
           h("button", { class: speed === state.speed && "on", "aria-pressed": String(speed === state.speed),
             onclick: () => go({ speed }) }, `${speed}×`)

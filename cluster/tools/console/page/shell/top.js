@@ -11,7 +11,8 @@ import { Pace } from "./pace.js";
 /** @param {Page} page */
 export function Top(page) {
   const { run, go } = page, { about } = run, other = isLight() ? "dark" : "light";
-  return h("header", h("h1", { title: about.datacenter }, about.datacenter), When(page), Pace(page),
+  return h("header", h("h1", { title: about.datacenter }, about.datacenter),
+    about.platform && h("span.platform", { title: `HA has the timers of ${about.platform}` }, about.platform), When(page), Pace(page),
     h("div.figures", Hosts(page), Vms(page), Services(page)),
     Find(page),
     run.live && h("button.theme", { "aria-label": "User and login", title: "User and login",
@@ -46,10 +47,10 @@ function Hosts(page) {
 function Vms(page) {
   const { run: { about }, frame: { count, unreachable = 0 }, time } = page, resting = count[OFF] + count[PAUSED] + count[HIBERNATED],
     all = working(count) + struck(count) + resting;
-  if (isUnknown(page)) return Figure("VMs", null, all, unreachable > 0 && `${number(unreachable)} unreachable`);
+  if (isUnknown(page)) return Figure("VMs", null, all, unreachable > 0 && `${number(unreachable)} with no answer`);
   const launches = about.launch_end == null || time < about.launch_end,
-    troubles = Object.entries({ silent: count[LOST], frozen: count[FROZEN], waiting: count[WAITS], booting: count[BOOTS], off: count[ABANDONED], unreachable }).filter(([, n]) => n);
-  return Figure("VMs", working(count), all, !launches && troubles.length > 0 && `${number(struck(count) + unreachable)} ${troubles.length > 1 ? "affected" : troubles[0][0]}`,
+    troubles = Object.entries({ silent: count[LOST], frozen: count[FROZEN], waiting: count[WAITS], booting: count[BOOTS], off: count[ABANDONED], "with no answer": unreachable }).filter(([, n]) => n);
+  return Figure("VMs", working(count) - unreachable, all, !launches && troubles.length > 0 && `${number(struck(count) + unreachable)} ${troubles.length > 1 ? "affected" : troubles[0][0]}`,
     count[ELSEWHERE] > 0 ? `${number(count[ELSEWHERE])} at ${about.other_site || "the other site"}` : resting ? `${number(resting)} not in use` : "");
 }
 
