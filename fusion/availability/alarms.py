@@ -515,7 +515,7 @@ ALARMS.register(
 )
 for _kind, _severity, _meaning in (
     ("datastore.degraded", WARNING, "a pool lacks the copies of a host"),
-    ("datastore.blocked", ERROR, "volumes wait until a host returns, or its data is rebuilt"),
+    ("datastore.blocked", ERROR, "volumes wait, since too many of their hosts are missing"),
     ("datastore.lost", ERROR, "volumes have no current copy left"),
 ):
     ALARMS.register(

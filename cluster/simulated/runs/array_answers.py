@@ -130,7 +130,7 @@ class ArrayAnswers:
             raise failure(status_of(error), str(error)) from None
         facts = dict(self._answering()).get(found.spec.array)
         if facts is None:
-            raise failure(grpc.StatusCode.ABORTED, f"array {found.spec.array} does not answer")
+            raise failure(grpc.StatusCode.ABORTED, f"storage {found.spec.array} does not answer")
         shared = facts.shared().get(found.id)
         return service.entry(found, Reservation() if shared is None else shared.reservation)
 

@@ -75,7 +75,7 @@ class HeartbeatReading:
     def evidence(self, row: int, limit_s: float) -> list[str]:
         """Return clauses about the last renewals of a host, and its own judgement."""
         found = [
-            f"array {name} {_renewal(age_s, limit_s)}"
+            f"storage {name} {_renewal(age_s, limit_s)}"
             for name, age_s in zip(self.arrays, self.age_s[:, row].tolist(), strict=True)
             if np.isfinite(age_s)
         ]

@@ -37,6 +37,19 @@ def test_a_death_stalls_the_disks_of_all_others_and_freezes_nobody():
         assert (condition(dc), alarms(dc)) == ("healthy", set())
 
 
+def test_no_alarm_promises_a_rebuild_that_a_second_death_prevents():
+    with pooled(5) as dc:
+        for host in ("h1", "h2"):
+            crash(dc, host)
+            dc.run(40)
+        assert alarms(dc) == {"datastore.degraded", "datastore.blocked"}
+        assert not [alarm for alarm in dc.alarms if "rebuil" in alarm.message]
+        promise, withdrawal = (it.message for it in dc.events if it.kind == "datastore.rebuild")
+        assert "a rebuild begins after 10m" in promise
+        assert "no quorum" in withdrawal
+        assert not [event for event in dc.events if "array tank" in event.message]
+
+
 def test_nothing_boots_before_the_quorum_is_back():
     with pooled() as dc:
         crash(dc, "h1", "h2", "h3")

@@ -63,7 +63,7 @@ def test_its_writers_pause_until_there_is_room_and_nothing_is_lost() -> None:
         assert world.vrm is not None
         assert world.vrm.facts is not None
         (told,) = [e for e in world.vrm.facts.events(["i-00000001"], 50) if e.kind == "vm.held"]
-        assert "datastore ds-1 on array san-1 is full" in told.message
+        assert "datastore ds-1 on storage san-1 is full" in told.message
 
         async def make_room() -> None:
             await stub.DeleteVm(vrm_pb2.VmOrder(request_id="1", vm="old"))

@@ -269,7 +269,7 @@ def test_a_host_without_a_path_to_the_array_gets_no_volume() -> None:
         host = there.vms()["other"].host
         there.world.wires.cut(host, "san-2", Plane.STORAGE)
         task = there.end(volumes.ask("Attach", volume=DATA, vm="other"))
-        assert "array san-2 did not open its volumes" in task.reason
+        assert "storage san-2 did not open its volumes" in task.reason
         there.until(lambda: volumes.all()[DATA].state == pb.VOLUME_STATE_FREE, "the end of that")
         there.wait(10.0)
         assert f"host {host} of VM other" in volumes.refusal("Attach", volume=DATA, vm="other")

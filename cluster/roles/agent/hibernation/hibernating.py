@@ -131,7 +131,7 @@ class Hibernation:
         if reply.granted:
             self._drop()
         elif reply.epoch == self._epochs.now:
-            raise Refused(f"array {self._copy.volumes[0].array} does not have all of its memory")
+            raise Refused(f"storage {self._copy.volumes[0].array} does not have all of its memory")
         else:
             self._discard(reply.epoch)
 
@@ -174,7 +174,7 @@ class Hibernation:
         self.progress.succeed(self._epochs.image)
 
     def _discard(self, epoch: int) -> None:
-        why = f"array {self._copy.volumes[0].array} has epoch {epoch} of it"
+        why = f"storage {self._copy.volumes[0].array} has epoch {epoch} of it"
         self._context.copies.discard([self._copy], why)
         self.progress.fail(epoch, why)
 

@@ -56,7 +56,7 @@ class Wake:
         self._cancelled = False
         for array in spec.arrays:
             if array not in context.surroundings.arrays:
-                raise Refused(f"host {self.host} has no array {array}, where the VM has a volume")
+                raise Refused(f"host {self.host} has no storage {array}, where the VM has a volume")
         with context.host_group.change() as fleet:
             fleet.migrations.expect(self.host, self.vm, spec)
 
@@ -108,12 +108,12 @@ class Wake:
                     self.progress.done_bytes += reply.part.stored_bytes
                     part += 1
             except grpc.aio.AioRpcError as failure:
-                why = f"array {home} did not return its memory: {failure.details()}"
+                why = f"storage {home} did not return its memory: {failure.details()}"
                 raise Refused(why) from None
             if clock.now() - sent_s > limit_s:
                 raise Refused(f"host {self.host} was suspended")
             if part <= request.from_part:
-                raise Refused(f"array {home} has only {part} parts of its memory")
+                raise Refused(f"storage {home} has only {part} parts of its memory")
 
     async def _take_over(self) -> None:
         """Request the VM from its home array, and resume its guest."""
@@ -134,7 +134,7 @@ class Wake:
             clock=context.clock,
         )
         if not reply.granted:
-            raise Refused(f"array {home} has epoch {reply.epoch} of it: its image is void")
+            raise Refused(f"storage {home} has epoch {reply.epoch} of it: its image is void")
         arrival = Arrival(
             host=self.host,
             incarnation=self._incarnation,

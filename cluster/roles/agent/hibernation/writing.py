@@ -83,7 +83,7 @@ class MemoryImageWriter:
                 await self._images[array].WriteMemory(request, timeout=limit_s / 2)
                 break
             except grpc.aio.AioRpcError as failure:
-                why = f"array {array} did not take its memory: {failure.details()}"
+                why = f"storage {array} did not take its memory: {failure.details()}"
                 if failure.code() not in NO_ANSWER or clock.now() >= until_s:
                     raise Refused(caused_by(why, reason_of(failure))) from None
             await clock.sleep(RETRY_GAP * limit_s)

@@ -110,6 +110,7 @@ async def request_offered(begin: pb.Begin, home: str, context: MigrationContext,
     )
     if not reply.granted:
         raise Refused(
-            f"array {home} has epoch {reply.epoch} of VM {begin.vm}, no longer {begin.epoch}: {why}"
+            f"storage {home} has epoch {reply.epoch} of VM {begin.vm}, "
+            f"no longer {begin.epoch}: {why}"
         )
     return sent_s + float(reply.lease_s)

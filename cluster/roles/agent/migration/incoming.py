@@ -64,7 +64,7 @@ class IncomingMigration:
             )
         for array in self._spec.arrays:
             if array not in self._context.surroundings.arrays:
-                raise Refused(f"host {self.host} has no array {array}, where the VM has a volume")
+                raise Refused(f"host {self.host} has no storage {array}, where the VM has a volume")
         with host_group.change() as fleet:
             fleet.migrations.expect(self.host, self.vm, self._spec)
 

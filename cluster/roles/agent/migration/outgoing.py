@@ -247,7 +247,7 @@ class OutgoingMigration:
         elif reply.epoch == request.destination_epoch:
             self._drop(None)
         else:
-            later = f"array {home} has epoch {reply.epoch} of it"
+            later = f"storage {home} has epoch {reply.epoch} of it"
             self._copies.discard([self._copy], later)
             self._end(Phase.STAYED, request.epoch, None, f"{why}; {later}")
 

@@ -136,7 +136,7 @@ class SnapshotTaker:
             try:
                 await self._arrays[array].ListSnapshots(request, timeout=max(TRIAL_S, pause_s))
             except grpc.aio.AioRpcError:
-                return f"array {array} does not answer"
+                return f"storage {array} does not answer"
         return too_long(pause_s) if clock.now() - began_s > pause_s * len(vm_of) else ""
 
     async def flush(self, copy: VmCopy) -> None:
@@ -176,7 +176,7 @@ class SnapshotTaker:
             return (
                 too_long(pause_s)
                 if late
-                else f"array {array} did not take it ({failure.details()})"
+                else f"storage {array} did not take it ({failure.details()})"
             )
         return ""
 

@@ -84,10 +84,10 @@ class HostReservations(HostReservationsServicer):
                 raise Refused(f"reservation conflict: {failure.details()}") from None
             if code in NO_ANSWER:
                 raise Refused(
-                    f"array {volume.array} did not answer {copy}, and may or may not have carried "
-                    "out the command; 'fusion volume reservation' shows the result"
+                    f"storage {volume.array} did not answer {copy}, and may or may not have "
+                    "carried out the command; 'fusion volume reservation' shows the result"
                 ) from None
-            why = f"array {volume.array} refused a reservation command: {failure.details()}"
+            why = f"storage {volume.array} refused a reservation command: {failure.details()}"
             void = code is grpc.StatusCode.FAILED_PRECONDITION and copy.epoch == epoch
             if void and not copy.changes_owner and volume in copy.volumes:
                 self.copies.discard([copy], why)

@@ -118,7 +118,7 @@ class VolumeOpener:
                     on.setdefault(array, []).append(one)
                 else:
                     refused[one.vm] = (
-                        f"its volume is on array {array}, which this host does not have"
+                        f"its volume is on storage {array}, which this host does not have"
                     )
         return on
 
@@ -143,7 +143,7 @@ class VolumeOpener:
                 reply, answered = all_replies.reply, {*all_replies.host}
         except grpc.aio.AioRpcError as failure:
             what = f"{failure.code().name}, {failure.details()}"
-            reason = f"array {array} did not open its volumes: {what}"
+            reason = f"storage {array} did not open its volumes: {what}"
             refusals = [{each.vm: reason for each in one.wanted} for one in hosts]
             return [_OpenAnswer({}, refused, answered=False) for refused in refusals]
         barred, until_s = frozenset(reply.barred), sent_s + reply.lease_s
@@ -157,7 +157,7 @@ def _answer(
     array: str, wanted: Sequence[WantedVm], barred: Collection[int], until_s: float
 ) -> _OpenAnswer:
     refused = {
-        one.vm: f"array {array} does not let it in at epoch {one.epoch}:"
+        one.vm: f"storage {array} does not let it in at epoch {one.epoch}:"
         f" it has a later one, or no volume there"
         for one in wanted
         if one.vm in barred

@@ -109,10 +109,12 @@ class VolumeCopier:
                 return await call(timeout=surroundings.lease_s)
             except grpc.aio.AioRpcError as failure:
                 if failure.code() is grpc.StatusCode.NOT_FOUND and array == self._source.array:
-                    raise NotFound(f"array {array}: {failure.details()}") from None
+                    raise NotFound(f"storage {array}: {failure.details()}") from None
                 if failure.code() not in NO_ANSWER:
                     why = reason_of(failure)
-                    raise Refused(caused_by(f"array {array} refused: {why}", why)) from None
+                    raise Refused(caused_by(f"storage {array} refused: {why}", why)) from None
                 if clock.now() >= until_s:
-                    raise Refused(f"array {array} does not answer host {self._copy.host}") from None
+                    raise Refused(
+                        f"storage {array} does not answer host {self._copy.host}"
+                    ) from None
             await clock.sleep(RETRY_GAP * surroundings.renewal_s)

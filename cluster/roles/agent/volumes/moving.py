@@ -100,9 +100,9 @@ class VolumeMove:
             self.progress.succeed(reply.epoch)
         elif reply.epoch == self._request.epoch_back:
             await self._continue_at(reply.epoch, self._copy.volumes)
-            self.progress.fail(reply.epoch, f"array {self._home} did not decide in time")
+            self.progress.fail(reply.epoch, f"storage {self._home} did not decide in time")
         else:
-            why = f"array {self._home} has epoch {reply.epoch} of it"
+            why = f"storage {self._home} has epoch {reply.epoch} of it"
             self._context.copies.discard([self._copy], why)
             self.progress.fail(reply.epoch, why)
 

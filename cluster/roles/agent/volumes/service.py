@@ -42,6 +42,6 @@ class HostMoves(HostMovesServicer):
         if volume is None or volume.array == request.volume.array:
             raise Refused(f"{copy} has no volume {request.index} on another array")
         if request.volume.array not in self._context.surroundings.arrays:
-            raise Refused(f"host {host} has no array {request.volume.array}")
+            raise Refused(f"host {host} has no storage {request.volume.array}")
         self._orders.begin(VolumeMove(request, copy, context=self._context, arrays=self._arrays))
         return pb.MoveRunningVolumeReply()

@@ -118,7 +118,7 @@ class ArrayClient(ArrayCalls[storage_pb2_grpc.StorageArrayStub]):
         limit_s: float = 0.0,
     ) -> Reply:
         if array not in self.specs:
-            raise ArrayUnavailable(f"there is no array {array} in this datacenter")
+            raise ArrayUnavailable(f"there is no storage {array} in this datacenter")
         return await super()._call(array, method, request, limit_s)
 
 
@@ -146,8 +146,8 @@ async def answer_of(array: str, call: Awaitable[Reply]) -> Reply:
         if isinstance(error, Refused | NotFound | InvalidInput):
             raise error from None
         if failure.code() is grpc.StatusCode.RESOURCE_EXHAUSTED:
-            raise Refused(reason_of(failure) or f"array {array} is full") from None
-        raise ArrayUnavailable(f"array {array} does not answer ({error})") from failure
+            raise Refused(reason_of(failure) or f"storage {array} is full") from None
+        raise ArrayUnavailable(f"storage {array} does not answer ({error})") from failure
 
 
 async def repeat_while_silent(

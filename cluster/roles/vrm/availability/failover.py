@@ -325,8 +325,8 @@ def _lost_incarnation(host: Host, cause: Cause) -> int:
 
 def _arrays(vm: Vm) -> str:
     arrays = vm.spec.arrays
-    noun, accept = ("arrays", "accept") if len(arrays) > 1 else ("array", "accepts")
-    return f"{noun} {' and '.join(arrays)} {accept}"
+    accept = "accept" if len(arrays) > 1 else "accepts"
+    return f"storage {' and '.join(arrays)} {accept}"
 
 
 def _summary(failover: Failover, runs: str) -> str:

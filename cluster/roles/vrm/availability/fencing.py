@@ -108,5 +108,5 @@ class Fencing:
             Severity.ERROR,
             "vm.failover.waits",
             f"{vms} VM{'s' if vms != 1 else ''} cannot be fenced or restarted until "
-            f"array {array} answers: {error}",
+            f"storage {array} answers: {error}",
         )

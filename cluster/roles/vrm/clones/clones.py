@@ -218,7 +218,7 @@ class Clones:
             )
         if spec.arrays != (array,):
             raise InvalidInput(
-                f"datastore: {datastore} is on array {array}, and the image on "
+                f"datastore: {datastore} is on storage {array}, and the image on "
                 f"{' and '.join(spec.arrays)}; arrays clone only to their own datastores"
             )
         return array

@@ -22,6 +22,9 @@ _ALARMS = {
     Condition.LOST: Severity.ERROR,
 }
 
+#: Steps of a rebuild that promise its end.
+_PROMISING = RebuildStep.WAITING, RebuildStep.RUNNING
+
 
 class PoolAlarms:
     """Emits each change. Lost volumes hide no later trouble of the others."""
@@ -92,7 +95,9 @@ class PoolAlarms:
     def _report_rebuild(self, status: PoolStatus) -> None:
         name, now = status.datastore, (status.rebuild_host, status.rebuild)
         before, self._rebuilds[name] = self._rebuilds.get(name), now
-        if now != before and status.rebuild in (RebuildStep.RUNNING, RebuildStep.NO_SPACE):
+        was_promised = before is not None and before[1] in _PROMISING
+        is_news = was_promised or status.rebuild in (*_PROMISING, RebuildStep.NO_SPACE)
+        if now != before and status.rebuild and is_news:
             self._emit(Severity.INFO, "rebuild", name, f"is {status.condition}: {status.reason}")
 
     def _emit(self, severity: Severity, kind: str, name: str, text: str) -> None:
@@ -103,14 +108,21 @@ class PoolAlarms:
 
 def _beginning_of(condition: Condition, status: PoolStatus, vms: Iterable[Vm]) -> str:
     if condition is Condition.DEGRADED:
-        return f"is degraded: {status.reason}"
+        return f"is degraded: {_lasting_reason(status)}"
     is_loss = condition is Condition.LOST
     names = [vm.name for vm in vms if vm.has_lost_volume == is_loss]
     of_vms = f" (of {some_of(names)})" if names else ""
     if is_loss:
         return f"has lost {format_count(status.lost_volumes, 'volume')}{of_vms} for good"
     waiting = format_count(count, "volume") if (count := status.waiting_volumes) else "new volumes"
-    return f"is {condition} for {waiting}{of_vms}: {status.reason}"
+    return f"is {condition} for {waiting}{of_vms}: {_lasting_reason(status)}"
+
+
+def _lasting_reason(status: PoolStatus) -> str:
+    """Return the reason for an alarm, which keeps its text when a failure prevents the rebuild."""
+    if status.rebuild not in _PROMISING:
+        return status.reason
+    return f"{some_of(status.missing)} {'is' if len(status.missing) == 1 else 'are'} missing"
 
 
 def _end_of(condition: Condition, status: PoolStatus) -> str:

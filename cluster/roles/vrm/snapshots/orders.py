@@ -114,7 +114,7 @@ class SnapshotOrders:
                 task = self.task_of(snapshot)
                 if task is not None:
                     silent = isinstance(failure, ArrayUnavailable)
-                    why = f"waits for array {array}" if silent else str(failure)
+                    why = f"waits for storage {array}" if silent else str(failure)
                     self.core.tasks.set_wait_reason(task, why)
             await self.core.clock.sleep(self.retry_s)
 

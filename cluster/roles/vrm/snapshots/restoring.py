@@ -114,9 +114,9 @@ class SnapshotRestores:
             for array in snapshot.arrays:
                 use = (await self.arrays.uses(array, vm.number)).get(snapshot.number)
                 if use is None:
-                    return f"array {array} has no piece of it"
+                    return f"storage {array} has no piece of it"
                 if memory and array == vm.spec.arrays[0] and not use.memory:
-                    return f"array {array} does not have all of its memory"
+                    return f"storage {array} does not have all of its memory"
             await self._follow_data(snapshot, DataStep.PREPARE)
         except FusionError as failure:
             return str(failure)

@@ -380,7 +380,7 @@ def test_a_full_datastore_freezes_its_writers_until_there_is_room_and_loses_noth
             assert row.held == registry_pb2.HOLD_CAUSE_SPACE
             assert world.states() == [VmState.PAUSED, VmState.RUNNING]
             await until(lambda: world.notices("vm.held"), "the VRM has the notice")
-            assert "datastore ds-1 on array san-1 is full" in world.notices()[0].message
+            assert "datastore ds-1 on storage san-1 is full" in world.notices()[0].message
             assert list(world.vrm.reports[-1].vms.held_cause) == [registry_pb2.HOLD_CAUSE_SPACE]
             await world.at(60.0)
             assert len(world.notices()) == 1

@@ -276,7 +276,7 @@ def test_a_vm_fenced_meanwhile_runs_on_neither_host() -> None:
             await world.fence(1, 9)
             outcome = await world.outcome()
             assert (outcome.phase, outcome.epoch) == (STAYED, EPOCH)
-            assert "array san-1 has epoch 9 of it" in outcome.reason
+            assert "storage san-1 has epoch 9 of it" in outcome.reason
             await world.settled()
             assert world.states_at(world.agent) == world.states_at(world.other) == {}
             assert not world.expected_bytes()

@@ -39,7 +39,7 @@ class ArrayRefusals:
             case grpc.StatusCode.FAILED_PRECONDITION if memory.closing and memory.ended:
                 return False
             case grpc.StatusCode.FAILED_PRECONDITION:
-                why = f"array {volume.array} refused to {what} for it: {failure.details()}"
+                why = f"storage {volume.array} refused to {what} for it: {failure.details()}"
                 self.copies.discard([copy], why)
                 return False
             case grpc.StatusCode.PERMISSION_DENIED:
@@ -47,7 +47,7 @@ class ArrayRefusals:
                 return True
             case grpc.StatusCode.RESOURCE_EXHAUSTED:
                 memory.full = True
-                why = f"datastore {volume.datastore} on array {volume.array} is full"
+                why = f"datastore {volume.datastore} on storage {volume.array} is full"
                 self.copies.freeze([copy], FreezeCause.SPACE, lambda _: why)
                 return True
             case code:

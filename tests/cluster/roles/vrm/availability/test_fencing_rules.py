@@ -296,8 +296,8 @@ def test_a_vm_that_was_given_up_stays_lost_after_a_restart_of_the_vrm(
 @pytest.mark.parametrize(
     ("fields", "cause", "fenced", "running"),
     [
-        ({}, Cause.DEAD, "array san-1 accepts nothing", "after the loss of cna-1 (dead)"),
-        (TWO_ARRAYS, Cause.GUEST_FAULT, "arrays san-1 and san-2 accept nothing", "of its guest"),
+        ({}, Cause.DEAD, "storage san-1 accepts nothing", "after the loss of cna-1 (dead)"),
+        (TWO_ARRAYS, Cause.GUEST_FAULT, "storage san-1 and san-2 accept nothing", "of its guest"),
     ],
 )
 def test_events_name_the_arrays_and_the_cause_of_a_failover(
