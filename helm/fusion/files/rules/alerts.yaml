@@ -73,7 +73,7 @@ groups:
       summary: Heartbeats of {{ $labels.host }} are late
       description: 'The last heartbeat is {{ $value | humanizeDuration }} old on average, with an interval
         of @heartbeat@ s: the host or its management network is overloaded. After @misses@ missed heartbeats,
-        the host counts as disconnected.'
+        the host counts as silent.'
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=5'

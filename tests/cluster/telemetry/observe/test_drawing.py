@@ -75,7 +75,7 @@ def test_legends_have_the_present_and_room_for_eight_hosts() -> None:
 @pytest.mark.parametrize(
     ("dashboard", "title", "good", "bad"),
     [
-        ("datacenter", "Hosts by state", "normal", "faulty"),
+        ("datacenter", "Hosts by state", "normal", "dead"),
         ("datacenter", "VMs by state", "running", "unknown"),
         ("availability", "Requests by outcome", "answered", "unavailable"),
         ("vm", "Answers", "answered", "unavailable"),
