@@ -30,6 +30,8 @@ class Case(NamedTuple):
     status: Status
     verdict: str = ""
     why: str = ""
+    #: Longer form of ``why``.
+    text: str = ""
 
 
 class Suite(NamedTuple):
@@ -68,7 +70,8 @@ def _add_suite(root: Element, suite: Suite) -> None:
         test = SubElement(parent, "testcase", classname=suite.classname, name=case.name)
         if case.status is not Status.PASSED:
             # Some CI servers show the message, and others the text.
-            SubElement(test, case.status.value, type=case.verdict, message=case.why).text = case.why
+            result = SubElement(test, case.status.value, type=case.verdict, message=case.why)
+            result.text = case.text or case.why
     if suite.output:
         SubElement(parent, "system-out").text = suite.output
 

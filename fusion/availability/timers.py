@@ -5,16 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any
 
+from fusion.availability.assumed_values import BUILT_IN, GUEST_BOOT_S, assumed_values
 from fusion.availability.platforms import PLATFORMS
-from fusion.spec import ClusterSpec, Datacenter
+from fusion.spec import Datacenter
 from fusion.storage.pool_notes import pool_notes
 from fusion.units import format_duration, parse_duration
-
-#: Boot time of a guest whose file names none.
-GUEST_BOOT_S = 10.0
-
-#: A datacenter with the emulator's own defaults.
-_OWN = Datacenter("own", (ClusterSpec("own"),), ())
 
 
 def timers_of(datacenter: Datacenter) -> str:
@@ -38,32 +33,53 @@ def timers_and_storage(datacenter: Datacenter) -> str:
 def default_timers(platform: str, changed: Sequence[str] = ()) -> str:
     """Return the sentence on timers for a file without boot times that has ``changed`` keys."""
     hosts_s = _defaults(platform).get("hosts.boot", 0.0)
-    return _sentence(platform, changed, [hosts_s], [GUEST_BOOT_S])
+    hosts = _boots("hosts", [hosts_s], assumed=1)
+    guests = _boots("guests", [GUEST_BOOT_S], assumed=1)
+    return f"{_whose(platform, changed)}; {hosts}, and {guests}"
+
+
+def whose_timers(site: Datacenter) -> str:
+    """Return a word or two for the sentence on timers: ``proxmox``, ``changed built-in``."""
+    whose = site.platform if _has_timers(site.platform) else "built-in"
+    is_changed = not _timers(site).keys().isdisjoint(_changed(site))
+    return f"changed {whose}" if is_changed else whose
 
 
 def _of_site(site: Datacenter, first: Datacenter | None = None) -> str:
     """Return the sentence of one site. Without VMs of its own, it boots those of the ``first``."""
-    usual = {key: own.pop() for key, own in _timers(_OWN).items()} | _defaults(site.platform)
+    owner = site if site.vms else first or site
+    hosts_s = [host.boot_s for host in site.hosts]
+    guests_s = [vm.spec.boot_s for vm in owner.vms] or [GUEST_BOOT_S]
+    hosts = _boots("hosts", hosts_s, len(assumed_values(site, "hosts.boot")))
+    guests = _boots("guests", guests_s, len(assumed_values(owner, "vms.boot")) if owner.vms else 1)
+    return f"{_whose(site.platform, _changed(site))}; {hosts}, and {guests}"
+
+
+def _changed(site: Datacenter) -> list[str]:
+    usual = {key: own.pop() for key, own in _timers(BUILT_IN).items()} | _defaults(site.platform)
     found = _timers(site) | _responses(site)
-    changed = [key for key, values in found.items() if key in usual and values - {usual[key]}]
-    guests_s = {vm.spec.boot_s for vm in site.vms or (first or site).vms} or {GUEST_BOOT_S}
-    return _sentence(site.platform, changed, {host.boot_s for host in site.hosts}, guests_s)
+    return [key for key, values in found.items() if key in usual and values - {usual[key]}]
 
 
-def _sentence(
-    name: str, changed: Sequence[str], hosts_s: Collection[float], guests_s: Collection[float]
-) -> str:
-    platform, whose = PLATFORMS.get(name), "the emulator's own"
-    if platform is not None and "storage.lease" in platform.defaults:
-        whose = f"those of {platform.title} (without the election of a new master)"
-    elif platform is not None:
-        whose += f" (no source for those of {platform.title} was found)"
+def _has_timers(platform: str) -> bool:
+    return "storage.lease" in _defaults(platform)
+
+
+def _whose(name: str, changed: Sequence[str]) -> str:
+    whose = "the emulator's own"
+    if _has_timers(name):
+        whose = f"those of {PLATFORMS[name].title} (without the election of a new master)"
+    elif name in PLATFORMS:
+        whose += f" (no source for those of {PLATFORMS[name].title} was found)"
     if changed:
         whose += f", except for {', '.join(key.removeprefix('clusters.') for key in changed)}"
-    return (
-        f"timers are {whose}; hosts are assumed to boot in {_span(hosts_s)}, and guests in "
-        f"{_span(guests_s)}"
-    )
+    return f"timers are {whose}"
+
+
+def _boots(who: str, times_s: Sequence[float], assumed: int) -> str:
+    """Return a clause on boot times, of which the file does not state the number ``assumed``."""
+    remark = " (assumed)" if assumed == len(times_s) else " (partly assumed)"
+    return f"{who} boot in {_span(times_s)}{remark if assumed else ''}"
 
 
 def _timers(site: Datacenter) -> dict[str, set[object]]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -51,11 +51,11 @@ class RunPage:
             with suppress(Unreachable, Refused):  # the report is complete without it
                 self.text = saved_page(run).decode()
 
-    def write_report(self, evidence: Evidence, folder: Path) -> Path:
+    def write_report(self, evidence: Evidence, folder: Path, remedies: Sequence[str] = ()) -> Path:
         """Write the report of ``evidence`` with a link to the run; return the path of its page."""
         if not self.text:
-            return write(evidence, folder)
-        path = write(evidence, folder, f"{NAME}#{_view(evidence)}")
+            return write(evidence, folder, remedies=remedies)
+        path = write(evidence, folder, f"{NAME}#{_view(evidence)}", remedies)
         write_text(folder / NAME, self.text)
         return path
 

@@ -10,8 +10,6 @@ from cluster.cli.terminal import output
 from cluster.tools.chaos.runner import ExperimentProgress
 from fusion.base.names import format_names
 from fusion.chaos.experiment.evidence import Judgement
-from fusion.chaos.experiment.spec import PlannedFault
-from fusion.chaos.faults.parameters import PLANES, Direction, LinkFault
 
 COLOURS = {
     Judgement.PASS: "32",
@@ -26,15 +24,6 @@ MOST_NAMES = 8
 
 def judged(judgement: Judgement) -> str:
     return output.painted(judgement.value, COLOURS[judgement], sys.stdout)
-
-
-def planes_and_direction(fault: PlannedFault) -> str:
-    """Return the planes and the direction of a fault that spares some of its links."""
-    links = fault.parameters
-    if not isinstance(links, LinkFault):
-        return ""
-    planes = "" if {*links.planes} >= {*PLANES} else f" (planes {', '.join(links.planes)})"
-    return planes + ("" if links.direction is Direction.BOTH else f" (direction {links.direction})")
 
 
 def tally(judgements: Sequence[Judgement]) -> str:

@@ -15,6 +15,7 @@ from pathlib import Path
 from cluster.simulated.runs.campaign import Campaign, Nodes
 from cluster.simulated.runs.outcome import RunFailure
 from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.report.answer import Answer, answer_of
 from cluster.tools.chaos.runner import never_interrupted
 from cluster.tools.chaos.settled_datacenter import (
     CompletedRun,
@@ -22,7 +23,16 @@ from cluster.tools.chaos.settled_datacenter import (
     settled_datacenter,
 )
 from cluster.tools.chaos.simulated_experiment import run_in_new_world
-from fusion.chaos.experiment.evidence import NO_CONTROL, Judgement, Run, Verdict
+from fusion.chaos.experiment.caveats import with_caveats
+from fusion.chaos.experiment.evidence import (
+    NO_CONTROL,
+    BlastRadius,
+    Evidence,
+    Judgement,
+    Run,
+    Verdict,
+    World,
+)
 from fusion.chaos.experiment.verdict import judge
 
 
@@ -34,6 +44,7 @@ class SeedOutcome:
     verdict: Verdict
     outcomes: dict[str, float]
     digest: str
+    answer: Answer
 
 
 def run_seeds(
@@ -95,7 +106,18 @@ class _Trial:
     def __call__(self, loaded: Loaded, folder: Path | None = None) -> SeedOutcome:
         found, experiment = self._run(loaded, folder), loaded.experiment
         verdict = judge(experiment, self.control, found.run)
-        return SeedOutcome(experiment.seed, verdict, found.run.outcomes, found.digest)
+        evidence = Evidence(
+            experiment=experiment,
+            world=World.SIMULATED,
+            seed=experiment.seed,
+            control=self.control,
+            run=found.run,
+            verdict=verdict,
+            blast=BlastRadius((), ()),
+            command="",
+        )
+        answer = answer_of(with_caveats(evidence, loaded.datacenter))
+        return SeedOutcome(experiment.seed, verdict, found.run.outcomes, found.digest, answer)
 
     def _run(self, loaded: Loaded, folder: Path | None) -> CompletedRun:
         datacenter, self._datacenter = self._datacenter, None
@@ -107,4 +129,4 @@ class _Trial:
 
 def _lost(seed: int, failure: RunFailure) -> SeedOutcome:
     verdict = Verdict(Judgement.ABORTED, f"It has no result: {failure.text}.", ())
-    return SeedOutcome(seed, verdict, {}, "")
+    return SeedOutcome(seed, verdict, {}, "", Answer(verdict.judgement, verdict.why))

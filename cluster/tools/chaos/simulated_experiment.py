@@ -18,7 +18,7 @@ from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.runner import ignore_progress, never_interrupted
 from cluster.tools.chaos.settled_datacenter import CompletedRun, Watcher, settled_datacenter
 from cluster.tools.chaos.state_history import CONTROL, DISTURBED
-from fusion.availability.timers import timers_and_storage
+from fusion.chaos.experiment.caveats import with_caveats
 from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, Run, World
 from fusion.chaos.experiment.verdict import judge
 
@@ -64,14 +64,13 @@ def carry_out(
         )
     control = before.run
     experiment, seed = loaded.experiment, loaded.experiment.seed
-    return Evidence(
+    evidence = Evidence(
         experiment=experiment,
         world=World.SIMULATED,
         seed=seed,
         control=control,
         run=disturbed.run,
         verdict=judge(experiment, control, disturbed.run),
-        timers=timers_and_storage(loaded.datacenter),
         blast=blast_radius(loaded, disturbed.run),
         command=shlex.join(
             [
@@ -82,6 +81,7 @@ def carry_out(
         versions=_versions(),
         digest=disturbed.digest,
     )
+    return with_caveats(evidence, loaded.datacenter)
 
 
 @cache

@@ -160,8 +160,7 @@ def _ended(run: Run) -> Iterator[_Outage]:
         if failover.given_up_s is not None:
             yield _Outage(failover.vm, failover.began_s, failover.given_up_s)
         elif failover.has_recovered:
-            took_s = sum(seconds for _, seconds in failover.phases)
-            yield _Outage(failover.vm, failover.began_s, failover.began_s + took_s)
+            yield _Outage(failover.vm, failover.began_s, failover.began_s + failover.lasted_s)
     # The RTO also counts an outage that was long enough for HA to act, and got no failover.
     rto_s = run.outcomes.get("rto_s", math.nan)
     for outage in run.guest_outages:

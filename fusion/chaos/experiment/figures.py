@@ -47,6 +47,11 @@ class Figure:
     #: Whether the longest of those outages decides it alone.
     is_longest: bool = False
 
+    @property
+    def is_availability(self) -> bool:
+        """Whether it is a share that outages lower."""
+        return self.unit == "share" and self.downtime is not None and self.name != ERROR_BUDGET_USED
+
 
 #: Figure of checks.
 EXIT_CODE = "exit_code"

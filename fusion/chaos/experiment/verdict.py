@@ -122,7 +122,7 @@ def _reason_for_doubt(experiment: Experiment, run: Run) -> str:
         return unapplied
     for fault in run.faults:
         if fault.unhealed:
-            return f"The fault {fault.name} could not be healed: {fault.unhealed}"
+            return explain_unhealed(fault)
     undone = [order for order in run.orders if order.problem and not order.may_fail]
     if undone:
         first, others = undone[0], len(undone) - 1
@@ -144,6 +144,11 @@ def explain_unapplied(faults: Sequence[ObservedFault]) -> str:
             why = f": {fault.unseen}" if fault.unseen else ""
             return f"The fault {fault.name} had no visible effect{at}{why}."
     return ""
+
+
+def explain_unhealed(fault: ObservedFault) -> str:
+    """Return a sentence on a fault that could not be undone; empty for any other."""
+    return fault.unhealed and f"The fault {fault.name} could not be healed: {fault.unhealed}"
 
 
 def explain_waits(run: Run) -> str:

@@ -1,4 +1,4 @@
-"""Links that a fault spares although its words suggest otherwise, with the key that cuts them."""
+"""Links that a fault spares, and hosts that it strikes, although its words suggest otherwise."""
 
 from __future__ import annotations
 
@@ -28,6 +28,19 @@ def spared_links(fault: Fault, datacenter: Datacenter) -> str:
         *_of_added_hosts(fault, links, datacenter),
     )
     return "; ".join(clauses)
+
+
+def further_hosts(fault: Fault, datacenter: Datacenter) -> tuple[str, ...]:
+    """Return the hosts that ``fault`` strikes only because they share a process with its own."""
+    if isinstance(fault.parameters, LinkFault):
+        ends = [fault.targets]
+        if not is_towards_all(fault, datacenter):
+            ends.append(fault.parameters.peers)
+    else:
+        ends = [fault.targets] if fault.kind is FaultKind.HOST_HANG else []
+    sharing = sharing_of(datacenter)
+    named = {name for end in ends for name in end}
+    return tuple(sorted({host for name in named for host in sharing.get(name, ())} - named))
 
 
 def spares_added_hosts(fault: Fault, datacenter: Datacenter) -> bool:

@@ -13,6 +13,9 @@ from fusion.policy.placement import Decision, PlacementPolicy
 from fusion.policy.snapshot import HostsSnapshot, PlacementRequest, fitting
 from fusion.spec import HostSpec
 
+#: Kind of the event about a host that a failover has overfilled.
+OVERFILLED = "host.overfilled"
+
 
 def restart_memory(hosts: Sequence[HostSpec]) -> Ints | None:
     """Return the memory ``[H]`` that failovers may use; ``None`` if no host has more for them."""

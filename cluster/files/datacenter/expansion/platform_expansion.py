@@ -13,6 +13,7 @@ from cluster.files.datacenter.expansion.storage_expansion import (
 )
 from cluster.files.datacenter.schema.schema import DatacenterFile, Heartbeat
 from cluster.files.datacenter.schema.vm_schema import VmGroup
+from fusion.availability.assumed_values import ASKED_KEYS
 from fusion.availability.platforms import PLATFORMS, Default
 from fusion.vms.guest_faults.faults import GuestFaultResponse
 
@@ -34,24 +35,29 @@ def guest_fault_response(file: DatacenterFile) -> GuestFaultResponse:
 def written_keys(
     file: DatacenterFile, hosts: Sequence[HostPlan], vms: Sequence[VmPlan]
 ) -> tuple[str, ...]:
-    """Return the keys of ``file`` for which some platform has a default, with the names of their
-    clusters, hosts and VMs.
+    """Return the keys of ``file`` for which some platform has a default, or whose default is an
+    assumption, with the names of their owners.
     """
     owners: dict[str, Sequence[tuple[Any, Sequence[str]]]] = {
         "clusters": [(each, [each.name]) for each in file.clusters],
         "hosts": [(group, plan.names) for group, plan in zip(file.hosts, hosts, strict=False)],
         "vms": [(group, plan.names) for group, plan in zip(file.vms, vms, strict=False)],
+        "storage.pools": [(each, [each.name]) for each in file.storage.pools],
+        "guest_clusters": [(each, [each.name]) for each in file.guest_clusters],
+        "services": [(each, [each.name]) for each in file.services],
     }
 
     def found(path: str) -> Iterator[str]:
-        section, _, key = path.partition(".")
+        section = next((each for each in owners if path.startswith(f"{each}.")), "")
+        key = path.removeprefix(f"{section}.")
         if section not in owners and _is_written(file, path):
             yield path
         for entry, names in owners.get(section, ()):
             if _is_written(entry, key):
                 yield from (f"{section}.{name}.{key}" for name in names)
 
-    paths = dict.fromkeys(path for each in PLATFORMS.values() for path in each.defaults)
+    of_platforms = (path for each in PLATFORMS.values() for path in each.defaults)
+    paths = dict.fromkeys((*of_platforms, *ASKED_KEYS))
     return tuple(key for path in paths for key in found(path))
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
+from fusion.availability.services.spec import USUAL_OBJECTIVE, GroupKind, ServiceGroup, ServiceSpec
 from fusion.chaos.experiment.spec import PlannedFault, Selector
 from fusion.chaos.faults.parameters import PLANES, Direction, LinkFault
 
@@ -42,7 +42,8 @@ def service_entry(service: ServiceSpec) -> dict[str, Any]:
     entry = {"name": service.name, "needs": [_group(group) for group in service.needs]}
     if service.wants:
         entry["wants"] = [_group(group) for group in service.wants]
-    return {**entry, "objective": service.objective}
+    is_usual = service.objective == USUAL_OBJECTIVE  # a written one asks for the error budget
+    return entry if is_usual else {**entry, "objective": service.objective}
 
 
 def _group(group: ServiceGroup) -> dict[str, Any]:

@@ -55,7 +55,7 @@ from cluster.tools.chaos.runner import (
     wait_for_random_phase,
 )
 from fusion.availability.sites import sites_of
-from fusion.availability.timers import timers_and_storage
+from fusion.chaos.experiment.caveats import with_caveats
 from fusion.chaos.experiment.epilogue import longest_epilogue_s
 from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, ObservedAlert, Run, World
 from fusion.chaos.experiment.verdict import judge
@@ -112,9 +112,7 @@ async def carry_out(
     """
     check_programs(loaded)
     loaded = replace(loaded, experiment=loaded.experiment.for_live_world())
-    timers = timers_and_storage(
-        load_datacenter(Path(run.folder))
-    )  # it may have been running before
+    launched = load_datacenter(Path(run.folder))  # it may have been running before
     clock = clock_of(run)
     network = LiveNetwork(AddressBook(run.file, run.addresses), clock, Tls.recorded(run.tls))
     # Otherwise its faults would last longer than planned while this process is starved or stopped.
@@ -173,18 +171,18 @@ async def carry_out(
         command += ["--ray-address", run.ray_address]
     if loaded.datacenter.programs is not None and "--run-programs" not in command:
         command.append("--run-programs")
-    return Evidence(
+    evidence = Evidence(
         experiment=experiment,
         world=World.LIVE,
         seed=experiment.seed,
         control=control,
         run=disturbed,
         verdict=judge(experiment, control, disturbed),
-        timers=timers,
         blast=blast_radius(loaded, disturbed),
         command=shlex.join([*command, "--seed", str(experiment.seed)]),
         versions=provenance.current_origin().versions,
     )
+    return with_caveats(evidence, launched)
 
 
 def _longest_s(loaded: Loaded) -> float:

@@ -8,7 +8,7 @@ one run, and ``many`` for many seeds; ``document`` and ``junit`` write the other
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from cluster.files.output_files import reported, write_text
@@ -22,20 +22,20 @@ from fusion.chaos.experiment.evidence import Evidence
 __all__ = ["ReportedCampaign", "Trials", "many_json", "suite_of", "to_json", "write", "write_many"]
 
 
-def write(evidence: Evidence, directory: Path, run: str = "") -> Path:
+def write(evidence: Evidence, directory: Path, run: str = "", remedies: Sequence[str] = ()) -> Path:
     """Write ``report.html`` and ``report.json`` to ``directory``; return the path of the page.
 
     It links to ``run``, the address of a page that shows the run. Raises ``Unwritten``.
     """
-    return _written(page(evidence, run), to_json(evidence), directory)
+    return _written(page(evidence, run, remedies), to_json(evidence), directory)
 
 
-def write_many(campaign: ReportedCampaign, directory: Path, runs: str = "") -> Path:
+def write_many(campaign: ReportedCampaign, directory: Path, markup: str = "") -> Path:
     """Write ``report.html`` and ``report.json`` for experiments under many seeds.
 
-    The page has ``runs``, the command that shows them.
+    ``markup`` replaces the page with all figures and no answers.
     """
-    return _written(many_page(campaign, runs), many_json(campaign), directory)
+    return _written(markup or many_page(campaign), many_json(campaign), directory)
 
 
 def _written(markup: str, document: Mapping[str, object], directory: Path) -> Path:

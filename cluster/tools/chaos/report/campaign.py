@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
 
 from fusion.chaos.experiment.evidence import Judgement
 from fusion.chaos.experiment.formatting import format_count
@@ -32,6 +32,15 @@ class ReportedCampaign:
     differences: tuple[Difference, ...] = ()
     versions: Mapping[str, str] | None = None
     wanted_seeds: int = 0  # seeds of each experiment; fewer ran if it was interrupted
+
+    def with_figures(self, is_kept: Callable[[str], bool]) -> ReportedCampaign:
+        """Return it with only the figures whose keys are kept."""
+        trials = tuple(
+            replace(each, distributions=tuple(it for it in each.distributions if is_kept(it.key)))
+            for each in self.trials
+        )
+        differences = tuple(each for each in self.differences if is_kept(each.key))
+        return replace(self, trials=trials, differences=differences)
 
     @property
     def interrupted(self) -> bool:

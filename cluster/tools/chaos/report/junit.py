@@ -2,17 +2,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from cluster.files.junit import Case, Status, Suite
+from cluster.tools.chaos.report.answer import Answer, answer_of
 from fusion.chaos.experiment.evidence import Evidence, Judgement
 from fusion.chaos.experiment.spec import Hypothesis
 
 _STATUS = {Judgement.PASS: Status.PASSED, Judgement.FAIL: Status.FAILURE}
 
 
-def suite_of(evidence: Evidence) -> Suite:
+def suite_of(evidence: Evidence, remedies: Sequence[str] = ()) -> Suite:
+    return suite_with_answer(evidence, answer_of(evidence, remedies))
+
+
+def suite_with_answer(evidence: Evidence, answer: Answer) -> Suite:
     """Return the suite of a run. Inconclusive and aborted ones are errors, which fail a build."""
     verdict, experiment = evidence.verdict, evidence.experiment
-    cases = [_case("verdict", verdict.judgement, verdict.why)]
+    cases = [_case("verdict", verdict.judgement, verdict.why, answer.text())]
     for finding in verdict.findings:
         of = finding.of
         name = f"{of.name}: {of.condition}" if isinstance(of, Hypothesis) else str(of)
@@ -23,8 +30,10 @@ def suite_of(evidence: Evidence) -> Suite:
         cases=cases,
         properties=[(name, getattr(evidence, name)) for name in ("command", "digest", "timers")],
         time_s=experiment.duration_s,
+        # A case that has passed has no text.
+        output=answer.text() if verdict.judgement is Judgement.PASS else "",
     )
 
 
-def _case(name: str, judgement: Judgement, sentence: str) -> Case:
-    return Case(name, _STATUS.get(judgement, Status.ERROR), judgement.value, sentence)
+def _case(name: str, judgement: Judgement, sentence: str, text: str = "") -> Case:
+    return Case(name, _STATUS.get(judgement, Status.ERROR), judgement.value, sentence, text)

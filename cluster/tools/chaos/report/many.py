@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict
 from typing import Any
 
 from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.page import document, provenance, section, timers_note
 from cluster.files.reports.tables import Cells, folded_table
+from cluster.tools.chaos.report.answer import Answer
 from cluster.tools.chaos.report.campaign import ReportedCampaign, Trials
 from cluster.tools.chaos.report.document import plain
 from cluster.tools.chaos.report.findings import badge
+from cluster.tools.chaos.report.lead import lead
 from cluster.tools.chaos.report.overview import charts, overview
 from fusion.chaos.experiment.evidence import Judgement
 from fusion.chaos.experiment.formatting import FigureKey, format_count
@@ -23,21 +25,26 @@ FORMAT = "fusion-chaos-seeds/1"
 _PERCENTILES = {0: "#Least", 1: "#p1", 50: "#p50", 99: "#p99", 100: "#Most"}
 
 
-def many_page(campaign: ReportedCampaign, runs: str = "") -> Markup:
+def many_page(
+    campaign: ReportedCampaign, runs: str = "", leads: Mapping[str, Answer] | None = None
+) -> Markup:
     """Return the page of ``campaign``; equal input results in equal bytes.
 
-    ``runs`` is the command that shows the runs.
+    ``runs`` is the command that shows the runs. ``leads`` are answers of single seeds, by title.
     """
     trials = campaign.trials
     names = " or ".join(dict.fromkeys(each.name for each in trials))
     alone = len(trials) == 1
     question = trials[0].question if alone else f"What differs: {names}?"
     kicker = f"Chaos experiment{'' if alone else 's'} under {campaign.seeds}"
+    answers = [section(title, lead(answer)) for title, answer in (leads or {}).items()]
+    results = section("Results", overview(campaign))
     return document(
         question,
         element("header", element("p", kicker, class_="kicker"), element("h1", question)),
         _interrupted(campaign) if campaign.interrupted else None,
-        section("Results", overview(campaign)),
+        # A comparison is answered by its table.
+        [answers, results] if alone else [results, answers],
         [timers_note(timers, name) for name, timers in campaign.timers.items()],
         charts(trials),
         section("In detail", [_differences(campaign), _table(trials)]),

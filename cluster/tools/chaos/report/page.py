@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.page import document, provenance, section, timers_note
+from cluster.tools.chaos.report.answer import answer_of
 from cluster.tools.chaos.report.blast import blast_radius
-from cluster.tools.chaos.report.findings import findings, measures, summary, verdict, warnings
-from cluster.tools.chaos.report.phases import stacked
+from cluster.tools.chaos.report.findings import findings, summary
+from cluster.tools.chaos.report.lead import lead, measures
 from cluster.tools.chaos.report.programs import checks, logs
 from cluster.tools.chaos.report.site_recoveries import site_recoveries
 from cluster.tools.chaos.report.tables import tables
@@ -14,26 +17,26 @@ from cluster.tools.chaos.report.timeline import axis_of, timeline
 from cluster.tools.chaos.report.user_outages import outage_table, outages_of
 from fusion.chaos.experiment.evidence import Evidence
 from fusion.chaos.experiment.formatting import JUDGEMENTS, format_count, format_seconds
+from fusion.chaos.experiment.verdict import explain_waits
 
 
-def page(evidence: Evidence, shown: str = "") -> Markup:
+def page(evidence: Evidence, shown: str = "", remedies: Sequence[str] = ()) -> Markup:
     """Return the report of ``evidence``; equal evidence results in equal bytes.
 
     ``shown`` is the address of a page that shows the run.
     """
     experiment, run = evidence.experiment, evidence.run
     title = f"{JUDGEMENTS[evidence.verdict.judgement]}: {experiment.question}"
-    recovered = format_count(len(run.recoveries), "VM")
     outages = outages_of(run)
     return document(
         title,
-        verdict(evidence),
-        warnings(evidence),
+        element(
+            "header",
+            element("p", "Chaos experiment", class_="kicker"),
+            element("h1", experiment.question),
+            lead(answer_of(evidence, remedies)),
+        ),
         measures(evidence),
-        timers_note(evidence.timers),
-        element("p", " ".join(run.programs.remarks()), class_="note explained")
-        if run.programs
-        else None,
         _link(shown),
         section("Findings", findings(evidence), summary(evidence))
         if evidence.verdict.findings
@@ -44,14 +47,22 @@ def page(evidence: Evidence, shown: str = "") -> Markup:
         else None,
         section("Timeline", timeline(evidence, axis_of(evidence)), _ended(evidence)),
         logs(run),
-        section("Recovery of each VM", stacked(run.recoveries), recovered)
-        if run.recoveries
-        else None,
         section("Recovery at another site", site_recoveries(run)) if run.site_recoveries else None,
         section("Blast radius", blast_radius(evidence.blast)),
         section("In detail", tables(evidence)),
         section("To repeat it", provenance(evidence.command, _facts(evidence))),
+        timers_note(evidence.timers),
+        _notes(evidence),
     )
+
+
+def _notes(evidence: Evidence) -> Markup | None:
+    run = evidence.run
+    notes = [*(run.programs.remarks() if run.programs else ()), explain_waits(run)]
+    if run.alerts is None and run.faults:
+        notes.append("Without Prometheus, alerts are unknown.")
+    text = " ".join(filter(None, notes))
+    return element("p", text, class_="note explained") if text else None
 
 
 def _link(address: str) -> Markup | None:
@@ -71,6 +82,9 @@ def _facts(evidence: Evidence) -> dict[str, str]:
     digest = {"Digest of the trace": evidence.digest} if evidence.digest else {}
     sources = evidence.experiment.sources.items()
     return {
+        "Experiment": evidence.experiment.name,
+        "Datacenter": evidence.experiment.scenario,
+        "Duration": format_seconds(evidence.experiment.duration_s),
         "Seed": str(evidence.seed),
         "World": str(evidence.world),
         **digest,

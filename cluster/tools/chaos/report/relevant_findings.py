@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from fusion.chaos.experiment.evidence import Finding, Judgement, Verdict
 from fusion.chaos.experiment.formatting import format_count
-from fusion.chaos.experiment.spec import Condition, Hypothesis
 
 
 def relevant_findings(verdict: Verdict) -> tuple[tuple[Finding, ...], str]:
@@ -19,7 +18,3 @@ def relevant_findings(verdict: Verdict) -> tuple[tuple[Finding, ...], str]:
     if not left:
         return failed, ""
     return failed, f"The run ended before {format_count(left, 'finding')} could be judged."
-
-
-def condition_of(finding: Finding) -> Condition:
-    return finding.of.condition if isinstance(finding.of, Hypothesis) else finding.of

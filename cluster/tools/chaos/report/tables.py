@@ -7,11 +7,10 @@ from collections.abc import Sequence
 from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.tables import Cells, folded_table
 from cluster.tools.chaos.report.order_lanes import ORDERS, order_cells
-from cluster.tools.chaos.report.phases import lasting_s
-from cluster.tools.chaos.report.service_lanes import periods
+from cluster.tools.chaos.report.service_lanes import format_least, service_notes
 from fusion.base.request_counts import RequestCounts
 from fusion.chaos.experiment.evidence import Evidence, Run
-from fusion.chaos.experiment.figures import SERVICE_AVAILABILITY
+from fusion.chaos.experiment.figures import ERROR_BUDGET_USED, SERVICE_AVAILABILITY
 from fusion.chaos.experiment.formatting import (
     NOTHING,
     FigureKey,
@@ -19,7 +18,7 @@ from fusion.chaos.experiment.formatting import (
     format_seconds,
     format_share,
 )
-from fusion.chaos.experiment.service_figures import availability, budget_use
+from fusion.chaos.experiment.service_figures import availability, budget_use, matching
 
 _FOLDED = 12
 
@@ -31,7 +30,7 @@ def tables(evidence: Evidence) -> list[Markup]:
         _table("Faults", "fault", _FAULTS, _faults(run)),
         _table("Orders", "order", ORDERS, order_cells(run.orders)),
         _table("Outcomes", "figure", _OUTCOMES, _outcomes(evidence)),
-        _table("Services", "service", _SERVICES, _services(run)),
+        _table("Services", "service", _SERVICES, _services(evidence)),
         _table("Clients", "client", _CLIENTS, _clients(run)),
         _table("Requests between VMs", "pair", _TRAFFIC, _traffic(run)),
         _table("Failovers", "failover", _FAILOVERS, _failovers(run)),
@@ -47,10 +46,7 @@ def tables(evidence: Evidence) -> list[Markup]:
 # A heading that begins with # is that of a numeric column.
 _FAULTS = ("Fault", "Kind", "Targets", "Peers", "#Began", "#Until", "Observed", "Healed")
 _OUTCOMES = ("Figure", "#This run", "#Without faults", "Meaning")
-_SERVICES = (
-    *("Service", "#Downtime", "#Longest outage", "#Degraded", "#Availability", "Error budget used"),
-    "Periods and causes",
-)
+_SERVICES = ("Service", "#Downtime", "#Longest outage", "#Degraded", "#Availability", "Remarks")
 _CLIENTS = (
     "Client",
     "VM",
@@ -61,7 +57,7 @@ _CLIENTS = (
     "#Lost durable entries",
 )
 _TRAFFIC = ("Traffic", "From", "To", "#Requests", "#Answered", "#Longest gap")
-_FAILOVERS = ("VM", "From", "To", "Cause", "#Began", "#Took", "Phases", "Outcome")
+_FAILOVERS = ("VM", "From", "To", "Cause", "#Began", "#Took", "Steps of the VRM", "Outcome")
 _MIGRATIONS = ("VM", "From", "To", "#Began", "#Took", "#Paused", "Cause", "Outcome")
 _MOVES = (
     *("VM", "From", "To", "#Began", "Reason", "#Load of source", "#Load of destination"),
@@ -81,7 +77,7 @@ def _faults(run: Run) -> list[Cells]:
             ", ".join(fault.peers) or NOTHING,
             format_seconds(fault.began_s),
             format_seconds(fault.ended_s),
-            ", but ".join(filter(None, ("yes", fault.spared_links))) if fault.observed else "no",
+            "yes" if fault.observed else "no",
             f"no: {fault.unhealed}"
             if fault.unhealed
             else "after the end"
@@ -95,28 +91,37 @@ def _faults(run: Run) -> list[Cells]:
 def _outcomes(evidence: Evidence) -> list[Cells]:
     run, control = evidence.run.outcomes, evidence.control.outcomes
     keys = [FigureKey.parsed(key) for key in run]
+    if not _with_budget(evidence):
+        keys = [key for key in keys if key.figure != ERROR_BUDGET_USED]
     return [
         (key.title, key.shown(run[str(key)]), key.shown(control.get(str(key))), key.meaning)
         for key in keys
     ]
 
 
-def _services(run: Run) -> list[Cells]:
-    return [
-        (
-            each.name,
-            *(
-                ("at least " if each.unknown else "") + format_seconds(value_s)
-                for value_s in (each.lost_s, each.longest_outage_s, each.degraded_s)
-            ),
-            ("at most " if each.unknown else "")
-            + FigureKey(SERVICE_AVAILABILITY).shown(availability(each.lost_s, each.period_s)),
-            f"{budget_use(each)} "
-            f"({format_seconds(each.error_budget_s)} at {100 * each.objective:.10g} %)",
-            periods(each) or NOTHING,
-        )
-        for each in run.services
-    ]
+def _with_budget(evidence: Evidence) -> set[str]:
+    """Return the services with a written objective, or with a condition on their error budget."""
+    services = evidence.run.services
+    asked = (it for it in evidence.experiment.expectations if it.figure == ERROR_BUDGET_USED)
+    names = {service.name for it in asked for service in matching(services, it.pattern)}
+    return names | {service.name for service in services if service.has_objective}
+
+
+def _services(evidence: Evidence) -> list[Cells]:
+    with_budget = _with_budget(evidence)
+    rows: list[Cells] = []
+    for each in evidence.run.services:
+        share = FigureKey(SERVICE_AVAILABILITY).shown(availability(each.lost_s, each.period_s))
+        if each.unknown:
+            share = f"≤ {share}" if each.lost_s else "unknown"
+        remarks = [service_notes(each)]
+        if each.name in with_budget and (each.lost_s or not each.unknown):
+            allowed = f"{format_seconds(each.error_budget_s)} at {100 * each.objective:.10g} %"
+            remarks.append(f"used {budget_use(each)} ({allowed})")
+        times_s = each.lost_s, each.longest_outage_s, each.degraded_s
+        times = (format_least(value_s, each) for value_s in times_s)
+        rows.append((each.name, *times, share, "; ".join(filter(None, remarks)) or NOTHING))
+    return rows
 
 
 def _clients(run: Run) -> list[Cells]:
@@ -169,7 +174,7 @@ def _failovers(run: Run) -> list[Cells]:
             recovery.to_host or NOTHING,
             recovery.cause,
             format_seconds(recovery.began_s),
-            format_seconds(lasting_s(recovery)),
+            format_seconds(recovery.lasted_s),
             ", ".join(f"{phase} {format_seconds(lasted_s)}" for phase, lasted_s in recovery.phases),
             recovery.outcome,
         )

@@ -16,6 +16,12 @@ from cluster.files.reports.charts.lanes import (
     rows_as_lanes,
 )
 from cluster.files.reports.charts.plots import background, scale, scatter
+from cluster.tools.chaos.report.account_lanes import (
+    account_row,
+    key_of_accounts,
+    storage_rows,
+    vm_accounts,
+)
 from cluster.tools.chaos.report.fault_tolerance_lanes import (
     key_of_protection,
     others,
@@ -30,8 +36,6 @@ from cluster.tools.chaos.report.migration_lanes import (
     switch_rows,
 )
 from cluster.tools.chaos.report.order_lanes import order_lanes
-from cluster.tools.chaos.report.outages import LOST, UNKNOWN, outages
-from cluster.tools.chaos.report.phases import PhaseColours, lasting_s, phase_bars
 from cluster.tools.chaos.report.programs import program_lanes
 from cluster.tools.chaos.report.service_lanes import key_of_services, other_services, service_rows
 from fusion.base.names import format_names
@@ -52,17 +56,16 @@ _MOST_TARGETS = 3
 #: Style classes of states.
 _STYLES = {
     **dict.fromkeys(HEALTHY_STATES, "well"),
-    **dict.fromkeys(("booting", "initialising", "starting"), "coming"),
-    **dict.fromkeys(("disconnected", "isolated", "unknown", "fault-resuming"), "doubtful"),
-    **dict.fromkeys(("maintenance", "paused"), "wanted"),
-    **dict.fromkeys(("powered-off", "stopped", UNMEASURED), "off"),
+    **dict.fromkeys(("booting", "initialising"), "coming"),
+    **dict.fromkeys(("disconnected", "isolated"), "doubtful"),
+    "maintenance": "wanted",
+    **dict.fromkeys(("powered-off", UNMEASURED), "off"),
 }
 #: Explanations of states whose names are not clear.
 _EXPLAINED = {
-    LOST: "down, not detected",
     UNMEASURED: "not measured: the VRM did not answer",
-    UNKNOWN: "unknown to the VRM",
-    "disconnected": "silent",
+    "disconnected": "disconnected (silent)",
+    "faulty": "faulty (dead)",
 }
 #: States that give a host no row of its own: without the VRM, all hosts are not measured.
 _USUAL = frozenset({*HEALTHY_STATES, UNMEASURED})
@@ -72,10 +75,9 @@ _SEVERITIES = ("error", "warning", "info")
 def timeline(evidence: Evidence, axis: TimeAxis) -> Markup:
     """Return the timeline; empty lanes are left out."""
     run = evidence.run
-    colours = PhaseColours.of(run.recoveries)
     hosts = host_states(run)
-    vms = outages(run)
-    troubled, out = _troubled(hosts), _troubled(vms)
+    troubled = _troubled(hosts)
+    vms = vm_accounts(run)
     struck = [(fault.began_s, _until(fault.ended_s, axis)) for fault in run.faults]
     ended_s = run.looks[-1].at_s if run.aborted and run.looks else None
     groups = [
@@ -92,9 +94,11 @@ def timeline(evidence: Evidence, axis: TimeAxis) -> Markup:
             key_of_services(run.services),
         ),
         group("Hosts", rows_as_lanes(axis, troubled, "host"), _quiet(hosts), _key(hosts, troubled)),
-        group("VMs that did not run", rows_as_lanes(axis, out, "VM"), key=_key(vms, out)),
+        group("Storage", rows_as_lanes(axis, storage_rows(run), "datastore")),
         group(
-            "Restarts", rows_as_lanes(axis, _restarts(run, colours), "restart"), key=colours.key()
+            "VMs that were down",
+            rows_as_lanes(axis, [account_row(vm) for vm in vms], "VM"),
+            key=key_of_accounts(vms),
         ),
         group(
             "Fault tolerance",
@@ -199,14 +203,6 @@ def _state(span: Span) -> Bar:
 
 def _style(state: str) -> str:
     return _STYLES.get(state, "broken")
-
-
-def _restarts(run: Run, colours: PhaseColours) -> list[Row]:
-    ordered = sorted(run.recoveries, key=lambda each: (each.began_s, lasting_s(each)))
-    return [
-        Row(recovery.vm, phase_bars(recovery, colours, recovery.began_s), recovery.to_host)
-        for recovery in ordered
-    ]
 
 
 def _clients(axis: TimeAxis, clients: Sequence[ClientResult]) -> list[Markup]:

@@ -1,52 +1,32 @@
-"""Outages of a run as the console lists them: what users lost, and under which fault."""
+"""Table of the outages of services and VMs, with their causes."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 from cluster.files.reports.charts.elements import Child, Markup, element
-from cluster.files.reports.tables import grid
+from cluster.files.reports.tables import Cells, grid
 from fusion.base.names import format_names
 from fusion.chaos.experiment.evidence import Run
 from fusion.chaos.experiment.formatting import NOTHING, format_count, format_seconds
-from fusion.health.outages import (
-    InjectedFault,
-    Loss,
-    LossKind,
-    Outage,
-    find_outages,
-    service_losses,
-)
-from fusion.health.verdict import Observations, VmCounts, assess
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount
+from fusion.health.accounts.words import MOST_NAMES, format_causes, format_span
 
-#: Limits of the rows, and of the faults and targets that a row names.
-MOST, NAMED = 20, 3
+#: Limit of the rows.
+MOST = 12
 
-_HEADINGS = ("Users affected", "Fault", "#Began", "#Lasted")
+_HEADINGS = ("Down", "#Began", "#Downtime", "Fault", "Causes")
 
 
-def outages_of(run: Run) -> list[Outage]:
-    faults = [
-        InjectedFault(str(each.kind), each.targets, each.began_s, each.ended_s)
-        for each in run.faults
-    ]
-    return find_outages(_losses(run), faults)
+def outages_of(run: Run) -> list[OutageAccount]:
+    """Return each uninterrupted outage: those of services first, and the longest first."""
+    outages = (outage for account in run.accounts for outage in account.outages())
+    return sorted(outages, key=lambda outage: (outage.kind is AccountKind.VM, -outage.lost_s))
 
 
-def outage_table(run: Run, found: list[Outage], shown: str) -> list[Markup]:
-    """Return a table of the longest outages. ``shown`` is the address of the run's console."""
-    longest = sorted(found, key=lambda outage: -outage.worst.lasts_s)[:MOST]
-    rows = [
-        (
-            _linked(outage, shown, run.began_s),
-            format_names([_fault(each) for each in outage.faults], NAMED) or NOTHING,
-            format_seconds(max(0.0, outage.worst.from_s)),
-            format_seconds(outage.worst.lasts_s),
-        )
-        for outage in sorted(longest, key=lambda outage: outage.from_s)
-    ]
-    more = len(found) - len(longest)
-    notes = [f"Not listed: {format_count(more, 'shorter outage')}."] if more else []
+def outage_table(run: Run, found: list[OutageAccount], shown: str) -> list[Markup]:
+    """Return a table of the first outages. ``shown`` is the address of the run's console."""
+    rows = [_cells(outage, shown, run.began_s) for outage in found[:MOST]]
+    more = len(found) - len(rows)
+    notes = [f"Not listed: {format_count(more, 'more outage')}."] if more else []
     if shown:
         notes.append(
             "Times in this report count from the first measurement. The clock of the console "
@@ -56,35 +36,23 @@ def outage_table(run: Run, found: list[Outage], shown: str) -> list[Markup]:
     return [table, *(element("p", note, class_="note") for note in notes)]
 
 
-def _losses(run: Run) -> Iterator[Loss]:
-    for service in run.services:
-        yield from service_losses(service.name, service.outages)
-    for client in run.clients:
-        for from_s, to_s in client.gaps if client.complete else ():
-            if client.expected or from_s > client.began_s:  # a VM that boots has lost nothing
-                yield Loss(LossKind.CLIENT, client.vm, from_s, to_s)
-    for each in run.recoveries:
-        to_s = each.began_s + sum(lasted_s for _, lasted_s in each.phases)
-        yield Loss(LossKind.RESTART, each.vm, each.began_s, to_s, each.from_host)
-
-
-def _summary(outage: Outage) -> str:
-    """Return the health of the datacenter during ``outage``."""
-    seen = Observations(
-        services={loss.name: "down" for loss in outage.of(LossKind.SERVICE)},
-        unanswered=list(dict.fromkeys(loss.name for loss in outage.of(LossKind.CLIENT))),
-        vms=VmCounts(restarting=len({loss.name for loss in outage.of(LossKind.RESTART)})),
+def _cells(outage: OutageAccount, shown: str, zero_s: float) -> Cells:
+    faults = dict.fromkeys(phase.fault for phase in outage.phases if phase.fault)
+    named = [f"{fault.kind} of {format_names(fault.targets, MOST_NAMES)}" for fault in faults]
+    return (
+        _linked(outage, shown, zero_s),
+        format_span(outage.phases[0].from_s),
+        format_span(outage.lost_s) + (", still down" if outage.is_open else ""),
+        format_names(named, MOST_NAMES) or NOTHING,
+        format_causes(outage),
     )
-    return "; ".join(problem.text for problem in assess(seen).problems)
 
 
-def _fault(fault: InjectedFault) -> str:
-    return f"{fault.kind} of {format_names(fault.targets, NAMED)}"
-
-
-def _linked(outage: Outage, shown: str, zero_s: float) -> Child:
-    text = _summary(outage)
+def _linked(outage: OutageAccount, shown: str, zero_s: float) -> Child:
+    text = f"service {outage.name}" if outage.kind is AccountKind.SERVICE else outage.name
     if not shown:
         return text
-    view = f"failures?at={zero_s + outage.to_s + 1:.0f}&failure={zero_s + outage.from_s:.0f}"
+    from_s = zero_s + outage.phases[0].from_s
+    to_s = zero_s + outage.phases[-1].to_s
+    view = f"failures?at={to_s + 1:.0f}&failure={from_s:.0f}"
     return element("a", text, href=f"{shown.partition('#')[0]}#{view}")

@@ -1,0 +1,116 @@
+"""The parts that ``--verbose`` adds to the summary of an experiment."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from cluster.cli.chaos.words import names
+from cluster.tools.chaos.report.answer import account_rows, format_fault
+from cluster.tools.chaos.report.notices import MOST_CHECK_LINES
+from cluster.tools.chaos.report.programs import printable
+from cluster.tools.chaos.report.relevant_findings import relevant_findings
+from cluster.tools.chaos.report.service_lanes import service_notes
+from fusion.chaos.experiment.evidence import RUNNING, Evidence, Judgement, Remark, Run
+from fusion.chaos.experiment.formatting import FigureKey, format_hypothesis, format_seconds
+from fusion.chaos.experiment.quorum_losses import QuorumLosses
+from fusion.chaos.experiment.spec import Hypothesis
+from fusion.chaos.experiment.verdict import explain_waits
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.health.accounts.outage_account import AccountKind
+from fusion.health.accounts.words import format_need, format_span
+from fusion.spec import Datacenter
+
+_DRAWN = "The seed chose the targets. If others match too, --seeds 1..20 tries them."
+_OTHERS = "Other {} were not tried; 'fusion chaos survey DATACENTER-FILE' tries each, and pairs."
+
+#: Faults of hosts whose like a survey tries.
+_SURVEYED = (
+    FaultKind.HOST_CRASH,
+    FaultKind.POWER_OFF,
+    FaultKind.REBOOT,
+    FaultKind.HOST_HANG,
+    FaultKind.PARTITION,
+)
+
+
+def details_of(evidence: Evidence, datacenter: Datacenter) -> dict[str, list[Remark]]:
+    """Return the remarks by heading. Some headings may have none."""
+    run = evidence.run
+    return {
+        "figures": list(_figures(evidence)),
+        "outages": list(_accounts(run)),
+        "what happened": [*_faults(evidence), *_orders(run), *_reactions(run)],
+        "notes": [Remark("", note) for note in _notes(evidence, datacenter) if note],
+    }
+
+
+def _figures(evidence: Evidence) -> Iterator[Remark]:
+    for finding in relevant_findings(evidence.verdict)[0]:
+        key = FigureKey.of(finding.condition)
+        name = format_hypothesis(finding.of) if isinstance(finding.of, Hypothesis) else key.phrase
+        control = (
+            "" if finding.control is None else f"; without faults: {key.shown(finding.control)}"
+        )
+        if finding.value is not None:
+            yield Remark("", f"{name}: {key.shown(finding.value)}{control}")
+
+
+def _accounts(run: Run) -> Iterator[Remark]:
+    for account in run.accounts:
+        if not account.phases:
+            continue
+        count = len(account.outages())
+        times = f" in {count} outages" if count > 1 else ""
+        began = format_span(account.phases[0].from_s)
+        text = f"down for {format_seconds(account.lost_s)}{times}, from {began}"
+        if account.kind is AccountKind.SERVICE:
+            yield Remark(f"service {account.name}", f"{text}; {format_need(account)}")
+        else:
+            yield Remark(account.name, text)
+        for row in account_rows(account, run.lasted_s):
+            yield Remark("", f"  {row}")
+
+
+def _faults(evidence: Evidence) -> Iterator[Remark]:
+    planned = {fault.name: fault for fault in evidence.experiment.faults}
+    for fault in evidence.run.faults:
+        has_vms = fault.vms and fault.kind != FaultKind.DISK_LOSS  # it also strikes VMs elsewhere
+        there = f"; VMs there: {names(fault.vms)}" if has_vms else ""
+        yield Remark(fault.name, format_fault(fault, planned.get(fault.name)) + there)
+
+
+def _orders(run: Run) -> Iterator[Remark]:
+    """Yield the orders that were done. The answer has the others."""
+    for order in run.orders:
+        if not order.problem:
+            done = f"{order} at {format_span(order.at_s)} was done"
+            yield Remark("order", "; ".join(filter(None, (done, order.summary))))
+
+
+def _reactions(run: Run) -> Iterator[Remark]:
+    if losses := str(QuorumLosses.of(run.events, run.lasted_s)):
+        yield Remark("", losses)
+    if restarted := {failover.vm for failover in run.recoveries if failover.outcome == RUNNING}:
+        yield Remark("restarted by HA", names(sorted(restarted)))
+    for service in run.services:
+        if notes := service_notes(service):
+            yield Remark(service.name, notes)
+    for check in run.programs.checks if run.programs else ():
+        if check.exit_code == 0:  # the answer has the output of the others
+            for line in check.output.splitlines()[-MOST_CHECK_LINES:]:
+                yield Remark(check.name, printable(line))
+
+
+def _notes(evidence: Evidence, datacenter: Datacenter) -> Iterator[str]:
+    faults = evidence.experiment.faults
+    run = evidence.run
+    selectors = (it for each in faults for it in (each.targets, each.peers) if it is not None)
+    if any(each.count or each.share for each in selectors):
+        yield _DRAWN
+    hosts = {host.name for host in datacenter.hosts}
+    struck = {name for each in run.faults if each.kind in _SURVEYED for name in each.targets}
+    if evidence.verdict.judgement is Judgement.PASS and hosts & struck and hosts - struck:
+        yield _OTHERS.format("racks" if any(each.targets.rack for each in faults) else "hosts")
+    if run.programs is not None:
+        yield from run.programs.remarks()
+    yield explain_waits(run)

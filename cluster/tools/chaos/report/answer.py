@@ -1,0 +1,196 @@
+"""The short answer to an experiment, which the summary, JUnit and the report all show."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from cluster.tools.chaos.report.notices import notices_of
+from cluster.tools.chaos.report.order_reasons import OrderReasons
+from cluster.tools.chaos.report.relevant_findings import relevant_findings
+from fusion.base.names import format_names
+from fusion.chaos.experiment.deciding import account_for, deciding_finding
+from fusion.chaos.experiment.evidence import (
+    Evidence,
+    Finding,
+    Judgement,
+    ObservedFault,
+    Remark,
+    Run,
+)
+from fusion.chaos.experiment.formatting import explain_finding, format_count, format_finding
+from fusion.chaos.experiment.observations import observed_behind
+from fusion.chaos.experiment.service_figures import budget_use
+from fusion.chaos.experiment.spec import PlannedFault
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import PLANES, Direction, LinkFault
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount
+from fusion.health.accounts.words import (
+    cause_rows,
+    format_causes,
+    format_need,
+    format_span,
+    format_wait,
+    outlook,
+)
+
+#: Limit of the faults, targets and services that an answer names.
+MOST_NAMED = 4
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    """The sentence of a verdict, and the remarks below it in their order."""
+
+    judgement: Judgement
+    headline: str
+    other_findings: tuple[Remark, ...] = ()
+    faults: tuple[Remark, ...] = ()
+    why: tuple[Remark, ...] = ()
+    notices: tuple[Remark, ...] = ()
+    caveats: tuple[Remark, ...] = ()
+    #: Whole lines. Those for the datacenter file are indented.
+    remedies: tuple[str, ...] = ()
+    other_services: tuple[Remark, ...] = ()
+    #: The account behind ``why``, if it has one.
+    account: OutageAccount | None = None
+
+    def remarks(self) -> list[Remark]:
+        return [
+            *self.other_findings,
+            *self.faults,
+            *self.why,
+            *self.notices,
+            *self.caveats,
+            *(Remark("", line) for line in self.remedies),
+            *self.other_services,
+        ]
+
+    def text(self) -> str:
+        return "\n  ".join((self.headline, *map(str, self.remarks())))
+
+
+def answer_of(evidence: Evidence, remedies: Sequence[str] = ()) -> Answer:
+    run = evidence.run
+    finding = deciding_finding(evidence)
+    account = account_for(finding, run)
+    reasons = OrderReasons(run.orders)
+    # The first text with a failed order keeps its reason, so the order of these three matters.
+    headline = reasons.once(explain_finding(finding) if finding else evidence.verdict.why)
+    other_findings = tuple(_other_findings(evidence, finding, reasons))
+    notices = notices_of(evidence, reasons)
+    return Answer(
+        judgement=evidence.verdict.judgement,
+        headline=headline,
+        other_findings=other_findings,
+        faults=tuple(_faults(evidence, account)),
+        why=tuple(_why(finding, account, run)) if finding else (),
+        notices=notices,
+        caveats=evidence.caveats,
+        remedies=tuple(remedies),
+        other_services=(*_also_down(run, account), *_budgets(run)),
+        account=account,
+    )
+
+
+def account_rows(account: OutageAccount, now_s: float) -> Iterator[Remark]:
+    """Yield a line for each cause, and one on what is still awaited."""
+    for row in cause_rows(account):
+        yield Remark("", f"{format_span(row.seconds):>8}  {row.text()}")
+    if account.is_open:
+        yield _still_down(account, now_s)
+
+
+def _still_down(account: OutageAccount, now_s: float) -> Remark:
+    """Return the outlook of an open account, without the wait that its last row has."""
+    ahead = outlook(account, now_s)
+    last = format_wait(cause_rows(account)[-1].phase.wait)
+    clauses = [*(wait for wait in ahead.now if wait != last), ahead.end]
+    if ahead.then:
+        clauses.append(f"then: {ahead.then}")
+    return Remark("still down", "; ".join(clauses))
+
+
+def format_fault(fault: ObservedFault, planned: PlannedFault | None) -> str:
+    """Return ``host_crash of h1 at 10s for 1m``; a random fault is not ``planned``."""
+    text = f"{fault.kind} of {format_names(fault.targets, MOST_NAMED) or 'nothing'}"
+    if planned is not None:
+        if planned.targets.count or planned.targets.share:
+            text += " (by the seed)"
+        if planned.peers is not None and fault.peers:
+            text += f" (peers {format_names(fault.peers, MOST_NAMED)})"
+        text += planes_and_direction(planned)
+    text += f" at {format_span(fault.began_s)}"
+    has_duration = FaultKind(fault.kind).spec.has_duration and not fault.to_the_end
+    return f"{text} for {format_span(fault.ended_s - fault.began_s)}" if has_duration else text
+
+
+def planes_and_direction(fault: PlannedFault) -> str:
+    """Return the planes and the direction of a fault that spares some of its links."""
+    links = fault.parameters
+    if not isinstance(links, LinkFault):
+        return ""
+    planes = "" if {*links.planes} >= {*PLANES} else f" (planes {', '.join(links.planes)})"
+    return planes + ("" if links.direction is Direction.BOTH else f" (direction {links.direction})")
+
+
+def _other_findings(
+    evidence: Evidence, deciding: Finding | None, reasons: OrderReasons
+) -> Iterator[Remark]:
+    findings, left_out = relevant_findings(evidence.verdict)
+    others = [finding for finding in findings if finding is not deciding]
+    passed = [finding for finding in others if finding.judgement is Judgement.PASS]
+    for finding in others:
+        if finding not in passed:
+            yield Remark(finding.judgement.value, reasons.once(explain_finding(finding)))
+    for finding in passed:
+        yield Remark(finding.judgement.value, format_finding(finding))
+    if left_out:
+        yield Remark("", left_out)
+
+
+def _faults(evidence: Evidence, account: OutageAccount | None) -> Iterator[Remark]:
+    """Yield the first faults; of many, those that the account names."""
+    faults = evidence.run.faults
+    planned = {fault.name: fault for fault in evidence.experiment.faults}
+    phases = account.phases if account else ()
+    blamed = {(it.fault.kind, it.fault.from_s) for it in phases if it.fault}
+    shown = sorted(faults, key=lambda it: (it.kind, it.began_s) not in blamed)[:MOST_NAMED]
+    for fault in faults:
+        if fault in shown:
+            yield Remark("fault", format_fault(fault, planned.get(fault.name)))
+    if more := len(faults) - len(shown):
+        yield Remark("", f"and {format_count(more, 'more fault')}")
+
+
+def _why(finding: Finding, account: OutageAccount | None, run: Run) -> Iterator[Remark]:
+    if account is None:
+        if finding.judgement is Judgement.FAIL and (observed := observed_behind(finding, run)):
+            yield Remark("why", observed)
+    elif finding.judgement is Judgement.PASS and not account.is_open:
+        yield Remark("why", format_causes(account))
+    else:
+        yield Remark("why", format_need(account))
+        yield from account_rows(account, run.lasted_s)
+
+
+def _also_down(run: Run, deciding: OutageAccount | None) -> Iterator[Remark]:
+    explained = deciding.name if deciding else ""
+    services = [
+        it for it in run.accounts if it.kind is AccountKind.SERVICE and it.name != explained
+    ]
+    services.sort(key=lambda account: (not account.is_open, -account.lost_s))
+    texts = [
+        f"{account.name} {format_span(account.lost_s)}{' (still down)' if account.is_open else ''}"
+        for account in services
+    ]
+    if texts:
+        yield Remark("also down" if deciding else "down", format_names(texts, MOST_NAMED))
+
+
+def _budgets(run: Run) -> Iterator[Remark]:
+    """Yield the budgets of written objectives. A condition on a budget has it in its finding."""
+    services = [service for service in run.services if service.has_objective and service.lost_s]
+    services.sort(key=lambda service: -service.error_budget_used)
+    if texts := [f"{service.name} used {budget_use(service)}" for service in services]:
+        yield Remark("objective", format_names(texts, MOST_NAMED))

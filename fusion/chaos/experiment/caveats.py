@@ -1,0 +1,204 @@
+"""Assumptions and gaps of the model that could reverse a verdict.
+
+A gap leaves out some harm, so it matters only for a pass, and only for the figures and VMs that it
+concerns.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence, Set
+from dataclasses import replace
+from fnmatch import fnmatchcase
+
+from fusion.availability.services.spec import (
+    GroupKind,
+    ServiceGroup,
+    format_group,
+    groups_of,
+    with_needed,
+)
+from fusion.availability.timers import timers_and_storage, whose_timers
+from fusion.base.names import some_of
+from fusion.chaos.experiment.assumptions import explain_assumptions, margin_s
+from fusion.chaos.experiment.deciding import account_for
+from fusion.chaos.experiment.evidence import Evidence, Finding, Judgement, Remark, Run
+from fusion.chaos.experiment.figures import FIGURES, Downtime, FigureScope
+from fusion.chaos.experiment.spec import Condition, Hypothesis, PlannedFault, When
+from fusion.chaos.faults.drawing import GATEWAY
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.parameters import LinkFault
+from fusion.spec import Datacenter
+from fusion.units import format_duration
+
+_NO_TRAFFIC = (
+    "Services count a VM as up while it answers clients. To measure cuts between VMs, add "
+    "'traffic' to the datacenter file, and name it as 'over' in the needs of the service."
+)
+_MIRRORED = (
+    " An array that is mirrored between rooms has standby: true; see "
+    "'fusion docs array-pairs#stretched-clusters'."
+)
+_NO_REPLICATION = (
+    "Lost data is measured on the disks of each VM. Replication between VMs is not modelled, so "
+    "a real new leader may lack the last writes."
+)
+ON_ITS_OWN = (
+    "Each VM answers its clients without waiting for the VMs that it depends on. To measure what "
+    "users see, group the VMs under 'services' in the datacenter file, and use the service "
+    "figures."
+)
+
+#: Longest plausible time in which a load balancer or a client notices a failed VM.
+_LONGEST_TAKEOVER_S = 30.0
+
+_OVER_TIME = (When.CONTINUOUS, When.ON_CHAOS)
+_OF_ANSWERS = ("answered_share", "latency_p95_s", "longest_gap_s", "availability", "errors")
+_OF_ROOMS = (FaultKind.HOST_CRASH, FaultKind.POWER_OFF)
+_OF_DATA = ("lost_durable_entries", "lost_entries", "rpo_s")
+
+
+def with_caveats(evidence: Evidence, site: Datacenter) -> Evidence:
+    """Return ``evidence`` with all that is to say about the model of ``site``."""
+    verdict = evidence.verdict
+    assumed = [explain_assumptions(verdict, evidence.run, site)]
+    gaps: list[str] = []
+    if verdict.judgement is Judgement.PASS:
+        assumed.append(_instant_takeovers(evidence, site))
+        gaps += (gap for each in verdict.findings for gap in _gaps(each.condition, evidence, site))
+    caveats = [Remark("assumed", text) for text in assumed if text]
+    caveats += (Remark("not tested", gap) for gap in dict.fromkeys(gaps))
+    return replace(
+        evidence,
+        timers=timers_and_storage(site),
+        whose_timers=whose_timers(site),
+        caveats=tuple(caveats),
+    )
+
+
+def _instant_takeovers(evidence: Evidence, site: Datacenter) -> str:
+    run = evidence.run
+    instant = {service.name: service.instant_takeovers for service in run.services}
+    groups = {
+        format_group(group): None
+        for finding in evidence.verdict.findings
+        if _could_fail_by_takeover(finding, run)
+        for asked in _asked_services(finding.condition, site)
+        for service in with_needed(asked, site.services)
+        for group in instant.get(service.name, ())
+    }
+    if not groups:
+        return ""
+    return f"requests to {some_of([*groups])} move to another VM at once (services.needs.takeover)"
+
+
+def _could_fail_by_takeover(finding: Finding, run: Run) -> bool:
+    is_of_one_instant = isinstance(finding.of, Hypothesis) and finding.of.when not in _OVER_TIME
+    if is_of_one_instant or FIGURES[finding.condition.figure].downtime is not Downtime.SERVICES:
+        return False
+    spare_s = margin_s(finding, account_for(finding, run), run)
+    return spare_s is None or spare_s < _LONGEST_TAKEOVER_S
+
+
+def _asked_services(condition: Condition, site: Datacenter) -> list[str]:
+    if FIGURES[condition.figure].by is not FigureScope.SERVICE:
+        return []
+    return [it.name for it in site.services if fnmatchcase(it.name, condition.pattern or "*")]
+
+
+def _gaps(condition: Condition, evidence: Evidence, site: Datacenter) -> Iterator[str]:
+    run = evidence.run
+    faults = evidence.experiment.faults
+    figure = FIGURES[condition.figure]
+    services = _asked_services(condition, site)
+    groups = [group for name in services for group in groups_of(name, site.services)]
+    vms = _asked_vms(condition, groups, site)
+    if figure.downtime is not None or figure.name in _OF_DATA:
+        specs = (vm.spec for vm in site.vms if vm.spec.name in vms)
+        datastores = {volume.datastore for spec in specs for volume in site.volumes_of(spec)}
+        yield from _spared_arrays(faults, datastores, site)
+        if run.faults:
+            yield from _not_modelled(datastores, site)
+    yield from _led_by_minorities(groups, run)
+    if run.programs is not None:
+        yield from (f"not applied to the programs: {each}" for each in run.programs.not_applied)
+        return
+    ignores_links = any(group.kind is not GroupKind.MAJORITY for group in groups)
+    only_clients = ignores_links and not any(group.over for group in groups)
+    if only_clients and _cuts_only_vms(faults, run, {host.name for host in site.hosts}):
+        yield _NO_TRAFFIC
+    if figure.name in _OF_DATA and _has_replaced_replica(vms, run, site):
+        yield _NO_REPLICATION
+    tiers = vms & {pair.sender for pair in run.traffic} & {client.vm for client in run.clients}
+    if figure.name in _OF_ANSWERS and tiers and not run.services:
+        yield ON_ITS_OWN
+
+
+def _asked_vms(condition: Condition, groups: Sequence[ServiceGroup], site: Datacenter) -> set[str]:
+    """Return the VMs that ``condition`` is about; ``groups`` are those of its services."""
+    if FIGURES[condition.figure].by is FigureScope.SERVICE:
+        asked = {vm for group in groups for vm in group.vms}
+    else:
+        names = [*(vm.spec.name for vm in site.vms), *(it.name for it in site.guest_clusters)]
+        asked = {name for name in names if fnmatchcase(name, condition.pattern or "*")}
+    return asked.union(*(it.vms for it in site.guest_clusters if it.name in asked))
+
+
+def _has_replaced_replica(vms: Set[str], run: Run, site: Datacenter) -> bool:
+    """Return whether one of ``vms`` lost or took the lead. A guest cluster shares its disk."""
+    replicas = vms - {vm for cluster in site.guest_clusters for vm in cluster.vms}
+    new_leaders = {it.vm for service in run.services for it in service.leaders if it.from_s}
+    groups = (set(group.vms) for service in site.services for group in service.groups if group.led)
+    return any(members & new_leaders and members & replicas for members in groups)
+
+
+def _not_modelled(datastores: Set[str], site: Datacenter) -> Iterator[str]:
+    stores = (store for array in site.arrays for store in array.datastores)
+    lacking = [store for store in stores if store.not_modelled and store.name in datastores]
+    if lacking:
+        names = some_of([store.name for store in lacking])
+        traits = dict.fromkeys(trait for store in lacking for trait in store.not_modelled)
+        yield f"not modelled of datastore {names}: {', '.join(traits)}"
+
+
+def _led_by_minorities(groups: Sequence[ServiceGroup], run: Run) -> Iterator[str]:
+    """Yield a remark on each primary of more than a pair, if half of its members were silent."""
+    silent = {client.vm for client in run.clients if client.gaps}
+    for group in dict.fromkeys(each for each in groups if each.kind is GroupKind.PRIMARY):
+        if 2 < len(group.vms) <= 2 * len(silent.intersection(group.vms)):
+            yield (
+                f"Any one member of {group} is assumed to lead alone. If it needs the votes of a "
+                "majority, as in MongoDB or etcd, write majority in place of primary."
+            )
+
+
+def _spared_arrays(
+    faults: Sequence[PlannedFault], datastores: Set[str], site: Datacenter
+) -> Iterator[str]:
+    """Yield a remark if a rack fails without an array, which a real room may well contain."""
+    used = (each for each in site.arrays if any(it.name in datastores for it in each.datastores))
+    arrays = [each for each in used if not each.on_hosts]
+    loss = next((each for each in faults if each.targets.rack and each.kind in _OF_ROOMS), None)
+    if loss is None or not arrays or any(each.kind.startswith("array") for each in faults):
+        return
+    kind, target, more = FaultKind.ARRAY_CRASH, arrays[0].name, _MIRRORED
+    if arrays[0].standby:
+        kind, target = FaultKind.ARRAY_NODE_CRASH, arrays[0].nodes[0]
+        more = f" Its other node is {arrays[0].nodes[1]}."
+    lasts = "" if loss.to_the_end else f", lasts: {format_duration(loss.lasts_s)}"
+    yield (
+        f"Storage arrays are in no rack, so all stayed up. If {target} stands in "
+        f"{loss.targets.rack}, add the fault "
+        f"{{kind: {kind}, at: {format_duration(loss.at_s)}{lasts}, targets: {target}}}.{more}"
+    )
+
+
+def _cuts_only_vms(faults: Sequence[PlannedFault], run: Run, hosts: Set[str]) -> bool:
+    """Return whether a fault affects the links between VMs, and not those to their clients."""
+    links = {it.name: it.parameters for it in faults if isinstance(it.parameters, LinkFault)}
+    return any(
+        "service" in links[each.name].planes
+        and GATEWAY not in (*each.targets, *each.peers)
+        and not any(hosts.isdisjoint(side) for side in (each.targets, each.peers))
+        for each in run.faults
+        if each.name in links
+    )
