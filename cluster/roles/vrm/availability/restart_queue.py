@@ -24,6 +24,7 @@ from fusion.base.reasons import LackOfRoom
 from fusion.errors import FusionError
 from fusion.health.accounts.causes import Cause as WaitCause
 from fusion.health.accounts.waits import Wait
+from fusion.policy.availability.overfilling import OVERFILLED
 from fusion.policy.availability.restarts import (
     LONGEST_BACK_OFF_S,
     Turn,
@@ -270,6 +271,8 @@ class RestartQueue:
                     else:
                         host = self.core.inventory.host(turn.host)
                         starts.setdefault(host, {})[entry] = self._place(entry, host)
+            for host in starts:
+                self._report_overfilling(host)
             self.placer.rules.report_yielding(
                 (entry.vm, host) for host, group in starts.items() for entry in group
             )
@@ -412,6 +415,12 @@ class RestartQueue:
             lack = replace(lack, from_s=entry.lack.from_s)
         entry.lack = lack
         entry.awaits_turn = False
+
+    def _report_overfilling(self, host: Host) -> None:
+        figures = self.core.inventory.host_figures
+        if figures.memory_committed_bytes[host.row] > figures.memory_bytes[host.row]:
+            text = f"restarts have overfilled the memory of host {host.name} (restart_ratio)"
+            self.core.events.emit_about(host, Severity.INFO, OVERFILLED, text)
 
     def _put_off(self, entry: _Entry, reason: str) -> None:
         """Retry a VM that no host takes after a pause, on all hosts."""
