@@ -6,7 +6,7 @@ import math
 from collections.abc import Iterator
 from typing import Any
 
-from cluster.cli.chaos.words import names, planes_and_direction
+from cluster.cli.chaos.words import names
 from cluster.cli.terminal.text import paragraph
 from cluster.tools.chaos.blast_radius import planned_radius, vms_on_planned_hosts
 from cluster.tools.chaos.consent import command_lines
@@ -19,6 +19,7 @@ from cluster.tools.chaos.faults import all_planned_faults
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.file.added_hosts import with_added_hosts
 from cluster.tools.chaos.file.writing import selector_entry
+from cluster.tools.chaos.report.answer import planes_and_direction
 from fusion.chaos.experiment.epilogue import explain_too_long, planned_epilogue_s
 from fusion.chaos.experiment.formatting import format_count
 from fusion.chaos.experiment.selection import Parties

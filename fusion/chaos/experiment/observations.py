@@ -67,7 +67,7 @@ def _slow_answers(condition: Condition, run: Run) -> str:
         for _, seconds in client.latencies
         if not condition.holds(seconds)
     ]
-    return _largest("such answers came from", slow)
+    return _largest("slow answers from", slow) if condition.is_upper_limit else ""
 
 
 def _lost_writes(condition: Condition, run: Run) -> str:

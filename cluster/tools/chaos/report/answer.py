@@ -168,7 +168,9 @@ def _why(finding: Finding, account: OutageAccount | None, run: Run) -> Iterator[
         if finding.judgement is Judgement.FAIL and (observed := observed_behind(finding, run)):
             yield Remark("why", observed)
     elif finding.judgement is Judgement.PASS and not account.is_open:
-        yield Remark("why", format_causes(account))
+        named = {finding.condition.pattern, *(phase.wait.subject for phase in account.phases)}
+        whose = "" if account.name in named else f"{account.name}: "
+        yield Remark("why", whose + format_causes(account))
     else:
         yield Remark("why", format_need(account))
         yield from account_rows(account, run.lasted_s)
