@@ -24,6 +24,7 @@ def wait_to_message(number: int, wait: Wait) -> pb.Wait:
         to_s=None if wait.is_open else wait.to_s,
         due_s=wait.due_s if wait.has_timer else None,
         detail=wait.detail,
+        then_fencing_s=wait.then_fencing_s,
         then_queue_s=wait.then_queue_s,
         then_boot_s=wait.then_boot_s,
     )
@@ -38,6 +39,7 @@ def wait_from_message(message: pb.Wait) -> Wait:
         to_s=message.to_s if message.HasField("to_s") else math.inf,
         due_s=message.due_s if message.HasField("due_s") else math.inf,
         detail=message.detail,
+        then_fencing_s=message.then_fencing_s,
         then_queue_s=message.then_queue_s,
         then_boot_s=message.then_boot_s,
     )

@@ -13,11 +13,14 @@ from typing import TypeVar
 Subject = TypeVar("Subject")
 
 
-class LackOfRoom(str):
-    """Reason that hosts, the failover reserve or a datastore have too little capacity."""
+class Reason(str):
+    """Sentence with a ``brief`` form for accounts: "memory: at most 25 GiB free, 40 GiB needed"."""
 
-    #: Its figures alone, from a placement: "memory: at most 25 GiB free, 40 GiB needed".
-    shortage = ""
+    brief = ""
+
+
+class LackOfRoom(Reason):
+    """Reason that hosts, the failover reserve or a datastore have too little capacity."""
 
     def __str__(self) -> str:
         return self  # so that ``str(error)`` has the type of the error's reason

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import numpy as np
 
 from fusion.arrays import some
-from fusion.base.reasons import LackOfRoom
+from fusion.base.reasons import LackOfRoom, Reason
 from fusion.hosts.states import HostState
 from fusion.policy.amounts import AMOUNTS
 from fusion.policy.rules import sentence
@@ -27,10 +27,12 @@ def why_none(request: PlacementRequest, hosts: HostsSnapshot) -> str:
     if not some(left):
         return f"cluster {request.cluster} has no hosts"
     reasons = []
+    constraints = []
     if request.allowed is not None:
         others = int((left & ~request.allowed).sum())
         if others:
             reasons.append(f"{others} may not run it ({request.bound})")
+            constraints.append(request.bound)
         left = left & request.allowed
     if hosts.tenancy is not None:
         for rule in request.rules:
@@ -38,6 +40,7 @@ def why_none(request: PlacementRequest, hosts: HostsSnapshot) -> str:
             if some(forbidden):
                 named = sentence(hosts.tenancy.rules[rule])
                 reasons.append(f"{int(forbidden.sum())} may not run it ({named})")
+                constraints.append(named)
                 left = left & ~forbidden
     in_use = left & hosts.in_use
     count = np.bincount(hosts.state[left], minlength=len(HOST_STATES)).tolist()
@@ -52,10 +55,12 @@ def why_none(request: PlacementRequest, hosts: HostsSnapshot) -> str:
     reasons += (_lacking(*each) for each in shortages)
     text = f"no host of cluster {request.cluster} fits: {', '.join(reversed(reasons))}"
     if not shortages or some(possible(request, hosts)):
-        return text
-    lack = LackOfRoom(text)
-    lack.shortage = "; ".join(f"{what}: {compared}" for _, what, compared in shortages)
-    return lack
+        reason = Reason(text)
+        reason.brief = "; ".join(constraints) or ", ".join(reversed(reasons))
+    else:
+        reason = LackOfRoom(text)
+        reason.brief = "; ".join(f"{what}: {compared}" for _, what, compared in shortages)
+    return reason
 
 
 def _shortages(

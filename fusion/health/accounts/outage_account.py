@@ -90,5 +90,5 @@ class OutageAccount:
 
 def expected_return_s(awaited: Sequence[Wait]) -> float:
     """Return the instant at which a VM with these open waits should work again."""
-    due_s = max((wait.due_s for wait in awaited), default=math.inf)
+    due_s = max((wait.due_s + wait.then_fencing_s for wait in awaited), default=math.inf)
     return due_s + max((wait.then_queue_s + wait.then_boot_s for wait in awaited), default=0.0)

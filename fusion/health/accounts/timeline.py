@@ -34,7 +34,7 @@ def timeline(
 
     Each of ``sources`` fills only the gaps that those before it leave. The last has to cover all.
     """
-    stretches = []
+    stretches: list[Stretch] = []
     while to_s > from_s:
         earliest_s = from_s
         for rank, waits in enumerate(sources):

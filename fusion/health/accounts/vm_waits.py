@@ -18,6 +18,7 @@ from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.guest_waits import guest_waits
 from fusion.health.accounts.timeline import Stretch, timeline, without_slivers
 from fusion.health.accounts.waits import Wait
+from fusion.vms.guest_faults.faults import GuestFaultResponse
 
 
 class Silence(NamedTuple):
@@ -148,6 +149,10 @@ class VmWaits:
         """Return one open wait of each cause. If the ``last`` has just ended, an answer is due."""
         if not last.is_open:
             return (replace(last, due_s=self._facts.now_s),)
+        spec = self._specs.get(last.vm)
+        fails_over = spec is not None and spec.on_guest_fault is GuestFaultResponse.FAILOVER
+        if last.cause is Cause.GUEST_FAULT and fails_over and self._has_ha(last.vm):
+            last = replace(last, then_fencing_s=self._facts.datacenter.lease_s)
         others = {it.cause: it for it in decided if it.is_open and it.cause is not last.cause}
         return (last, *others.values())
 

@@ -23,7 +23,8 @@ class Wait:
     due_s: float = math.inf
     #: Clause for people. No code reads it.
     detail: str = ""
-    #: If a boot has to follow: the expected wait for other restarts, and the time of the boot.
+    #: If a restart has to follow: expected times of fencing, of other restarts, and of the boot.
+    then_fencing_s: float = 0.0
     then_queue_s: float = 0.0
     then_boot_s: float = 0.0
 

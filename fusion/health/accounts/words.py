@@ -118,7 +118,7 @@ def outlook(account: OutageAccount, now_s: float) -> Outlook:
         return Outlook(tuple(map(format_wait, endless)), end, has_timer=False)
     wait = awaited[0]
     end = f"about {format_span(max(wait.due_s - now_s, 1.0))} more"
-    steps = []
+    steps = [f"fencing, {format_span(wait.then_fencing_s)}"] if wait.then_fencing_s else []
     if (queue_s := max(each.then_queue_s for each in awaited)) >= 1.0:
         steps.append(f"other restarts, {format_span(queue_s)}")
     if boot_s := max(each.then_boot_s for each in awaited):

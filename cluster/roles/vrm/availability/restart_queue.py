@@ -20,7 +20,7 @@ from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.runtime.quiet import Skip, SkipConditions
 from fusion.arrays import Bools, grown
-from fusion.base.reasons import LackOfRoom
+from fusion.base.reasons import LackOfRoom, Reason
 from fusion.errors import FusionError
 from fusion.health.accounts.causes import Cause as WaitCause
 from fusion.health.accounts.waits import Wait
@@ -407,9 +407,10 @@ class RestartQueue:
         if silent:
             lack = Wait(vm.name, WaitCause.NO_STORAGE, silent[0], now_s)
         elif isinstance(reason, LackOfRoom):
-            lack = Wait(vm.name, WaitCause.NO_ROOM, vm.name, now_s, detail=reason.shortage)
+            lack = Wait(vm.name, WaitCause.NO_ROOM, vm.name, now_s, detail=reason.brief)
         else:
-            detail = entry.refusal if entry.avoided and entry.refusal else reason
+            brief = reason.brief if isinstance(reason, Reason) else reason
+            detail = entry.refusal if entry.avoided and entry.refusal else brief
             lack = Wait(vm.name, WaitCause.NO_HOST, vm.name, now_s, detail=detail)
         if entry.lack is not None and entry.lack.cause is lack.cause:
             lack = replace(lack, from_s=entry.lack.from_s)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from cluster.roles.vrm.availability.failure_detection import FailureDetection
 from cluster.roles.vrm.availability.pending_losses import overdue_before_s, wait_without_restart
@@ -62,7 +62,8 @@ class SilentHostWaits:
         if is_stopped and is_confirmed and has_successor and cluster.isolation_delay_s:
             from_s = self.detection.isolated_since_s(host)
             due_s = from_s + cluster.isolation_delay_s
-            return Wait(vm.name, Cause.ISOLATION_DELAY, host.name, from_s, due_s=due_s)
+            wait = Wait(vm.name, Cause.ISOLATION_DELAY, host.name, from_s, due_s=due_s)
+            return replace(wait, then_fencing_s=inventory.datacenter.lease_s)
         return Wait(vm.name, Cause.ISOLATED, host.name, silent_s)
 
     def _of_suspected(self, vm: Vm, host: Host, silent_s: float) -> Wait:

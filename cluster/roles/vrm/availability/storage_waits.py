@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from cluster.roles.vrm.availability.failure_detection import FailureDetection
 from cluster.roles.vrm.availability.pending_losses import overdue_before_s, why_not_restarted
@@ -30,6 +30,13 @@ class StorageWaits:
         self._reading: HeartbeatReading | None = None
         #: Arrays on which the renewals of a host were late in ``_reading``, each with the last one.
         self._late: dict[Host, dict[str, float]] = {}
+        #: Last return of each host. Until then, it was the host that was missing.
+        self._ready_s: dict[Host, float] = {}
+        self.core.hooks.host_ready.follow(self._note_ready)
+
+    def _note_ready(self, host: Host) -> None:
+        self._ready_s[host] = self.core.clock.now()
+        self._late.pop(host, None)
 
     def declare_waits(self, waits: list[Wait]) -> None:
         self._read_late_renewals()
@@ -49,10 +56,15 @@ class StorageWaits:
             return
         self._reading = reading
         self._late = {}
-        is_late = reading.renewed & (reading.age_s > _LATE_RENEWALS * self.detection.renewal_s)
+        read_s = self.detection.read_s
+        late_s = _LATE_RENEWALS * self.detection.renewal_s
+        is_late = reading.renewed & (reading.age_s > late_s)
         for place, row in zip(*is_late.nonzero(), strict=True):
-            own = self._late.setdefault(self.core.inventory.hosts[row], {})
-            own[reading.arrays[place]] = self.detection.read_s - float(reading.age_s[place, row])
+            host = self.core.inventory.hosts[row]
+            since_s = max(read_s - float(reading.age_s[place, row]), self._ready_s.get(host, 0.0))
+            has_lived_on = self.core.inventory.last_report_s(host) > since_s + late_s
+            if has_lived_on or host.missed:
+                self._late.setdefault(host, {})[reading.arrays[place]] = since_s
 
     def _missed(self, host: Host, vm: Vm) -> list[str]:
         late = self._late.get(host, ())
@@ -75,4 +87,6 @@ class StorageWaits:
         if cluster.storage_fault_delay_s < lease_s:
             return Wait(vm.name, Cause.FENCING, host.name, from_s, due_s=from_s + lease_s)
         due_s = from_s + cluster.storage_fault_delay_s
-        return Wait(vm.name, Cause.STORAGE_DELAY, host.name, from_s, due_s=due_s)
+        wait = Wait(vm.name, Cause.STORAGE_DELAY, host.name, from_s, due_s=due_s)
+        has_other_leases = len(self._missed(host, vm)) < len(vm.spec.arrays)
+        return replace(wait, then_fencing_s=lease_s) if has_other_leases else wait

@@ -120,10 +120,9 @@ class PoolWatch:
         if volume.condition is Condition.STALLED:
             return Wait(vm.name, WaitCause.POOL_STALL, name, due_s - spec.stall_s, due_s=due_s)
         from_s = ONGOING
-        if stall := self.core.waits.find(vm.name, WaitCause.POOL_STALL, name):
-            # A pool misses hosts that fail together one by one, each at its next renewal.
-            renewal_s = self.core.inventory.datacenter.renewal_s
-            from_s = max(stall.from_s, self.core.clock.now() - 2 * renewal_s)
+        if not self.core.waits.find(vm.name, WaitCause.POOL_BLOCKED, name):
+            # A pool misses a host only when its next renewal is overdue.
+            from_s = self.core.clock.now() - 2 * self.core.inventory.datacenter.renewal_s
         detail = self.status[name].reason
         return Wait(vm.name, WaitCause.POOL_BLOCKED, name, from_s, due_s=due_s, detail=detail)
 

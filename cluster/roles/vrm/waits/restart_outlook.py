@@ -107,7 +107,9 @@ class RestartOutlook:
         now_s = self.core.clock.now()
         restarting = (wait for vm, own in waits.items() if vm.failing_over for wait in own)
         free_s = sorted(wait.due_s for wait in restarting if wait.cause is Cause.GUEST_BOOT)
-        ready_s = {vm: max([now_s, *(wait.due_s for wait in waits[vm])]) for vm in lost}
+        ready_s = {
+            vm: max([now_s, *(it.due_s + it.then_fencing_s for it in waits[vm])]) for vm in lost
+        }
 
         def order(vm: Vm) -> tuple[float, int, int]:
             return ready_s[vm], rank(vm.spec.restart_priority), vm.number
