@@ -39,6 +39,7 @@ BY_METAVAR: Mapping[str, str] = {
     "VOLUME": "<volumes>",
     "TEMPLATE": "<templates>",
     "SNAPSHOT": "<vm-snapshots>",
+    "SERVICE": "<services>",
     "GUEST_CLUSTER": "<guest-clusters>",
     "GROUP": "<site-groups>",
     "TASK": "<tasks>",

@@ -23,6 +23,7 @@ from cluster.api.handles.migrations import *
 from cluster.api.handles.network_parts import *
 from cluster.api.handles.network_records import *
 from cluster.api.handles.networks import *
+from cluster.api.handles.outages import *
 from cluster.api.handles.pairs import *
 from cluster.api.handles.placement_rules import *
 from cluster.api.handles.ports import *

@@ -17,7 +17,7 @@ COMMAND_GROUPS: Groups = {
         "Commands to experiment and plan": "chaos sim study replay",
         "Commands to operate hosts and VMs": "vm host cluster template drs migration task alarm",
         "Commands for storage and network": "volume datastore array net",
-        "Commands for availability": "failover client ft guest-cluster vrm site",
+        "Commands for availability": "service failover client ft guest-cluster vrm site",
         "Commands for real programs": "exec probe",
         "Commands for files and help": "docs example validate schema import traces collect audit",
     },

@@ -4,7 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from enum import StrEnum
+from enum import Enum, StrEnum, auto
+
+from fusion.health.accounts.open_outages import open_outages
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount
+from fusion.health.accounts.words import format_wait
+from fusion.units import format_count
 
 #: Levels of alarms, the most urgent first.
 ALARM_LEVELS = ("critical", "major", "minor", "warning")
@@ -41,6 +46,16 @@ class Level(StrEnum):
     OK = "ok"
 
 
+class Topic(Enum):
+    """Subject of a problem, by which a view that says more about it leaves its sentence out."""
+
+    ACCOUNTS = auto()
+    DATASTORES = auto()
+    MANAGEMENT = auto()
+    REPEATED_ALARMS = auto()  # all active ones repeat other problems
+    OTHER = auto()
+
+
 class HostTrouble(StrEnum):
     """Reason why a host does not report. Only a dead one is known to have stopped."""
 
@@ -62,7 +77,7 @@ class ActiveAlarm:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class VmCounts:
-    """VMs that should run and do not. Those that an operator has stopped or paused are none."""
+    """VMs that should run and do not. Only records without accounts count the first four."""
 
     silent: int = 0  # their host does not report
     frozen: int = 0  # by their host
@@ -89,6 +104,7 @@ class Observations:
     has_unmeasured: bool = False  # whether one is unknown although its launch is over
     unanswered: Sequence[str] = ()  # VMs whose clients had answers, and have none now
     never_answered: Sequence[str] = ()  # VMs whose clients have asked in vain from the beginning
+    accounts: Sequence[OutageAccount] = ()  # the open ones
     vms: VmCounts = VmCounts()
     programs: ProgramTroubles = ProgramTroubles()
     hosts_down: Mapping[str, HostTrouble] = field(default_factory=dict)  # by name
@@ -101,6 +117,10 @@ class Observations:
     gateway_answers: bool = True
     lost_site: str = ""  # name of this datacenter, while it has no power
 
+    def down(self, kind: AccountKind) -> set[str]:
+        """Return the services or the VMs that have an open account."""
+        return {account.name for account in self.accounts if account.kind is kind}
+
 
 @dataclass(frozen=True, slots=True)
 class Problem:
@@ -108,6 +128,7 @@ class Problem:
 
     level: Level
     text: str
+    topic: Topic = Topic.OTHER
 
 
 @dataclass(frozen=True, slots=True)
@@ -122,7 +143,7 @@ class Health:
 def assess(seen: Observations) -> Health:
     """Return the health of a datacenter. It is ``OK`` only if nothing at all is wrong."""
     found = [*_of_users(seen), *_of_platform(seen), *_of_programs(seen.programs)]
-    found += _of_alarms(seen.alarms, seen.hosts_without_quorum)
+    found += _of_alarms(seen)
     starting = seen.vms.starting
     unknown = [name for name, state in seen.services.items() if state == "unknown"]
     if unknown and (seen.has_unmeasured or not starting):  # a service counts once it has answered
@@ -139,9 +160,12 @@ def _of_users(seen: Observations) -> Iterator[Problem]:
     levels = {"down": Level.OUTAGE, "partly down": Level.OUTAGE, "degraded": Level.DEGRADED}
     for state, level in levels.items():
         if names := [name for name, its in seen.services.items() if its == state]:
-            yield Problem(level, f"{_are(names, 'service')} {state}")
-    if seen.unanswered:
-        yield Problem(Level.OUTAGE, f"Clients of {_named(seen.unanswered, 'VM')} get no answer")
+            has_accounts = seen.down(AccountKind.SERVICE).issuperset(names)
+            topic = Topic.ACCOUNTS if has_accounts else Topic.OTHER
+            yield Problem(level, f"{_are(names, 'service')} {state}", topic)
+    down = seen.down(AccountKind.VM)
+    if unanswered := [vm for vm in seen.unanswered if vm not in down]:
+        yield Problem(Level.OUTAGE, f"Clients of {_named(unanswered, 'VM')} get no answer")
     if vms := seen.never_answered:
         yield Problem(Level.UNKNOWN, f"Clients of {_named(vms, 'VM')} have never had an answer")
     if probes := seen.programs.failing_probes:
@@ -163,6 +187,10 @@ def _of_platform(seen: Observations) -> Iterator[Problem]:
         yield Problem(Level.OUTAGE, f"Site {seen.lost_site} has no power")
         return
     yield from _of_datastores(seen.datastores, Level.OUTAGE)
+    for outage in open_outages(it for it in seen.accounts if it.kind is AccountKind.VM):
+        names = [account.name for account in outage.vms]
+        why = format_wait(outage.last_to_return.awaited[0], with_key=False)
+        yield Problem(Level.OUTAGE, f"{_are(names, 'VM')} down: {why}", Topic.ACCOUNTS)
     vms = seen.vms
     for count, state in (
         (vms.frozen, "frozen"),
@@ -194,13 +222,13 @@ def _of_datastores(conditions: Mapping[str, str], *levels: Level) -> Iterator[Pr
         names = [name for name, its in conditions.items() if its == condition]
         if names and level in levels:
             text = f"Datastore {names[0]} {one}" if len(names) == 1 else ""
-            yield Problem(level, text or f"{len(names):,} datastores {several}")
+            yield Problem(level, text or f"{len(names):,} datastores {several}", Topic.DATASTORES)
 
 
 def _of_causes(seen: Observations) -> Iterator[Problem]:
     """Yield why hosts are down or VMs wait, which more recent alarms would hide."""
     if seen.management_down or any(alarm.name == _MANAGEMENT for alarm in seen.alarms):
-        yield Problem(Level.DEGRADED, "Management is down")
+        yield Problem(Level.DEGRADED, "Management is down", Topic.MANAGEMENT)
     for name, (one, several) in _OF_HOSTS.items():
         hosts = [alarm.about for alarm in seen.alarms if alarm.name == name]
         if name == _NO_QUORUM:
@@ -210,14 +238,21 @@ def _of_causes(seen: Observations) -> Iterator[Problem]:
             yield Problem(Level.DEGRADED, f"{_named(hosts, 'host')} {predicate}")
 
 
-def _of_alarms(alarms: Sequence[ActiveAlarm], without_quorum: Sequence[str]) -> Iterator[Problem]:
+def _of_alarms(seen: Observations) -> Iterator[Problem]:
     """Yield the most urgent alarm in its own words, so that new kinds need nothing here."""
+    alarms = seen.alarms
+    silent_hosts = {*seen.hosts_down, *seen.hosts_without_quorum}
+    down_vms = seen.down(AccountKind.VM)
     takeovers_s = [alarm.raised_s for alarm in alarms if alarm.name == "vrm.takeover"]
 
     def repeats_another(alarm: ActiveAlarm) -> bool:
         if alarm.name == "vrm.restarted":
             return any(abs(alarm.raised_s - at_s) <= _TAKEOVER_S for at_s in takeovers_s)
-        if alarm.name in _OF_SILENCE and alarm.about in without_quorum:
+        if alarm.name in _OF_SILENCE and alarm.about in silent_hosts:
+            return True
+        if alarm.name == "host.storage-less":
+            return alarm.about in (*silent_hosts, *seen.hosts_without_storage)
+        if alarm.name.startswith("vm.") and alarm.about in down_vms:
             return True
         return alarm.name in (*_OF_SERVICES, *_OF_HOSTS, *_OF_POOLS, _MANAGEMENT)
 
@@ -225,7 +260,11 @@ def _of_alarms(alarms: Sequence[ActiveAlarm], without_quorum: Sequence[str]) -> 
         level = ALARM_LEVELS.index(alarm.level) if alarm.level in ALARM_LEVELS else 0
         return repeats_another(alarm), level, -alarm.raised_s
 
-    if alarms:
+    if alarms and all(map(repeats_another, alarms)):
+        yield Problem(
+            Level.DEGRADED, format_count(len(alarms), "active alarm"), Topic.REPEATED_ALARMS
+        )
+    elif alarms:
         worst = min(alarms, key=rank)
         several = f"{len(alarms):,} active alarms; the most urgent"
         count = "1 active alarm" if len(alarms) == 1 else several

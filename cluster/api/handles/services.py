@@ -6,10 +6,13 @@ from enum import StrEnum
 
 from cluster.api.connection import Connection, only
 from cluster.api.handles.handle import Collection, Driven, Handle
+from cluster.api.handles.outages import OutageAccount
 from cluster.api.handles.records import Fields, Record, Records
 from cluster.api.operations.clients import list_clients
+from cluster.api.operations.outage_accounts import read_accounts
 from cluster.api.operations.rows import Row
 from cluster.api.operations.services import list_services
+from fusion.health.accounts.documents import account_to_json
 
 __all__ = [
     "Client",
@@ -93,6 +96,11 @@ class Service(ServiceFields, Handle):
         rows = [row for row in await list_services(connection) if row["name"] == self._key]
         return only(rows, "service", self._name)
 
+    def account(self) -> OutageAccount:
+        """Return where the seconds of its downtime went, and what it waits for if it is down."""
+        accounts = self._driver.read(read_accounts)
+        return OutageAccount(account_to_json(accounts.of_service(self._name)))
+
 
 class Services(Collection[Service]):
     """The services of a datacenter, by their names."""
@@ -167,6 +175,11 @@ class Clients(Collection[Client]):
 class WithServices(Driven):
     """Part of ``Datacenter``."""
 
+    def outages(self) -> Records[OutageAccount]:
+        """Return the account of each service and each VM that has been down."""
+        accounts = self._driver.read(read_accounts).accounts
+        return Records(OutageAccount(account_to_json(each)) for each in accounts)
+
     @property
     def services(self) -> Services:
         """The services of its file."""
@@ -178,4 +191,8 @@ class WithServices(Driven):
         return Clients(self._driver)
 
 
-COMMANDS: dict[str, str] = {"client list": "Datacenter.clients"}
+COMMANDS: dict[str, str] = {
+    "service list": "Datacenter.services",
+    "service show": "Service.account",
+    "client list": "Datacenter.clients",
+}

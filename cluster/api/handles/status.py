@@ -7,6 +7,7 @@ from enum import StrEnum
 from cluster.api.handles.clusters import ClusterSummary
 from cluster.api.handles.handle import Driven
 from cluster.api.handles.hosts import HostSummary, LibvirtAddresses, VmSummary
+from cluster.api.handles.outages import OutageAccount
 from cluster.api.handles.program_records import ProbeSummary, ProgramSummary
 from cluster.api.handles.records import Record, Records
 from cluster.api.handles.rolling import Roll
@@ -78,6 +79,8 @@ class Status(Record):
     libvirt: Records[LibvirtAddresses] | None
     time: TimeSummary
     health: Health
+    #: The outages of services and VMs that last now.
+    accounts: Records[OutageAccount]
     site_groups: Records[SiteGroupSummary]
     #: Numbers of the active alarms, by name.
     alarms: dict[str, int]

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from cluster.api.connection import Connection
-from cluster.api.operations.clients import read_clients
+from cluster.api.operations.outage_accounts import Accounts, accounts_with, clients_with_gaps
 from cluster.api.operations.programs import programs_or_unknown
 from cluster.api.operations.rows import Row
 from cluster.api.operations.services import state_of
@@ -15,8 +14,6 @@ from cluster.rpc.v1 import alarms_pb2, vrm_pb2
 from cluster.rpc.v1 import common_pb2 as pb
 from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
 from cluster.rpc.v1.service_pb2 import ReadClientsReply
-from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
-from cluster.runtime.parties import GATEWAY
 from fusion.availability.services.clients import MARK
 from fusion.errors import FusionError
 from fusion.health.verdict import (
@@ -28,9 +25,6 @@ from fusion.health.verdict import (
     VmCounts,
     assess,
 )
-
-#: Time limit for the gateway: the rest of a status must not wait for one that hangs.
-GATEWAY_S = 3.0
 
 _HOSTS_DOWN = {
     pb.HOST_STATE_DISCONNECTED: HostTrouble.SILENT,
@@ -45,25 +39,21 @@ async def read_health(
     status: vrm_pb2.Status,
     alarms: Sequence[alarms_pb2.Alarm],
     programs: Overview | None = None,
-) -> Health:
-    """Return the health of the datacenter with this ``status`` and these active ``alarms``."""
-    waiting = await _waiting_clients(connection)
-    states = Counter(map(_trouble_of, status.vms))
-    return assess(
+) -> tuple[Health, Accounts]:
+    """Return the health with this ``status`` and these active ``alarms``, and the accounts."""
+    clients = await clients_with_gaps(connection)
+    accounts = await accounts_with(connection, clients)
+    waiting = [each for each in clients or () if each.gaps and each.gaps[-1].to_s < 0]
+    names = {vm.id: vm.spec.name for vm in status.vms}
+    health = assess(
         Observations(
             services={each.name: state_of(each) for each in status.services},
             has_unmeasured=any(
                 it.unmeasured_s and state_of(it) == "unknown" for it in status.services
             ),
-            unanswered=list(dict.fromkeys(it.vm for it in waiting or () if it.answered)),
-            never_answered=list(dict.fromkeys(it.vm for it in waiting or () if _asks_in_vain(it))),
-            vms=VmCounts(
-                silent=states["silent"],
-                frozen=states["frozen"],
-                restarting=states["restarting"],
-                abandoned=await _abandoned(connection) if states["stopped"] else 0,
-                starting=states["starting"],
-            ),
+            never_answered=list(dict.fromkeys(it.vm for it in waiting if _asks_in_vain(it))),
+            accounts=accounts.open,
+            vms=VmCounts(starting=sum(vm.state in _COMING for vm in status.vms)),
             programs=(programs or programs_or_unknown(connection)).troubles,
             hosts_down={
                 each.spec.name: _HOSTS_DOWN[each.state]
@@ -77,11 +67,12 @@ async def read_health(
                 if each.storage_less and each.state not in _HOSTS_DOWN
             ],
             datastores={each.datastore: each.condition for each in status.troubled_pools},
-            alarms=[_alarm(each) for each in alarms],
+            alarms=[_alarm(each, names) for each in alarms],
             management_down=bool(status.management_down),
-            gateway_answers=waiting is not None,
+            gateway_answers=clients is not None,
         )
     )
+    return health, accounts
 
 
 async def active_alarms(connection: Connection) -> list[alarms_pb2.Alarm]:
@@ -102,38 +93,6 @@ def health_row(health: Health) -> Row:
     }
 
 
-def _trouble_of(vm: vrm_pb2.Vm) -> str:
-    if vm.failing_over or vm.state == pb.VM_STATE_FAULT_RESUMING:
-        return "restarting"
-    if vm.held:
-        return "frozen"
-    if vm.state in _COMING:
-        return "starting"
-    return {pb.VM_STATE_UNKNOWN: "silent", pb.VM_STATE_STOPPED: "stopped"}.get(vm.state, "")
-
-
-async def _abandoned(connection: Connection) -> int:
-    """Return the number of VMs that a failure has stopped, and that no other site serves."""
-    try:
-        states = await connection.call(
-            VrmStub(connection.channel).GetStates, vrm_pb2.GetStatesRequest()
-        )
-    except FusionError:  # the VRM is of an older version
-        return 0
-    return len(set(states.abandoned_vm) - set(states.elsewhere_vm))
-
-
-async def _waiting_clients(connection: Connection) -> list[ReadClientsReply.Client] | None:
-    """Return the clients that lack an answer now; None if the gateway gives none."""
-    if not connection.deployment.has_party(GATEWAY):
-        return []
-    try:
-        clients = await read_clients(connection, gaps=True, limit_s=GATEWAY_S)
-    except FusionError:
-        return None
-    return [each for each in clients if each.gaps and each.gaps[-1].to_s < 0]
-
-
 def _asks_in_vain(client: ReadClientsReply.Client) -> bool:
     """Return whether a client of the file never had an answer. VMs may refuse other clients."""
     return (
@@ -141,7 +100,7 @@ def _asks_in_vain(client: ReadClientsReply.Client) -> bool:
     )
 
 
-def _alarm(alarm: alarms_pb2.Alarm) -> ActiveAlarm:
+def _alarm(alarm: alarms_pb2.Alarm, vm_names: Mapping[str, str]) -> ActiveAlarm:
     level = alarms_pb2.AlarmLevel.Name(alarm.level).removeprefix("ALARM_LEVEL_").lower()
-    about = alarm.vm or alarm.host or alarm.object or alarm.cluster
+    about = vm_names.get(alarm.vm, alarm.vm) or alarm.host or alarm.object or alarm.cluster
     return ActiveAlarm(alarm.name, level, about, alarm.meaning, alarm.raised_s)

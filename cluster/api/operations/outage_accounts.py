@@ -12,16 +12,16 @@ from cluster.api.connection import Connection
 from cluster.api.operations.clients import read_clients
 from cluster.rpc.service_history import HistoryReader
 from cluster.rpc.v1.service_pb2 import ReadClientsReply
-from cluster.rpc.v1.waits_pb2 import ListWaitsRequest
+from cluster.rpc.v1.waits_pb2 import ListWaitsRequest, ListWaitsResponse
 from cluster.rpc.v1.waits_pb2_grpc import WaitsStub
 from cluster.rpc.waits import wait_from_message
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY
 from fusion.availability.services.states import ServiceState
-from fusion.errors import FusionError
+from fusion.errors import FusionError, Refused
 from fusion.health.accounts.accounting import all_accounts
 from fusion.health.accounts.facts import Facts
-from fusion.health.accounts.outage_account import OutageAccount
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 from fusion.health.faults import InjectedFault, planes_of
 
 #: Time limit for the gateway: the rest of a status must not wait for one that hangs.
@@ -42,6 +42,15 @@ class Accounts(NamedTuple):
         """The outages that last, without earlier ones of their services and VMs."""
         return [account.outages()[-1] for account in self.accounts if account.is_open]
 
+    def of_services(self) -> Accounts:
+        own = (account for account in self.accounts if account.kind is AccountKind.SERVICE)
+        return Accounts(self.now_s, tuple(own))
+
+    def of_service(self, name: str) -> OutageAccount:
+        """Return the account of a service; it has no phases if that was never down."""
+        own = (account for account in self.of_services().accounts if account.name == name)
+        return next(own, OutageAccount(AccountKind.SERVICE, name))
+
 
 async def read_accounts(connection: Connection) -> Accounts:
     return await accounts_with(connection, await clients_with_gaps(connection))
@@ -61,7 +70,12 @@ async def accounts_with(connection: Connection, clients: Clients) -> Accounts:
     datacenter = connection.deployment.spec()
     states = await _states(connection) if clients and datacenter.services else {}
     record = await connection.deployment.guest_record()
-    recorded = await connection.call(WaitsStub(connection.channel).ListWaits, ListWaitsRequest())
+    try:
+        recorded = await connection.call(
+            WaitsStub(connection.channel).ListWaits, ListWaitsRequest()
+        )
+    except Refused:  # the VRM is of an older version
+        recorded = ListWaitsResponse(now_s=(await connection.status()).now_s)
     now_s = recorded.now_s
     gaps: dict[str, list[tuple[float, float]]] = {}
     for client in (each for each in clients or () if each.answered):

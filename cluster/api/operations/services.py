@@ -17,14 +17,20 @@ async def list_services(connection: Connection) -> list[Row]:
     return [service_row(each, answer.now_s) for each in answer.services]
 
 
-async def find_leader(connection: Connection, service: str) -> Row:
-    """Return the only leader of ``service``. Raises ``NotFound`` and ``Refused``."""
+async def find_service(connection: Connection, service: str) -> Row:
+    """Return a service. Raises ``NotFound``."""
     rows = {row["name"]: row for row in await list_services(connection)}
     if service not in rows:
-        hint = suggestion(service, rows, "'fusion status --json' lists all")
+        hint = suggestion(service, rows, "'fusion service list' has all")
         raise NotFound(f"there is no service {service!r}; {hint}")
-    leaders: list[Row] = rows[service]["leaders"]
-    if rows[service]["state"] == "unknown":
+    return rows[service]
+
+
+async def find_leader(connection: Connection, service: str) -> Row:
+    """Return the only leader of ``service``. Raises ``NotFound`` and ``Refused``."""
+    row = await find_service(connection, service)
+    leaders: list[Row] = row["leaders"]
+    if row["state"] == "unknown":
         raise Refused(f"the leader of {service} is unknown, since the service is not measured now")
     if len(leaders) != 1:
         raise Refused(f"{service} has {len(leaders) or 'no'} groups with a leader; name the target")

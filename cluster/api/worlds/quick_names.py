@@ -59,6 +59,7 @@ LISTINGS: Mapping[str, Listing] = {
     "templates": Listing("clones.Templates.ListTemplates", "templates"),
     "rules": Listing("balancing.PlacementRules.ListRules", "rules"),
     "guest-clusters": Listing("guest_clusters.GuestClusters.ListGuestClusters", "guest_clusters"),
+    "services": Listing("services.Services.ListServices", "services"),
     "site-groups": Listing("sites.Sites.GetSites", "groups"),
     "thresholds": Listing("alarms.Alarms.ListThresholds", "thresholds"),
     "ports": Listing("network.Networks.ListPorts", "ports", attrgetter("port.name")),

@@ -7,11 +7,13 @@ from collections.abc import Sequence
 import typer
 
 from cluster.api.operations import failovers as operations
+from cluster.api.operations.outage_accounts import read_accounts
 from cluster.api.operations.rows import Row
 from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
+from cluster.cli.terminal.health import outage_lines, print_lines
 from cluster.cli.terminal.options import DatacenterName, Json
 from fusion.base.names import format_names
 from fusion.units import format_duration
@@ -46,6 +48,7 @@ def list_failovers(datacenter: DatacenterName = None, json: Json = False) -> Non
         output.document({"failovers": rows})
     else:
         tables.show(output.console(), _columns(rows), _nothing(silent))
+        print_lines(outage_lines(ask(datacenter, read_accounts)))
     output.note_kept("failovers", len(rows))
     if since_s := found.gaps_unknown_until_s:
         output.warning(
@@ -59,9 +62,7 @@ def _nothing(silent: Sequence[str]) -> str:
     if not silent:
         return "There were no failovers."
     verb = "is" if len(silent) == 1 else "are"
-    return (
-        f"There are no failovers yet; {format_names(silent, SILENT_NAMED)} {verb} not responding."
-    )
+    return f"There are no failovers yet; {format_names(silent, SILENT_NAMED)} {verb} silent."
 
 
 def _columns(rows: Sequence[Row]) -> list[Column]:

@@ -31,11 +31,6 @@ class Column:
     dispensable: int = 0  # 0 for a result; of the details, the largest number is hidden first
     coloured: bool = False  # cells are states
     shortest: int = 0  # width to which longer names may be shortened; 0 keeps them whole
-    full_title: str = ""  # for a title that is only clear beside the previous column
-
-    @property
-    def name(self) -> str:
-        return self.full_title or self.title
 
     @property
     def width(self) -> int:
@@ -84,7 +79,7 @@ class Layout:
         for column in self.below:
             if column.cells[row] in _EMPTY:
                 continue
-            text = f"{column.name}: {column.cells[row]}"
+            text = f"{column.title}: {column.cells[row]}"
             if found and _width(found[-1] + text) + GAP <= self.width:
                 found[-1] = joined([found[-1], text])
             else:
@@ -92,7 +87,7 @@ class Layout:
         return found
 
     def note(self) -> list[str]:
-        return hidden_note([column.name for column in self.hidden], self.width)
+        return hidden_note([column.title for column in self.hidden], self.width)
 
 
 def hidden_note(names: Sequence[str], width: int) -> list[str]:

@@ -1,19 +1,58 @@
-"""Health of a datacenter as a line."""
+"""Health of a datacenter, with one problem a line."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from typing import TYPE_CHECKING
 
-from fusion.health.verdict import Health, Level
+from cluster.api.operations.outage_accounts import Accounts
+from cluster.cli.terminal.text import paragraph
+from cluster.rpc.pools import condition_phrase, reason_of
+from cluster.rpc.v1 import vrm_pb2
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.open_outages import open_outages
+from fusion.health.verdict import Health, Level, Topic
 
 if TYPE_CHECKING:
     from rich.text import Text
 
 
-def health_line(health: Health) -> Text:
-    """Return the level with all problems, in its colour."""
+def health_heading(health: Health) -> Text:
+    """Return the level in its colour."""
     from rich.text import Text
 
-    texts = "; ".join(problem.text for problem in health.problems) or health.summary
+    summary = "" if health.problems else f" · {health.summary}"
     style = {Level.OUTAGE: "bold red", Level.OK: ""}.get(health.level, "yellow")
-    return Text(f"health: {health.level} · {texts}", style)
+    return Text(f"health: {health.level}{summary}", style)
+
+
+def problem_lines(health: Health, accounts: Accounts, status: vrm_pb2.Status) -> Iterator[str]:
+    """Yield each problem once. Accounts and ``status`` say more of some than ``health`` does."""
+    yield from outage_lines(accounts)
+    for problem in health.problems:
+        if problem.topic is Topic.MANAGEMENT and status.management_down:
+            yield f"{problem.text}; changes are refused: {status.management_down}"
+        elif problem.topic in (Topic.OTHER, Topic.MANAGEMENT):
+            yield problem.text
+    shown = (wait for each in open_outages(accounts.open) for wait in each.last_to_return.awaited)
+    blocked = {it.subject for it in shown if it.cause is Cause.POOL_BLOCKED and not it.has_timer}
+    for pool in status.troubled_pools:
+        if pool.datastore not in blocked or pool.lost_volumes:
+            condition = condition_phrase(pool.condition, pool.rebuild, pool.rebuild_progress)
+            parts = f"datastore {pool.datastore}: {condition}", reason_of(pool)
+            yield "; ".join(filter(None, parts))
+
+
+def outage_lines(accounts: Accounts) -> Iterator[str]:
+    """Yield what is down now, each group with its waits indented below it."""
+    for outage in open_outages(accounts.open):
+        heading, *waits = outage.lines(accounts.now_s)
+        yield heading
+        yield from (f"  {line}" for line in waits)
+
+
+def print_lines(lines: Iterable[str], indent: int = 0) -> None:
+    """Print lines that may be indented; one that is too long continues further to the right."""
+    for line in lines:
+        margin = indent + len(line) - len(line.lstrip())
+        print(*paragraph(line.lstrip(), " " * margin, indent=margin + 4), sep="\n")

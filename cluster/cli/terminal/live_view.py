@@ -10,7 +10,7 @@ from rich.live import Live
 from rich.text import Text
 
 from cluster.api.operations.hosts import host_state
-from cluster.cli.terminal.health import health_line
+from cluster.cli.terminal.health import health_heading
 from cluster.cli.terminal.live_feed import NOT_RUNNING, ReceivedState, keep_current, picture_of
 from cluster.cli.terminal.tables import SEVERITY_COLOURS, clock, state_colour
 from cluster.cli.terminal.time_rows import after_age
@@ -54,7 +54,7 @@ def _ascii(console: Console) -> bool:
 
 def frame(picture: ReceivedState, width: int, height: int, *, ascii_only: bool = False) -> Text:
     """Return the picture as at most ``height`` lines of at most ``width`` cells."""
-    top = [*_header(picture, width), _health(picture)]
+    top = [*_header(picture, width), *_health(picture, height // 4)]
     top += _clusters(picture, width, ascii_only)
     top += [_vms(picture), *_services(picture.services), Text()]
     left = height - len(top) - 1  # the footer
@@ -93,10 +93,16 @@ def _header(picture: ReceivedState, width: int) -> list[Text]:
     return [Text.assemble(title, " " * gap, where), *console, metrics]
 
 
-def _health(picture: ReceivedState) -> Text:
-    silent = picture.silent_s > SILENCE_SHOWN_S
-    health = assess(Observations(vrm_answers=False)) if silent else picture.health
-    return Text.assemble(" ", health_line(health) if health is not None else "")
+def _health(picture: ReceivedState, most_lines: int) -> list[Text]:
+    health = picture.health
+    lines = picture.problem_lines
+    if picture.silent_s > SILENCE_SHOWN_S:
+        health = assess(Observations(vrm_answers=False))
+        lines = [health.summary]
+    if len(lines) > most_lines:
+        lines = [*lines[: max(most_lines - 1, 0)], "… 'fusion status' has more"]
+    heading = Text.assemble(" ", health_heading(health) if health is not None else "")
+    return [heading, *(Text(f"   {line}") for line in lines)]
 
 
 def _clusters(picture: ReceivedState, width: int, ascii_only: bool) -> list[Text]:

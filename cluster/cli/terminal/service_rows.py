@@ -39,6 +39,7 @@ def leaders_of(services: Iterable[pb.Service]) -> str:
     leaders = [
         f"{it.vm} ({it.host or 'on no host'}) of {each.name}"
         for each in services
+        if state_of(each) != "down"
         for it in each.leaders
     ]
     return format_names(leaders, LISTED)

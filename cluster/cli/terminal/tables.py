@@ -11,6 +11,7 @@ from cluster.api.operations.vms import vm_row, vm_state
 from cluster.cli.terminal.columns import GAP, Column, joined, layout
 from cluster.cli.terminal.text import wrapped
 from cluster.rpc.v1 import vrm_pb2 as vrm
+from fusion.health.verdict import HostTrouble
 from fusion.units import format_duration, format_mhz, format_size
 
 if TYPE_CHECKING:
@@ -51,6 +52,13 @@ COLOURS = {
     "unknown": "red",
     "fault-resuming": "red",
 }
+#: Words of health for the states of hosts that do not report.
+_HOST_TROUBLES = {
+    "disconnected": HostTrouble.SILENT,
+    "isolated": HostTrouble.CUT_OFF,
+    "faulty": HostTrouble.DEAD,
+}
+COLOURS |= {f"{state} ({trouble})": COLOURS[state] for state, trouble in _HOST_TROUBLES.items()}
 TRANSITIONAL = "yellow"
 SEVERITY_COLOURS = {"info": "", "warning": "yellow", "error": "bold red"}
 
@@ -103,12 +111,14 @@ def unknown(cluster: vrm.Cluster) -> str:
     return f", {cluster.vms_unknown} unknown" if cluster.vms_unknown else ""
 
 
-def cluster_columns(clusters: Iterable[vrm.Cluster]) -> list[Column]:
+def cluster_columns(clusters: Iterable[vrm.Cluster], *, with_unknown: bool = True) -> list[Column]:
     found = list(clusters)
     return [
         Column("CLUSTER", [cluster.name for cluster in found]),
         Column("HOSTS", [f"{c.hosts_normal}/{c.hosts} normal{standby(c)}" for c in found]),
-        Column("VMS", [f"{c.vms_running}/{c.vms} running{unknown(c)}" for c in found]),
+        Column(
+            "VMS", [f"{c.vms_running}/{c.vms} running{unknown(c) * with_unknown}" for c in found]
+        ),
         Column("CPU", [_load(c.cpu_used_mhz, c.cpu_capacity_mhz) for c in found], right=True),
         _capacity("CPU", [format_mhz(c.cpu_capacity_mhz) for c in found]),
         Column("MEMORY", [_load(c.memory_used_bytes, c.memory_bytes) for c in found], right=True),
@@ -120,7 +130,7 @@ def cluster_columns(clusters: Iterable[vrm.Cluster]) -> list[Column]:
 
 
 def _capacity(resource: str, cells: Sequence[str]) -> Column:
-    return Column("OF", cells, right=True, dispensable=1, full_title=f"{resource} CAPACITY")
+    return Column(f"{resource} TOTAL", cells, right=True, dispensable=1)
 
 
 def _availability(cluster: vrm.Cluster) -> str:
@@ -156,6 +166,8 @@ def host_phrase(row: Row) -> str:
     """Return the state of a host, or its cause: power management, or the lack of a quorum."""
     if row["no_quorum"]:
         return "no quorum"
+    if trouble := _HOST_TROUBLES.get(row["state"]):
+        return f"{row['state']} ({trouble})"
     return "standby" if row["standby"] else str(row["state"])
 
 
