@@ -11,6 +11,7 @@ from fusion.errors import InvalidInput
 from tests.support.generated.experiment_run import run_experiment
 from tests.support.generated.findings import Findings
 from tests.support.generated.library_run import LibraryRun
+from tests.support.generated.oracles.accounts import checking_accounts
 from tests.support.generated.oracles.exports import check_export
 from tests.support.generated.oracles.forecasts import check_forecast
 from tests.support.generated.oracles.lengthening import check_longer_run
@@ -42,7 +43,11 @@ def check(plan: Plan) -> Findings:
 
 def _run(plan: Plan, truths: dict[SimulatedWorld, Truth]) -> Findings:
     findings = Findings()
-    with TemporaryDirectory() as folder, findings.expecting_no_error("run"):
+    with (
+        TemporaryDirectory() as folder,
+        findings.expecting_no_error("run"),
+        checking_accounts(findings),
+    ):
         if plan.check is Check.EXPERIMENT:
             run_experiment(plan, findings, truths, Path(folder))
             return findings

@@ -42,6 +42,9 @@ ORACLES = {
     "report.longer": "a condition that passed does not fail in a longer run",
     "report.gauges": "gauges count no VM and no service that is down",
     "report.verdict": "an experiment passes only if that is true, and all faults took effect",
+    "accounts.sum": "the phases of an account add up to its downtime",
+    "accounts.timers": "no timed phase outlasts its key by more than the polling",
+    "accounts.open": "an open account has an end that is still to come, or waits for no timer",
     "console.lost": "console and status have the same lost time",
     "record.services": "a record has the figures of its run",
     "read-back": "all that was written is read back unchanged",
@@ -59,6 +62,9 @@ class Findings:
     reached: set[str] = field(default_factory=set)
     #: Steps and checks that were refused or not possible, with the reason.
     refused: dict[str, str] = field(default_factory=dict)
+    #: Downtime of all services in their last accounts, and its part without a known cause.
+    lost_s: float = 0.0
+    unexplained_s: float = 0.0
 
     def expect(self, oracle: str, holds: object, message: str) -> None:
         """Note a decision. Call it only where it could fail, since it counts as reached."""

@@ -27,10 +27,15 @@ SUBJECTS = {
 class Reach:
     def __init__(self) -> None:
         self.runs = 0
+        self._lost_s = 0.0
+        self._unexplained_s = 0.0
         self._reached, self._refused = Counter[str](), Counter[str]()
 
     def add(self, findings: Findings) -> None:
         self.runs += 1
+        if "skip of days" not in findings.reached:  # one such outage would outweigh all others
+            self._lost_s += findings.lost_s
+            self._unexplained_s += findings.unexplained_s
         self._reached.update(findings.reached)
         self._refused.update(findings.refused.keys())
 
@@ -54,6 +59,10 @@ class Reach:
         for title, names in SUBJECTS.items():
             counts = ", ".join(map(self._counts_of, names))
             lines.append(fill(f"{title}: {counts}", 100, subsequent_indent="  "))
+        if self._lost_s:
+            lines.append(
+                f"unexplained: {self._unexplained_s:.0f} of {self._lost_s:.0f} s of downtime"
+            )
         return "\n".join(lines)
 
     def _counts_of(self, name: str) -> str:

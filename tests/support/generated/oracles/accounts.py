@@ -1,0 +1,93 @@
+"""Invariants of the accounts that status and experiments make during a run."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from itertools import pairwise
+from unittest import mock
+
+from cluster.api.operations import outage_accounts
+from cluster.tools.chaos import accounts as of_runs
+from fusion.availability.services.outages import Outage
+from fusion.health.accounts.accounting import all_accounts
+from fusion.health.accounts.causes import Cause, Ending
+from fusion.health.accounts.facts import Facts
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
+from tests.support.generated.findings import Findings
+
+
+@contextmanager
+def checking_accounts(findings: Findings) -> Iterator[None]:
+    def checked(facts: Facts) -> tuple[OutageAccount, ...]:
+        accounts = all_accounts(facts)
+        check_accounts(findings, facts, accounts)
+        return accounts
+
+    with (
+        mock.patch.object(outage_accounts, "all_accounts", checked),
+        mock.patch.object(of_runs, "all_accounts", checked),
+    ):
+        yield
+
+
+def check_accounts(findings: Findings, facts: Facts, accounts: Sequence[OutageAccount]) -> None:
+    of_services = {it.name: it for it in accounts if it.kind is AccountKind.SERVICE}
+    for name, states in facts.states.items():
+        lost_s = Outage.of(states, facts.from_s, facts.now_s - facts.from_s).lost_s
+        told_s = of_services[name].lost_s if name in of_services else 0.0
+        if lost_s or told_s:
+            holds = math.isclose(lost_s, told_s, abs_tol=1e-6)
+            findings.expect("accounts.sum", holds, f"{name}: {told_s} of {lost_s} s")
+    for account in accounts:
+        where = f"at {facts.now_s} s, {account.name}"
+        in_order = all(a.to_s <= b.from_s for a, b in pairwise(account.phases))
+        findings.expect("accounts.sum", in_order, f"{where} has phases that overlap")
+        for phase in account.phases:
+            if (timer_s := _timer_s(phase, facts)) is not None:
+                lasted_s = phase.to_s - phase.from_s
+                holds = lasted_s <= timer_s + _polling_s(facts)
+                text = f"{where}: {phase.cause} of {phase.vm} took {lasted_s} s, not {timer_s}"
+                findings.expect("accounts.timers", holds, text)
+        _check_open(findings, facts, account, where)
+    if of_services:
+        findings.lost_s = sum(it.lost_s for it in of_services.values())
+        findings.unexplained_s = sum(it.unexplained_s for it in of_services.values())
+
+
+def _check_open(findings: Findings, facts: Facts, account: OutageAccount, where: str) -> None:
+    is_down = account.phases[-1].to_s >= facts.now_s
+    if is_down or account.is_open:
+        findings.expect("accounts.open", is_down == account.is_open, f"{where}: down is {is_down}")
+    for wait in account.awaited[:1]:
+        if wait.has_timer:
+            holds = wait.due_s >= facts.now_s - _polling_s(facts)
+        else:  # management also waits for the repair of its only VM
+            holds = wait.cause.spec.ending is not Ending.TIMER or bool(wait.detail)
+        text = f"{where}: {wait.cause} of {wait.vm} is due at {wait.due_s} s"
+        findings.expect("accounts.open", holds, text)
+
+
+def _polling_s(facts: Facts) -> float:
+    """Return the time by which both ends of a wait can be seen late."""
+    return 2 * facts.slack_s + facts.datacenter.renewal_s
+
+
+def _timer_s(phase: Phase, facts: Facts) -> float | None:
+    """Return the longest value that the file has for the key of a phase, if a key times it."""
+    site = facts.datacenter
+    needs = (need for service in site.services for need in service.needs)
+    values_s = {
+        Cause.TAKEOVER: [need.takeover_s for need in needs if str(need) == phase.need],
+        Cause.MEMBER_TAKEOVER: [it.silence_s for it in site.guest_clusters],
+        Cause.DETECTION: [site.heartbeat_misses * site.heartbeat_interval_s],
+        Cause.FENCING: [site.lease_s],
+        Cause.ISOLATION_DELAY: [it.isolation_delay_s or 0.0 for it in site.clusters],
+        Cause.STORAGE_DELAY: [it.storage_fault_delay_s for it in site.clusters],
+        Cause.MANAGEMENT: [] if phase.wait.detail else [site.manager.takeover_s],
+        Cause.HOST_BOOT: [it.boot_s for it in site.hosts if it.name == phase.wait.subject],
+        Cause.GUEST_BOOT: [it.spec.boot_s for it in site.vms if it.spec.name == phase.vm],
+        Cause.POOL_STALL: [it.stall_s for it in site.pools.values()],
+    }
+    return max(values_s.get(phase.cause, ()), default=None)
