@@ -248,7 +248,9 @@ def test_a_host_is_added_only_if_all_machines_have_its_ports(healthy):
     assert told(far, "chaos", "inject", "host_hang", "cna-09")["acting"]
     done(head, "chaos", "heal")
     (far.folder / "slow.yaml").write_text(SLOW_ADDED_HOST)
-    ran = far.fusion("chaos", "run", "slow.yaml", "--world=live", "-d", "spread", "--report=out")
+    ran = far.fusion(
+        "chaos", "run", "slow.yaml", "--world=live", "-d", "spread", "--report=out", "--verbose"
+    )
     assert "--datacenter spread" in ran.stdout, ran.stderr
     (fault,) = json.loads((far.folder / "out/report.json").read_text())["run"]["faults"]
     assert (fault["targets"], fault["observed"]) == (["cna-09"], True)

@@ -5,6 +5,8 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
+from cluster.tools.chaos.report.answer import Answer
+from cluster.tools.chaos.seeds import SeedOutcome
 from fusion.availability.guest_record.entries import DownCause
 from fusion.availability.guest_record.outages import GuestOutage, OutageStep
 from fusion.availability.services.error_budget import error_budget
@@ -38,6 +40,9 @@ from fusion.chaos.experiment.spec import (
     When,
 )
 from fusion.chaos.faults.kinds import FaultKind
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
+from fusion.health.accounts.waits import Wait
 from fusion.spec import ClusterSpec, Datacenter
 
 #: For texts that also look at the datacenter of the evidence.
@@ -128,6 +133,7 @@ def passed() -> Evidence:
             ),
         ),
         recoveries=tuple(recovery(number) for number in range(5)),
+        accounts=tuple(map(restart_account, range(5))),
         guest_outages=(guest_outage("web-01", STRUCK_S, 40.7),),
         migrations=(
             ObservedMigration("build-02", "cna-01", "cna-05", 88.0, 97.5, 0.21, "moved"),
@@ -212,7 +218,12 @@ def inconclusive() -> Evidence:
     return replace(
         evidence,
         run=Run(looks=(_look(0.0),), outcomes={}),
-        verdict=Verdict(Judgement.INCONCLUSIVE, "There was no steady state before.", (unsteady,)),
+        verdict=Verdict(
+            Judgement.INCONCLUSIVE,
+            "There was no steady state before.",
+            (unsteady,),
+            is_by_findings=False,
+        ),
         blast=BlastRadius(planned=("cna-03",), actual=()),
     )
 
@@ -242,7 +253,7 @@ def aborted() -> Evidence:
     return replace(
         evidence,
         run=run,
-        verdict=Verdict(Judgement.ABORTED, "Fewer than half of the VMs ran.", ()),
+        verdict=Verdict(Judgement.ABORTED, run.aborted, ()),
     )
 
 
@@ -264,6 +275,7 @@ def crowded() -> Evidence:
     run = replace(
         evidence.run,
         recoveries=tuple(recovery(number) for number in range(200)),
+        accounts=tuple(map(restart_account, range(200))),
         clients=tuple(client(number, missed=True) for number in range(200)),
         faults=tuple(
             ObservedFault(
@@ -341,7 +353,9 @@ def violated() -> Evidence:
     """Return one with a violated invariant; the message contains a name that a user chose."""
     evidence = failed()
     broken = "at most one instance holds the epoch: <script>alert('web-01')</script> & \"web-02\""
-    return replace(evidence, run=replace(evidence.run, violations=(broken,)))
+    why = f"An invariant was violated: {broken}"
+    verdict = replace(evidence.verdict, why=why, is_by_findings=False)
+    return replace(evidence, run=replace(evidence.run, violations=(broken,)), verdict=verdict)
 
 
 def service_result(name, lost_s, *others, period_s=100.0, objective=0.999, **keys) -> ServiceResult:
@@ -358,12 +372,15 @@ def with_services() -> Evidence:
     outages = (Step(23.0, 26.0, 0.75, reason), Step(26.0, 41.0, 0.0, reason))
     degraded = (Step(60.0, 70.0, 1.0, "any cache-*"),)
     services = (
-        service_result("shop", 15.75, 18.0, 10.0, outages, degraded),
+        service_result("shop", 15.75, 18.0, 10.0, outages, degraded, has_objective=True),
         service_result("login", 0.0, 0.0, 0.0),
         service_result("search", 0.0, 0.0, 0.0, unknown="for a time, probe sent no requests"),
     )
     outcomes = {**evidence.run.outcomes, "service_lost_s@shop": 15.75}
-    return replace(evidence, run=replace(evidence.run, services=services, outcomes=outcomes))
+    shop = account("shop", 23.0, ("takeover", "<b>web</b>-1", 15.75), kind=AccountKind.SERVICE)
+    accounts = (shop, *evidence.run.accounts)
+    run = replace(evidence.run, services=services, outcomes=outcomes, accounts=accounts)
+    return replace(evidence, run=run)
 
 
 ALL = {
@@ -383,6 +400,28 @@ def guest_outage(vm: str, from_s: float, to_s: float, cause: str = "host-dead") 
     return GuestOutage(vm, (OutageStep(from_s, DownCause(cause), "h1"),), to_s)
 
 
+def account(name, from_s, *causes, kind=AccountKind.VM, share=1.0) -> OutageAccount:
+    """Return an account with a phase for each (cause, subject, seconds), one after the other."""
+    phases = []
+    for cause, subject, seconds in causes:
+        to_s = from_s + seconds
+        wait = Wait(name, Cause(cause), subject, from_s, to_s, to_s)
+        phases.append(Phase(wait=wait, from_s=from_s, to_s=to_s, lost_s=share * seconds))
+        from_s = to_s
+    return OutageAccount(kind, name, tuple(phases))
+
+
+def restart_account(number: int) -> OutageAccount:
+    failover = recovery(number)
+    boot = ("guest-boot", failover.vm, failover.lasted_s - 10.0)
+    return account(failover.vm, failover.began_s, ("fencing", "cna-03", 10.0), boot)
+
+
+def passed_seed(seed: int, **outcomes: float) -> SeedOutcome:
+    verdict = Verdict(Judgement.PASS, "All held.", ())
+    return SeedOutcome(seed, verdict, outcomes, "", Answer(verdict.judgement, verdict.why))
+
+
 def recovery(number: int) -> ObservedFailover:
     """Return the ``number``-th failover to end; later ones wait for longer."""
     lengths_s = (4.2, 5.8, 0.25 * number, 0.1, 0.4, 11.0 + number % 3)
@@ -394,6 +433,7 @@ def recovery(number: int) -> ObservedFailover:
         began_s=STRUCK_S - 0.3,
         phases=tuple(zip(PHASES, lengths_s, strict=True)),
         outcome="running",
+        has_recovered=True,
     )
 
 

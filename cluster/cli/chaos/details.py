@@ -39,7 +39,7 @@ def details_of(evidence: Evidence, datacenter: Datacenter) -> dict[str, list[Rem
     return {
         "figures": list(_figures(evidence)),
         "outages": list(_accounts(run)),
-        "what happened": [*_faults(evidence), *_orders(run), *_reactions(run)],
+        "what happened": [*_faults(evidence), *_orders(run), *_reactions(evidence)],
         "notes": [Remark("", note) for note in _notes(evidence, datacenter) if note],
     }
 
@@ -87,13 +87,14 @@ def _orders(run: Run) -> Iterator[Remark]:
             yield Remark("order", "; ".join(filter(None, (done, order.summary))))
 
 
-def _reactions(run: Run) -> Iterator[Remark]:
+def _reactions(evidence: Evidence) -> Iterator[Remark]:
+    run = evidence.run
     if losses := str(QuorumLosses.of(run.events, run.lasted_s)):
         yield Remark("", losses)
     if restarted := {failover.vm for failover in run.recoveries if failover.outcome == RUNNING}:
         yield Remark("restarted by HA", names(sorted(restarted)))
     for service in run.services:
-        if notes := service_notes(service):
+        if notes := service_notes(service, evidence.verdict):
             yield Remark(service.name, notes)
     for check in run.programs.checks if run.programs else ():
         if check.exit_code == 0:  # the answer has the output of the others

@@ -42,7 +42,7 @@ _NO_REPLICATION = (
     "Lost data is measured on the disks of each VM. Replication between VMs is not modelled, so "
     "a real new leader may lack the last writes."
 )
-ON_ITS_OWN = (
+_ON_ITS_OWN = (
     "Each VM answers its clients without waiting for the VMs that it depends on. To measure what "
     "users see, group the VMs under 'services' in the datacenter file, and use the service "
     "figures."
@@ -96,7 +96,7 @@ def _could_fail_by_takeover(finding: Finding, run: Run) -> bool:
     if is_of_one_instant or FIGURES[finding.condition.figure].downtime is not Downtime.SERVICES:
         return False
     spare_s = margin_s(finding, account_for(finding, run), run)
-    return spare_s is None or spare_s < _LONGEST_TAKEOVER_S
+    return spare_s is None or spare_s <= _LONGEST_TAKEOVER_S
 
 
 def _asked_services(condition: Condition, site: Datacenter) -> list[str]:
@@ -130,7 +130,7 @@ def _gaps(condition: Condition, evidence: Evidence, site: Datacenter) -> Iterato
         yield _NO_REPLICATION
     tiers = vms & {pair.sender for pair in run.traffic} & {client.vm for client in run.clients}
     if figure.name in _OF_ANSWERS and tiers and not run.services:
-        yield ON_ITS_OWN
+        yield _ON_ITS_OWN
 
 
 def _asked_vms(condition: Condition, groups: Sequence[ServiceGroup], site: Datacenter) -> set[str]:

@@ -88,8 +88,9 @@ def _first_alarm(condition: Condition, run: Run) -> str:
 
 def _troubled_hosts(_: Condition, run: Run) -> str:
     states = {state.value for state in HostState} - HEALTHY_STATES
-    last = {span.entity: span for span in run.states if span.state in states}
-    spans = ((it.to_s - it.from_s, f"{it.entity} ({it.state})") for it in last.values())
+    troubled = (span for span in run.states if span.state in states)
+    longest = {it.entity: it for it in sorted(troubled, key=lambda it: it.to_s - it.from_s)}
+    spans = ((it.to_s - it.from_s, f"{it.entity} ({it.state})") for it in longest.values())
     return _largest("out of service:", spans)
 
 

@@ -19,8 +19,8 @@ from cluster.tools.chaos import seeds as chaos_seeds
 from cluster.tools.chaos.file import Loaded, experiments, load
 from cluster.tools.chaos.seeds import SeedOutcome
 from cluster.tools.chaos.simulated_experiment import carry_out
-from fusion.chaos.experiment.evidence import Evidence, Judgement, Verdict
-from tests.support.chaos_evidence import EMPTY
+from fusion.chaos.experiment.evidence import Evidence, Judgement
+from tests.support.chaos_evidence import EMPTY, passed_seed
 from tests.support.cli_output import Fusion
 from tests.support.in_process_campaign import InProcessCampaign
 
@@ -170,7 +170,7 @@ def test_ctrl_c_tells_what_there_is_so_far(
     def interrupted(
         loaded: Loaded, seeds: Sequence[int], *_: object, **options: object
     ) -> Iterator[SeedOutcome]:
-        yield SeedOutcome(seeds[0], Verdict(Judgement.PASS, "All held.", ()), {"rto_s": 9.0}, "")
+        yield passed_seed(seeds[0], rto_s=9.0)
 
     monkeypatch.setattr(many_seeds, "run_seeds", interrupted)
     said = fusion("chaos", "run", written(folder), "--seeds", "1..5")
@@ -189,7 +189,7 @@ def test_many_seeds_that_take_long_say_why_once(
         loaded: Loaded, seeds: Sequence[int], *_: object, **options: object
     ) -> Iterator[SeedOutcome]:
         for seed in seeds:
-            yield SeedOutcome(seed, Verdict(Judgement.PASS, "All held.", ()), {}, "")
+            yield passed_seed(seed)
 
     monkeypatch.setattr(many_seeds, "run_seeds", slow)
     clock = SimpleNamespace(monotonic=lambda: float(next(now_s)))

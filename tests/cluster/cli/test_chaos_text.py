@@ -83,7 +83,7 @@ def test_a_paragraph_breaks_between_words(words: Sequence[str], label: str) -> N
 
 @pytest.mark.parametrize("name", chaos_evidence.ALL)
 def test_findings_fit_80_columns(name: str) -> None:
-    *lines, command = lines_of(chaos_evidence.ALL[name](), chaos_evidence.EMPTY)
+    *lines, command = lines_of(chaos_evidence.ALL[name](), chaos_evidence.EMPTY, verbose=True)
     assert max(map(len, lines)) <= 80
     assert command.startswith("repeat: ")
 

@@ -19,11 +19,10 @@ from cluster.cli.chaos.survey_junit import survey_suite
 from cluster.cli.chaos.survey_phases import Phases
 from cluster.cli.chaos.survey_runs import exit_code
 from cluster.cli.terminal import interrupts
-from cluster.tools.chaos.seeds import SeedOutcome
 from cluster.tools.survey.result import Verdict as Objective
 from cluster.tools.survey.verification import Verification
-from fusion.chaos.experiment.evidence import Judgement, Verdict
 from tests.cluster.tools.survey.results import result
+from tests.support.chaos_evidence import passed_seed
 from tests.support.cli_output import Fusion
 
 DATACENTER = """
@@ -202,7 +201,7 @@ def test_a_report_that_cannot_be_written_is_red(fusion: Fusion) -> None:
 
 def test_seeds_that_have_passed_do_not_hide_sigterm(fusion: Fusion, monkeypatch) -> None:
     def one_seed(*_: Any, **__: Any) -> Any:
-        yield SeedOutcome(1, Verdict(Judgement.PASS, "", ()), {}, "")
+        yield passed_seed(1)
         signal.raise_signal(signal.SIGTERM)
 
     monkeypatch.setattr(many_seeds, "run_seeds", one_seed)

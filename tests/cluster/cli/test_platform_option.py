@@ -47,7 +47,7 @@ def test_defaults_are_no_exception(platform):
 @pytest.mark.parametrize(
     ("keys", "words"),
     [
-        ({}, "a new master); hosts are assumed to boot in 2m, and guests in 10s"),
+        ({}, "a new master); hosts boot in 2m (assumed), and guests boot in 10s (assumed)"),
         ({"storage": {"lease": "125s"}}, "a new master); hosts"),
         ({"storage": {"lease": "90s"}}, "except for storage.lease;"),
         ({"clusters": [{"name": "c", "quorum": False}]}, "except for quorum;"),

@@ -29,7 +29,7 @@ _BY_ENDING = {
     Ending.UNKNOWN: "off",
 }
 
-_OF_STORAGE = (
+OF_STORAGE = (
     Cause.POOL_STALL,
     Cause.POOL_BLOCKED,
     Cause.DATASTORE_FULL,
@@ -70,19 +70,19 @@ def account_row(account: OutageAccount) -> Row:
     return Row(account.name, bars, format_span(account.lost_s))
 
 
-def key_of_accounts(accounts: Iterable[OutageAccount]) -> list[Markup]:
-    """Return the key to the colours that occur."""
-    causes: dict[str, list[Cause]] = {}
-    for cause in dict.fromkeys(phase.cause for account in accounts for phase in account.phases):
-        causes.setdefault(_style(cause), []).append(cause)
-    return [key_entry(style, " or ".join(own)) for style, own in causes.items()]
+def key_of_causes(causes: Iterable[Cause]) -> list[Markup]:
+    """Return the key to the colours of ``causes``."""
+    by_style: dict[str, list[Cause]] = {}
+    for cause in dict.fromkeys(causes):
+        by_style.setdefault(_style(cause), []).append(cause)
+    return [key_entry(style, " or ".join(own)) for style, own in by_style.items()]
 
 
 def storage_rows(run: Run) -> list[Row]:
     """Return a row for each pool, datastore or array for which any VM has waited."""
     waits: dict[tuple[str, Cause], list[tuple[float, float]]] = {}
     for wait in run.waits:
-        if wait.cause in _OF_STORAGE:
+        if wait.cause in OF_STORAGE:
             period = max(wait.from_s, 0.0), min(wait.to_s, run.lasted_s)
             waits.setdefault((wait.subject, wait.cause), []).append(period)
     bars: dict[str, list[Bar]] = {}

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from cluster.tools.chaos.report.notices import notices_of
 from cluster.tools.chaos.report.order_reasons import OrderReasons
@@ -18,10 +19,16 @@ from fusion.chaos.experiment.evidence import (
     Remark,
     Run,
 )
-from fusion.chaos.experiment.formatting import explain_finding, format_count, format_finding
+from fusion.chaos.experiment.formatting import (
+    explain_finding,
+    format_count,
+    format_finding,
+    format_measured,
+    format_outcome,
+)
 from fusion.chaos.experiment.observations import observed_behind
 from fusion.chaos.experiment.service_figures import budget_use
-from fusion.chaos.experiment.spec import PlannedFault
+from fusion.chaos.experiment.spec import Comparison, PlannedFault
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import PLANES, Direction, LinkFault
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
@@ -121,7 +128,8 @@ def format_fault(fault: ObservedFault, planned: PlannedFault | None) -> str:
             text += f" (peers {format_names(fault.peers, MOST_NAMED)})"
         text += planes_and_direction(planned)
     text += f" at {format_span(fault.began_s)}"
-    has_duration = FaultKind(fault.kind).spec.has_duration and not fault.to_the_end
+    has_ended = math.isfinite(fault.ended_s) and not fault.to_the_end
+    has_duration = FaultKind(fault.kind).spec.has_duration and has_ended
     return f"{text} for {format_span(fault.ended_s - fault.began_s)}" if has_duration else text
 
 
@@ -139,14 +147,29 @@ def _other_findings(
 ) -> Iterator[Remark]:
     findings, left_out = relevant_findings(evidence.verdict)
     others = [finding for finding in findings if finding is not deciding]
-    passed = [finding for finding in others if finding.judgement is Judgement.PASS]
-    for finding in others:
-        if finding not in passed:
-            yield Remark(finding.judgement.value, reasons.once(explain_finding(finding)))
-    for finding in passed:
-        yield Remark(finding.judgement.value, format_finding(finding))
+    explained = account_for(deciding, evidence.run)
+    for finding in sorted(others, key=lambda each: each.judgement is Judgement.PASS):
+        if finding.judgement is Judgement.PASS:
+            yield Remark(finding.judgement.value, _format_pass(finding))
+            continue
+        text = reasons.once(explain_finding(finding))
+        account = account_for(finding, evidence.run)
+        if account is None or explained is None or _subjects(account) != _subjects(explained):
+            why = _short_why(finding, account, evidence.run)
+            text += why and f" Why: {why}"
+        yield Remark(finding.judgement.value, text)
     if left_out:
         yield Remark("", left_out)
+
+
+def _format_pass(finding: Finding) -> str:
+    """Return a finding that held. A bound that had to be met exactly would repeat its value."""
+    condition = finding.condition
+    is_exact = finding.of == condition and condition.comparison is Comparison.EQUAL
+    value = format_measured(finding.value, condition)
+    if is_exact and finding.sentence == f"{format_outcome(value, condition)}.":
+        finding = replace(finding, sentence=f"{value}.")
+    return format_finding(finding)
 
 
 def _faults(evidence: Evidence, account: OutageAccount | None) -> Iterator[Remark]:
@@ -164,16 +187,22 @@ def _faults(evidence: Evidence, account: OutageAccount | None) -> Iterator[Remar
 
 
 def _why(finding: Finding, account: OutageAccount | None, run: Run) -> Iterator[Remark]:
-    if account is None:
-        if finding.judgement is Judgement.FAIL and (observed := observed_behind(finding, run)):
-            yield Remark("why", observed)
-    elif finding.judgement is Judgement.PASS and not account.is_open:
-        named = {finding.condition.pattern, *(phase.wait.subject for phase in account.phases)}
-        whose = "" if account.name in named else f"{account.name}: "
-        yield Remark("why", whose + format_causes(account))
-    else:
+    if account is not None and (account.is_open or finding.judgement is not Judgement.PASS):
         yield Remark("why", format_need(account))
         yield from account_rows(account, run.lasted_s)
+    elif why := _short_why(finding, account, run):
+        yield Remark("why", why)
+
+
+def _short_why(finding: Finding, account: OutageAccount | None, run: Run) -> str:
+    if account is None:
+        return observed_behind(finding, run) if finding.judgement is Judgement.FAIL else ""
+    is_named = account.name in {finding.condition.pattern, *_subjects(account)}
+    return format_causes(account) if is_named else f"{account.name}: {format_causes(account)}"
+
+
+def _subjects(account: OutageAccount) -> set[str]:
+    return {phase.wait.subject for phase in account.phases}
 
 
 def _also_down(run: Run, deciding: OutageAccount | None) -> Iterator[Remark]:

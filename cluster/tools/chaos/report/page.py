@@ -42,10 +42,10 @@ def page(evidence: Evidence, shown: str = "", remedies: Sequence[str] = ()) -> M
         if evidence.verdict.findings
         else None,
         checks(run.programs),
+        section("Timeline", timeline(evidence, axis_of(evidence)), _ended(evidence)),
         section("Outages", outage_table(run, outages, shown), format_count(len(outages), "outage"))
         if outages
         else None,
-        section("Timeline", timeline(evidence, axis_of(evidence)), _ended(evidence)),
         logs(run),
         section("Recovery at another site", site_recoveries(run)) if run.site_recoveries else None,
         section("Blast radius", blast_radius(evidence.blast)),

@@ -9,7 +9,7 @@ from cluster.files.reports.charts.lanes import Bar, Row, key_entry
 from fusion.availability.services.outages import Step
 from fusion.availability.services.spec import format_group
 from fusion.base.names import some_of
-from fusion.chaos.experiment.evidence import ServiceResult
+from fusion.chaos.experiment.evidence import ServiceResult, Verdict
 from fusion.chaos.experiment.formatting import (
     format_count,
     format_period,
@@ -54,7 +54,7 @@ def key_of_services(results: Sequence[ServiceResult]) -> list[Markup]:
     return [key_entry(style, words) for style, words in _EXPLAINED.items() if style in found]
 
 
-def service_notes(result: ServiceResult) -> str:
+def service_notes(result: ServiceResult, verdict: Verdict) -> str:
     """Return what its account lacks: degraded time, new leaders, and time without measurements."""
     notes = []
     if wanted := list(dict.fromkeys(format_group(step.reason) for step in result.degraded)):
@@ -63,8 +63,9 @@ def service_notes(result: ServiceResult) -> str:
         f"{it.vm} from {format_seconds(it.from_s)}" for it in result.leaders if it.from_s
     ]:
         notes.append(f"led by {some_of(leaders)}")
-    if result.unknown:
-        notes.append("not measured all the time")
+    is_said = any(result.unknown in finding.sentence for finding in verdict.findings)
+    if result.unknown and not is_said:
+        notes.append(result.unknown)
     return "; ".join(notes)
 
 

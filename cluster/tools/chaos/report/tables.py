@@ -114,7 +114,7 @@ def _services(evidence: Evidence) -> list[Cells]:
         share = FigureKey(SERVICE_AVAILABILITY).shown(availability(each.lost_s, each.period_s))
         if each.unknown:
             share = f"≤ {share}" if each.lost_s else "unknown"
-        remarks = [service_notes(each)]
+        remarks = [service_notes(each, evidence.verdict)]
         if each.name in with_budget and (each.lost_s or not each.unknown):
             allowed = f"{format_seconds(each.error_budget_s)} at {100 * each.objective:.10g} %"
             remarks.append(f"used {budget_use(each)} ({allowed})")

@@ -17,8 +17,9 @@ from cluster.files.reports.charts.lanes import (
 )
 from cluster.files.reports.charts.plots import background, scale, scatter
 from cluster.tools.chaos.report.account_lanes import (
+    OF_STORAGE,
     account_row,
-    key_of_accounts,
+    key_of_causes,
     storage_rows,
     vm_accounts,
 )
@@ -65,7 +66,6 @@ _STYLES = {
 _EXPLAINED = {
     UNMEASURED: "not measured: the VRM did not answer",
     "disconnected": "disconnected (silent)",
-    "faulty": "faulty (dead)",
 }
 #: States that give a host no row of its own: without the VRM, all hosts are not measured.
 _USUAL = frozenset({*HEALTHY_STATES, UNMEASURED})
@@ -94,11 +94,15 @@ def timeline(evidence: Evidence, axis: TimeAxis) -> Markup:
             key_of_services(run.services),
         ),
         group("Hosts", rows_as_lanes(axis, troubled, "host"), _quiet(hosts), _key(hosts, troubled)),
-        group("Storage", rows_as_lanes(axis, storage_rows(run), "datastore")),
+        group(
+            "Storage",
+            rows_as_lanes(axis, storage_rows(run), "datastore"),
+            key=key_of_causes(wait.cause for wait in run.waits if wait.cause in OF_STORAGE),
+        ),
         group(
             "VMs that were down",
             rows_as_lanes(axis, [account_row(vm) for vm in vms], "VM"),
-            key=key_of_accounts(vms),
+            key=key_of_causes(phase.cause for vm in vms for phase in vm.phases),
         ),
         group(
             "Fault tolerance",

@@ -69,7 +69,7 @@ def test_a_hang_also_strikes_the_vms_of_the_other_hosts_of_its_process(tmp_path)
 def test_the_report_names_it_too(tmp_path):
     output_of(tmp_path, "host_crash", "h2", "ds-1", "--report", str(tmp_path / "report"))
     page = tmp_path / "report" / "report.html"
-    assert f"Empty target: host_crash-1 (h2): {NO_VM}" in page.read_text(encoding="utf-8")
+    assert f"empty target: h2: {NO_VM}" in page.read_text(encoding="utf-8")
 
 
 @pytest.mark.parametrize(

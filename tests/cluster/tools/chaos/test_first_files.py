@@ -25,6 +25,10 @@ def written(folder, datacenter=None, **changes):
     return str(file)
 
 
+#: An expectation that holds whatever fails. Gaps of the model appear only under a pass.
+PASSES = {"expectations": ["service_lost_s >= 0s"]}
+
+
 def fault(**keys):
     return {"faults": [{"kind": "host_crash", **keys}]}
 
@@ -102,7 +106,7 @@ def fault(**keys):
         (fault(kind="host_failure"), "did you mean host_crash?"),
         (fault(kind="network_partition"), "did you mean partition?"),
         (fault(target="esx-1"), "target: unknown key; did you mean targets?"),
-        (fault(duration="9s"), "duration: unknown key; did you mean lasts?"),
+        (fault(duration="9s", **PASSES), "duration: unknown key; did you mean lasts?"),
         (fault(targets="random"), "{count: 1}"),
         (fault(targets="room a"), "{rack: room-a}"),
         (fault(kind="guest_hang", targets="db-1", lasts="9s"), "detects it after 30 s"),
@@ -268,7 +272,7 @@ def test_wildcards_count_towards_the_limit_of_clients(wildcard, entries, is_refu
 @pytest.mark.parametrize("more", [[], [{"kind": "array_crash", "targets": "san-1"}]])
 def test_the_loss_of_a_rack_says_that_arrays_were_spared(more, tmp_path):
     faults = [{"kind": "host_crash", "targets": {"rack": "room-a"}}, *more]
-    _, output = fusion("chaos", "run", written(tmp_path, faults=faults, duration="20s"))
+    _, output = fusion("chaos", "run", written(tmp_path, faults=faults, duration="20s", **PASSES))
     assert "host_crash of esx-1" in output
     assert ("Storage arrays are in no rack" in output) == (not more)
 
@@ -297,7 +301,7 @@ def test_a_latency_names_the_requests_that_it_leaves_out(vms, tmp_path):
 def test_the_summary_names_the_vms_that_stay_off(ha, tmp_path):
     vms = [DATACENTER["vms"][0] | {"ha": ha}]
     file = written(tmp_path, {"vms": vms}, **fault(at="5s", targets={"host_of": "db-1"}))
-    assert ("not restarted by HA: db-1 (HA is off" in fusion("chaos", "run", file)[1]) == (not ha)
+    assert ("no HA for db-1" in fusion("chaos", "run", "--verbose", file)[1]) == (not ha)
 
 
 @pytest.mark.parametrize("strength", ["must", "should"])
@@ -306,21 +310,23 @@ def test_the_summary_names_the_vms_that_wait_for_a_host(strength, tmp_path):
     hosts = [DATACENTER["hosts"][0] | {"count": 2}]
     more = {"hosts": hosts, "clusters": [{"name": "c", "rules": [rule]}]}
     changes = fault(at="2s", targets={"host_of": "db-1"}) | {"duration": "20s", "settle": "2s"}
-    output = fusion("chaos", "run", written(tmp_path, more, **changes))[1]
-    assert bool(re.search("not restarted by HA: db-1 .*rule apart", output)) == (strength == "must")
+    output = fusion("chaos", "run", "--verbose", written(tmp_path, more, **changes))[1]
+    assert bool(re.search("no host for db-1 .*rule apart", output)) == (strength == "must")
 
 
 @pytest.mark.parametrize(
     ("kind", "targets", "why"),
     [
-        ("host_crash", {"host_of": "db-1"}, "lengthen the duration"),
-        ("guest_crash", "db-1", "write on_guest_fault: restart"),
+        ("host_crash", {"host_of": "db-1"}, "fencing of esx-1.* more; then: boot of db-1"),
+        ("guest_crash", "db-1", "failed guest of db-1 .vms.on_guest_fault"),
     ],
 )
 def test_the_summary_says_why_a_platform_has_not_restarted_a_vm(kind, targets, why, tmp_path):
     changes = fault(kind=kind, at="2s", targets=targets) | {"duration": "20s", "settle": "2s"}
-    output = fusion("chaos", "run", written(tmp_path, {"platform": "proxmox"}, **changes))[1]
-    assert re.search(f"not restarted by HA: db-1 .*{why}", output), output
+    output = fusion(
+        "chaos", "run", "--verbose", written(tmp_path, {"platform": "proxmox"}, **changes)
+    )[1]
+    assert re.search(f"db-1: down .*{why}", output, re.DOTALL), output
 
 
 @pytest.mark.parametrize(
@@ -333,8 +339,10 @@ def test_the_summary_says_why_a_platform_has_not_restarted_a_vm(kind, targets, w
 )
 def test_the_summary_names_a_takeover_that_takes_no_time(takeover, targets, is_named, tmp_path):
     changes = fault(at="2s", targets=targets) | {"duration": "10s", "settle": "2s"}
-    output = fusion("chaos", "run", written(tmp_path, needs(any="db-*", **takeover), **changes))[1]
-    assert ("'takeover: 5s' to its needs (any db-*)" in output) == is_named
+    output = fusion(
+        "chaos", "run", "--verbose", written(tmp_path, needs(any="db-*", **takeover), **changes)
+    )[1]
+    assert ("requests to any db-* move to another VM at once" in output) == is_named
 
 
 @pytest.mark.parametrize(
@@ -369,18 +377,22 @@ def test_the_line_of_a_fault_names_its_planes(tmp_path):
 
 
 @pytest.mark.parametrize("clients", [[{"vms": "all"}], [{"vms": "db-2"}]])
-@pytest.mark.parametrize(("duration", "least"), [("20s", "at least "), ("3m", "")])
-def test_the_summary_names_the_vms_without_answers(clients, duration, least, tmp_path):
+@pytest.mark.parametrize(("duration", "is_open"), [("20s", True), ("3m", False)])
+def test_the_summary_names_the_vms_without_answers(clients, duration, is_open, tmp_path):
     faults = [{"kind": "host_crash", "targets": {"host_of": "db-1"}, "at": "5s"}]
     file = written(tmp_path, {"clients": clients}, faults=faults, duration=duration)
-    _, output = fusion("chaos", "run", file)
-    assert re.search(rf"longest time without answers: db-1 {least}[\d.]+s\n", output), output
+    _, output = fusion("chaos", "run", "--verbose", file)
+    assert "db-1: down for" in output
+    assert ("still down" in output) == is_open
 
 
 def test_a_takeover_is_named_although_the_other_member_fails_later(tmp_path):
     crashes = [{"kind": "guest_crash", "targets": f"db-{it}", "at": f"{4 * it}s"} for it in (1, 2)]
     file = written(tmp_path, needs(any="db-*"), faults=crashes, duration="25s", settle="2s")
-    assert "'takeover: 5s' to its needs (any db-*)" in fusion("chaos", "run", file)[1]
+    assert (
+        "requests to any db-* move to another VM at once"
+        in fusion("chaos", "run", "--verbose", file)[1]
+    )
 
 
 def test_the_keys_of_an_order_among_the_faults_get_no_hints_for_faults(tmp_path):
@@ -394,9 +406,12 @@ def test_the_summary_names_the_orders_and_the_restarts_that_waited(has_room, tmp
     hosts = [DATACENTER["hosts"][0] | {"count": 3 if has_room else 2}]
     orders = [{"enter_maintenance": "esx-2"}, {"exit_maintenance": "esx-2", "at": "80s"}]
     changes = fault(at="60s", targets="esx-1") | {"orders": orders, "duration": "2m"}
-    output = fusion("chaos", "run", written(tmp_path, {"hosts": hosts}, **changes))[1]
-    assert "done: enter maintenance esx-2 at 0s, exit maintenance esx-2 at 1m20s" in output
-    assert bool(re.search("only after a wait: db-1.* is in maintenance", output)) != has_room
+    output = fusion("chaos", "run", "--verbose", written(tmp_path, {"hosts": hosts}, **changes))[1]
+    assert re.findall("order: (.*) was done", output) == [
+        "enter maintenance esx-2 at 0s",
+        "exit maintenance esx-2 at 1m20s",
+    ]
+    assert bool(re.search("no host for db-1.*maintenance", output)) != has_room
 
 
 def test_a_failover_does_not_get_the_reason_of_an_earlier_one(tmp_path):
@@ -404,22 +419,20 @@ def test_a_failover_does_not_get_the_reason_of_an_earlier_one(tmp_path):
         {"kind": "host_crash", "at": "2s", "targets": "*", "lasts": "30s"},
         {"kind": "host_crash", "at": "91s", "targets": {"host_of": "db-1"}},
     ]
-    output = fusion("chaos", "run", written(tmp_path, faults=crashes, duration="97s"))[1]
-    assert "db-1, db-2 (the failover has not ended; lengthen the duration" in output
+    output = fusion("chaos", "run", "--verbose", written(tmp_path, faults=crashes, duration="97s"))[
+        1
+    ]
+    assert re.search(r"fencing of esx-3.*\s+still down: about", output), output
 
 
-def test_the_report_says_which_service_is_behind_a_key_figure(tmp_path):
+def test_only_a_written_objective_has_an_error_budget(tmp_path):
     services = [
-        {"name": "records", "needs": [{"all": "db-*"}], "objective": "90%"},
-        {"name": "strict", "needs": [{"primary": "db-*", "takeover": "2s"}]},
+        {"name": "records", "needs": [{"all": "db-*"}]},
+        {"name": "strict", "needs": [{"all": "db-*"}], "objective": "99.95%"},
     ]
     changes = fault(at="2s", targets={"host_of": "db-1"}) | {"duration": "20s"}
-    file = written(tmp_path, {"services": services}, **changes)
-    output = fusion("chaos", "run", file, "--report", str(tmp_path))[1]
-    assert re.findall(r"at ([\d.]+) %, the objective unless another is set", output) == ["99.95"]
-    page = (tmp_path / "report.html").read_text(encoding="utf-8")
-    assert "Service downtime (records)" in page
-    assert "Error budget used (strict)" in page
+    output = said_by(tmp_path, {"services": services}, **changes)
+    assert re.findall(r"(\w+) used [\d.]+ % of its 30-day error budget", output) == ["strict"]
 
 
 @pytest.mark.parametrize(
@@ -434,7 +447,7 @@ def test_the_report_says_which_service_is_behind_a_key_figure(tmp_path):
 )
 def test_the_summary_says_what_a_cut_has_not_tested(keys, said, tmp_path):
     changes = fault(kind="partition", lasts="1s", **keys) | {"duration": "5s"}
-    output = fusion("chaos", "run", written(tmp_path, **changes))[1]
+    output = fusion("chaos", "run", "--verbose", written(tmp_path, **changes))[1]
     assert "partition of" in output
     assert [each for each in ("add 'traffic'", "--seeds 1..20") if each in output] == said
 
@@ -444,20 +457,24 @@ def test_traffic_shows_a_cut_only_to_a_service_that_names_it(over, is_said, tmp_
     changes = fault(kind="partition", lasts="1s", targets="esx-1", peers="esx-2")
     traffic = {"traffic": [{"name": "sync", "from": "db-1", "to": "db-2"}]}
     file = written(tmp_path, needs(all="db-2", **over) | traffic, duration="5s", **changes)
-    output = fusion("chaos", "run", file)[1]
+    output = fusion("chaos", "run", "--verbose", file)[1]
     assert "partition of" in output
     assert ("add 'traffic'" in output) == is_said
 
 
 def said_by(tmp_path, datacenter=None, **changes):
-    return " ".join(fusion("chaos", "run", written(tmp_path, datacenter, **changes))[1].split())
+    return " ".join(
+        fusion("chaos", "run", "--verbose", written(tmp_path, datacenter, **changes))[1].split()
+    )
 
 
 def test_the_fault_for_the_arrays_of_a_rack_can_be_pasted(tmp_path):
     faults = [{"kind": "host_crash", "at": "2s", "targets": {"rack": "room-a"}}]
-    added = re.search(r"add the fault ({.*?})", said_by(tmp_path, faults=faults, duration="9s"))
+    added = re.search(
+        r"add the fault ({.*?})", said_by(tmp_path, faults=faults, duration="9s", **PASSES)
+    )
     output = said_by(tmp_path, faults=[*faults, yaml.safe_load(added[1])], duration="9s")
-    assert "array_crash of san-1 from 2s" in output
+    assert "array_crash of san-1 at 2s" in output
     assert "in no rack" not in output
 
 
@@ -465,9 +482,9 @@ def test_the_fault_for_the_arrays_of_a_rack_can_be_pasted(tmp_path):
 def test_more_time_is_not_the_advice_for_a_failover_without_storage(lasts, is_said, tmp_path):
     crash = {"kind": "host_crash", "at": "2s", "targets": {"leader_of": "records"}}
     faults = [crash, {"kind": "array_crash", "at": "2s", "targets": "san-1"} | lasts]
-    output = said_by(tmp_path, faults=faults, duration="23s")
-    assert "not restarted by HA" in output
-    assert ("no VM with a disk on san-1 restarts" in output) == is_said
+    output = said_by(tmp_path, faults=faults, duration="30s")
+    assert "db-1: down for" in output
+    assert ("it needs a repair or an operator" in output) == is_said
 
 
 @pytest.mark.parametrize(
@@ -495,7 +512,7 @@ def test_no_lost_data_says_nothing_about_a_new_leader(target, is_said, tmp_path)
 def test_the_summary_names_the_stall_of_a_pool(tmp_path):
     pool = {"storage": {"pools": [{"name": "tank", "like": "ceph", "hosts": "*", "disks": "1TiB"}]}}
     output = said_by(tmp_path, pool, duration="12s", **fault(at="2s", targets="esx-3"))
-    assert re.search("datastore tank is stalled.* silences its VMs for 25s", output)
+    assert "stall of pool tank (storage.pools.stall)" in output
 
 
 @pytest.mark.parametrize(
@@ -506,7 +523,7 @@ def test_the_summary_names_the_stall_of_a_pool(tmp_path):
     ],
 )
 def test_the_fault_for_a_rack_fits_the_storage(storage, said, tmp_path):
-    changes = fault(at="2s", lasts="3s", targets={"rack": "room-a"}) | {"duration": "6s"}
+    changes = fault(at="2s", lasts="3s", targets={"rack": "room-a"}) | {"duration": "6s"} | PASSES
     output = said_by(tmp_path, {"storage": storage}, **changes)
     assert "host_crash of esx-1" in output
     assert re.findall("add the fault ({.*?})", output) == said
@@ -551,7 +568,7 @@ def test_the_advice_on_votes_names_the_entry_only_for_its_key(is_off, end, tmp_p
 )
 def test_the_summary_says_what_the_other_hosts_did(targets, said, tmp_path):
     output = said_by(tmp_path, in_rooms(3, 2), duration="3m", **fault(at="2s", targets=targets))
-    assert re.findall("their quorum|(?<!not )restarted by HA: db-1", output) == [said]
+    assert re.findall("their quorum|restarted by HA: db-1", output) == [said]
 
 
 @pytest.mark.parametrize(
@@ -609,7 +626,7 @@ def test_the_summary_says_why_a_vm_without_storage_stays(lasts, is_said, tmp_pat
     cluster = {"clusters": [{"name": "c", "storage_fault": "wait"}]}
     output = said_by(tmp_path, cluster, duration="22s", **cut)
     assert "partition of" in output
-    assert ("db-1 (frozen until the storage is back" in output) == is_said
+    assert ("no answer from storage san-1 still down: no timer" in output) == is_said
 
 
 @pytest.mark.parametrize(
@@ -618,6 +635,6 @@ def test_the_summary_says_why_a_vm_without_storage_stays(lasts, is_said, tmp_pat
 def test_the_summary_says_that_a_primary_needs_no_majority(members, lost, is_said, tmp_path):
     vms = {"vms": [DATACENTER["vms"][0] | {"count": members}]}
     crash = fault(kind="guest_crash", at="2s", targets=["db-1", "db-2"][:lost])
-    output = said_by(tmp_path, vms, duration="10s", **crash)
+    output = said_by(tmp_path, vms, duration="10s", **crash, **PASSES)
     assert "guest_crash of db-1" in output
     assert ("write majority in place of primary" in output) == is_said

@@ -7,13 +7,10 @@ import re
 from dataclasses import replace
 from functools import cache
 from html.parser import HTMLParser
-from itertools import pairwise
 from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from cluster.files.junit import junit_text
 from cluster.files.reports.charts.axis import TimeAxis, union_of
@@ -21,20 +18,21 @@ from cluster.files.reports.charts.elements import element
 from cluster.rpc.v1 import agent_pb2, pairs_pb2
 from cluster.tools.chaos import report
 from cluster.tools.chaos.fault_tolerance import protection_of
+from cluster.tools.chaos.report.answer import answer_of
 from cluster.tools.chaos.report.findings import findings
 from cluster.tools.chaos.report.gauges import shown_gauges
-from cluster.tools.chaos.report.outages import outages
 from cluster.tools.chaos.report.page import page
 from fusion.chaos.experiment.evidence import (
     Evidence,
     Measurement,
     ObservedAlert,
     ObservedEvent,
-    Span,
 )
 from fusion.chaos.experiment.formatting import FigureKey, format_bound, format_count, format_share
 from fusion.chaos.experiment.reaction_times import alarmed_after_s, recovered_after_s
 from fusion.chaos.experiment.verdict import judge
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
 from tests.support import chaos_evidence
 from tests.support.chaos_evidence import GAP, HEALED_S, LASTS_S, LOST, STRUCK_S
 
@@ -91,8 +89,10 @@ class TestEveryReport:
         words = read(written(name))
         assert evidence.experiment.question in words
         assert evidence.verdict.judgement.capitalize() in words
-        assert evidence.verdict.why in words
-        assert all(finding.sentence in words for finding in evidence.verdict.findings)
+        assert answer_of(evidence).headline in words
+        assert all(
+            finding.sentence.lower() in words.lower() for finding in evidence.verdict.findings
+        )
 
     def test_can_be_repeated(self, name: str) -> None:
         evidence = chaos_evidence.ALL[name]()
@@ -125,8 +125,7 @@ class TestThePage:
         for heading in (
             "Faults",
             "Hosts",
-            "VMs that did not run",
-            "Restarts",
+            "VMs that were down",
             "Migrations",
             "Clients",
             "Requests between VMs",
@@ -134,7 +133,7 @@ class TestThePage:
         ):
             assert heading in words
         assert "7 others as usual all the time" in words
-        assert "web-01 unknown from 23s to 30.6s" in words
+        assert "web-01: fencing of cna-03, from 19.7s to 29.7s" in words
         assert "build-02 migrating" not in words
         assert "a host dies: host crash of cna-03 from 20s for 40s" in words
         assert "shop-05 had no answer for 26.1s, from 19.9s" in words
@@ -189,12 +188,12 @@ class TestThePage:
         assert "had no answer" not in words
         assert "Latency" not in words
         assert "Availability" not in words
-        assert "web-03, fenced: 5.8s of 24s" in words
+        assert "10s fencing of cna-03, 14s boot of web-03" in words
 
     def test_shows_200_restarts_and_says_what_it_left_out(self) -> None:
         words = read(written("crowded"))
-        assert "200 restarts" in words
-        assert "web-200, queued: 49.8s of 1m12s" in words
+        assert "200 VMs" in words
+        assert "web-200: boot of web-200, from 29.7s to 1m32s" in words
         assert "The other 500 are in report.json." in words
         assert "and 90 others" in words
 
@@ -219,9 +218,9 @@ class TestThePage:
 
     def test_warns_of_what_could_not_be_undone(self) -> None:
         words = told(chaos_evidence.aborted())
-        assert "Aborted: vms_running_share <= 0.5 held for 3 s" in words
-        assert "Not healed: the link is cut (cna-03): cna-03 does not answer" in words
-        assert "Not observed: the link is cut" in words
+        assert "vms_running_share <= 0.5 held for 3 s" in words
+        assert "the link is cut could not be healed: cna-03 does not answer" in words
+        assert "the link is cut had no visible effect" in words
 
     def test_folds_warnings_beyond_the_first(self) -> None:
         evidence = chaos_evidence.passed()
@@ -276,10 +275,28 @@ class TestThePage:
             drawn = set(re.findall(r'class="bar ([\w-]+)"', lanes))
             assert drawn <= set(re.findall(r'class="bar ([\w-]+)"', heading))
 
-    def test_explains_why_an_alarm_comes_before_the_loss_is_certain(self) -> None:
-        words = told(chaos_evidence.passed())
-        assert "The time to detect can therefore be longer" in words
-        assert "The time to detect can" not in told(chaos_evidence.inconclusive())
+    def test_leads_with_the_failed_condition_and_its_account(self) -> None:
+        head, _, rest = page(chaos_evidence.failed()).partition("</header>")
+        assert "the longest failover took 41.2 s" in head
+        assert "longest failover took" not in rest
+        bar = re.findall(r'flex-grow: (\d+)" title="(.*?)"', head)
+        assert bar == [
+            ("1000", "fencing of cna-03 (storage.lease)"),
+            ("1400", "boot of web-03 (vms.boot)"),
+        ]
+        tiles = re.search('class="measures".*?</dl>', rest)[0]
+        assert '<div class="decided fail"><dt>RTO' in tiles
+        assert "Longest gap" not in tiles
+
+    def test_has_no_key_figures_without_an_answer(self) -> None:
+        unanswered = replace(chaos_evidence.passed(), verdict=chaos_evidence.inconclusive().verdict)
+        assert 'class="measures"' not in page(unanswered)
+
+    def test_has_one_lane_for_a_pool_that_stalled_many_vms(self) -> None:
+        evidence = chaos_evidence.passed()
+        waits = tuple(Wait(vm, Cause.POOL_STALL, "tank", 20.0, 45.0) for vm in ("a", "b"))
+        words = told(replace(evidence, run=replace(evidence.run, waits=waits)))
+        assert words.count("stall of pool tank, from 20s to 45s") == 1
 
     @pytest.mark.parametrize(("lost", "judgement"), [(0.0, "pass"), (3.0, "fail")])
     def test_says_what_was_measured_once(self, lost: float, judgement: str) -> None:
@@ -291,49 +308,6 @@ class TestThePage:
         found = element("div", findings(replace(evidence, verdict=verdict)))
         assert verdict.judgement == judgement
         assert read(found).count(f"{lost:.0f} entries") == 1
-
-
-class TestOutages:
-    """``passed`` has a host that loses its power at 20 s, which the VRM notices at 23 s."""
-
-    def test_begin_when_the_vm_stopped(self) -> None:
-        run = chaos_evidence.passed().run
-        states = [(span.entity, span.state, span.from_s, span.to_s) for span in outages(run)]
-        assert states == [
-            ("web-01", "lost", STRUCK_S, 23.0),
-            ("web-01", "unknown", 23.0, 30.6),
-            ("web-01", "starting", 30.6, 40.7),
-        ]
-
-    def test_are_none_of_a_vm_that_only_migrates_later(self) -> None:
-        run = chaos_evidence.passed().run
-        moved = Span("web-01", "migrating", 88.0, 97.5)
-        assert moved not in outages(replace(run, states=(*run.states, moved)))
-
-    @pytest.mark.parametrize(("unrecorded", "first"), [("", "starting"), ("a gap", "unknown")])
-    def test_are_none_where_the_guest_is_known_to_have_worked(self, unrecorded, first) -> None:
-        run = replace(chaos_evidence.passed().run, guest_outages=(), unrecorded=unrecorded)
-        assert outages(run)[0].state == first
-
-    @given(
-        st.lists(st.tuples(st.sampled_from(["unknown", "starting", "migrating", "stopped"]),
-                           st.floats(0.1, 30), st.floats(0, 5)), max_size=8),
-        st.lists(st.sampled_from(range(0, 120, 20)), max_size=4, unique=True),
-    )  # fmt: skip
-    def test_never_overlap_and_lose_no_state(
-        self, seen: list[tuple[str, float, float]], struck_s: list[float]
-    ) -> None:
-        states, at_s = [], 0.0
-        for state, lasts_s, pause_s in seen:
-            states.append(Span("vm", state, at_s + pause_s, at_s + pause_s + lasts_s))
-            at_s = states[-1].to_s
-        recorded = tuple(chaos_evidence.guest_outage("vm", it, it + 15) for it in struck_s)
-        run = replace(chaos_evidence.passed().run, states=tuple(states), unrecorded="a gap")
-        found = outages(replace(run, guest_outages=recorded))
-        assert all(one.to_s <= other.from_s for one, other in pairwise(found))
-        assert [each for each in found if each.state != "lost"] == [
-            each for each in states if each.state != "migrating"
-        ]
 
 
 class TestFiles:

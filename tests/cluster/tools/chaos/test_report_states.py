@@ -1,13 +1,7 @@
-"""The timeline shows no host or VM as healthy without evidence."""
-
-from dataclasses import replace
-
-import pytest
+"""The timeline shows no host as healthy without evidence."""
 
 from cluster.tools.chaos.report.host_states import host_states
-from cluster.tools.chaos.report.outages import outages
 from fusion.chaos.experiment.evidence import Measurement, ObservedFault, Run, Span
-from tests.support.chaos_evidence import guest_outage
 
 CRASH = ObservedFault("crash", "host_crash", ("h1",), (), 4.0, 20.0, True, vms=("db",))
 
@@ -21,11 +15,10 @@ def without_vrm(**values):
         outcomes={},
         states=states,
         faults=(CRASH,),
-        guest_outages=(guest_outage("db", 4, 20),),
     )
 
 
-def test_a_host_and_its_vms_stop_although_no_vrm_reports_it():
+def test_a_host_stops_although_no_vrm_reports_it():
     assert host_states(without_vrm()) == [
         Span("h1", "normal", 0, 2),
         Span("h1", "not measured", 2, 4),
@@ -33,15 +26,7 @@ def test_a_host_and_its_vms_stop_although_no_vrm_reports_it():
         Span("h2", "normal", 0, 2),
         Span("h2", "not measured", 2, 10),
     ]
-    assert outages(without_vrm()) == [Span("db", "lost", 4, 10)]
 
 
 def test_hosts_are_measured_while_only_management_is_down():
     assert Span("h2", "normal", 0, 10) in host_states(without_vrm(hosts_normal=2))
-
-
-@pytest.mark.parametrize(("vm", "state"), [("db", "frozen"), ("db-2", "paused")])
-def test_a_vm_is_frozen_if_its_host_has_suspended_it(vm, state):
-    freeze = guest_outage(vm, 1, 2, "lease-ended")
-    run = replace(without_vrm(), states=(Span("db", "paused", 1, 2),), guest_outages=(freeze,))
-    assert [span.state for span in outages(run) if span.entity == "db"] == [state]

@@ -1,0 +1,166 @@
+"""The short answer: what it always has, and what only if that could reverse the verdict."""
+
+import json
+from dataclasses import replace
+from xml.etree import ElementTree
+
+import pytest
+
+from cluster.cli.chaos.seed_answers import seed_lines
+from cluster.cli.chaos.summary import lines_of
+from cluster.files import datacenter
+from cluster.files.junit import junit_text
+from cluster.tools.chaos.file import load
+from cluster.tools.chaos.report import suite_of
+from cluster.tools.chaos.report.page import page
+from cluster.tools.chaos.simulated_experiment import carry_out
+from fusion.chaos.experiment.caveats import with_caveats
+from fusion.chaos.experiment.evidence import NO_CONTROL, Remark, Run, ServiceLeader
+from fusion.chaos.experiment.spec import Comparison, Condition
+from fusion.chaos.experiment.verdict import judge
+from fusion.health.accounts.outage_account import AccountKind
+from tests.support.chaos_evidence import EMPTY, account, failed, passed, passed_seed, service_result
+
+DB = {"name": "db-{}", "count": 2, "vcpus": 1, "memory": "8GiB"}
+SITE = {
+    "hosts": [{"name": "h{}", "count": 3, "cores": 8, "memory": "64GiB"}],
+    "vms": [DB],
+    "services": [{"name": "shop", "needs": [{"primary": "db-*", "takeover": "5s"}]}],
+}
+STATED_BOOT = {"vms": [DB | {"boot": "10s"}]}
+RESTART = (("fencing", "h1", 10), ("guest-boot", "db-1", 10))
+UNMANAGED = (("management", "vrm", 120),)
+
+
+def written(folder, keys):
+    file = folder / "site.yaml"
+    file.write_text(json.dumps(SITE | keys))
+    return str(file)
+
+
+def at_most(bound, figure="service_lost_s", pattern=""):
+    return Condition(figure, Comparison.AT_MOST, bound, pattern)
+
+
+def judged(file, causes, *conditions, share=1.0):
+    """Return the evidence of a run in which the shop was down, and got a new leader."""
+    shop = account("shop", 20, *causes, kind=AccountKind.SERVICE, share=share)
+    leaders = (ServiceLeader(0, "db-1"), ServiceLeader(25, "db-2"))
+    run = Run(
+        looks=passed().run.looks,
+        outcomes={"service_lost_s": shop.lost_s, "rpo_s": 0, "rpo_s@web": 0, "alarms": 1},
+        faults=passed().run.faults,
+        services=(service_result("shop", shop.lost_s, shop.lost_s, 0, leaders=leaders),),
+        accounts=(shop,),
+    )
+    experiment = replace(passed().experiment, hypotheses=(), expectations=conditions)
+    verdict = judge(experiment, NO_CONTROL, run)
+    evidence = replace(passed(), experiment=experiment, run=run, verdict=verdict)
+    return with_caveats(evidence, datacenter.load(file))
+
+
+def views(evidence, remedies=()):
+    junit = ElementTree.fromstring(junit_text([suite_of(evidence, remedies)]))
+    summary = " ".join(" ".join(lines_of(evidence, EMPTY, remedies=remedies)).split())
+    return summary, "".join(junit.itertext()), page(evidence, remedies=remedies)
+
+
+@pytest.mark.parametrize(
+    ("keys", "causes", "limit_s", "assumed"),
+    [
+        ({}, RESTART, 245, "storage.lease 9s, vms.boot 10s; 3m45s more would fail"),
+        ({}, RESTART, 246, ""),
+        ({}, RESTART, 19, ""),
+        (STATED_BOOT, RESTART, 60, "storage.lease 9s; 40s more would fail"),
+        (STATED_BOOT | {"storage": {"lease": "9s"}}, RESTART, 60, ""),
+        ({"platform": "vsphere"}, RESTART, 60, "vms.boot 10s; 40s more would fail"),
+        (
+            {"platform": "proxmox"},
+            [("host-boot", "h1", 120)],
+            100,
+            "hosts.boot 2m; 20s less would pass",
+        ),
+        ({}, UNMANAGED, 61, "vrm.takeover 2m; 59s less would pass"),
+        ({}, UNMANAGED, 59, ""),
+    ],
+)
+def test_a_value_is_assumed_if_its_range_crosses_the_limit(
+    keys, causes, limit_s, assumed, tmp_path
+):
+    evidence = judged(written(tmp_path, keys), causes, at_most(limit_s))
+    assert evidence.caveats == ((Remark("assumed", assumed),) if assumed else ())
+    assert all(assumed in view for view in views(evidence))
+
+
+def test_an_assumption_counts_with_the_share_of_the_users(tmp_path):
+    assert not judged(written(tmp_path, {}), RESTART, at_most(130), share=0.5).caveats
+
+
+def test_no_assumption_appears_if_another_condition_fails_anyway(tmp_path):
+    assert not judged(written(tmp_path, {}), UNMANAGED, at_most(100), at_most(0, "alarms")).caveats
+
+
+@pytest.mark.parametrize(
+    ("keys", "conditions", "is_said"),
+    [
+        ({}, [at_most(0, "rpo_s")], True),
+        ({}, [at_most(0, "rpo_s", "web")], False),
+        ({}, [at_most(0, "rpo_s"), at_most(1)], False),
+        ({}, [at_most(999)], False),
+        (
+            {"guest_clusters": [{"name": "sql", "vms": "db-*", "volume": {"size": "10GiB"}}]},
+            [at_most(0, "rpo_s")],
+            False,
+        ),
+    ],
+)
+def test_replication_concerns_only_a_pass_on_data_of_replicas(keys, conditions, is_said, tmp_path):
+    evidence = judged(written(tmp_path, keys), RESTART, *conditions)
+    assert [caveat.label for caveat in evidence.caveats] == ["not tested"] * is_said
+
+
+@pytest.mark.parametrize("make", [passed, failed])
+def test_notices_and_remedies_are_in_every_view_once(make):
+    evidence = make()
+    [fault] = evidence.run.faults
+    wide = replace(fault, name="last", spared_links="a still reaches b", further_hosts=("far",))
+    faults = (*(replace(fault, name=f"f{n}") for n in range(40)), wide, replace(wide, name="again"))
+    for view in views(replace(evidence, run=replace(evidence.run, faults=faults)), ["try this"]):
+        texts = ("a still reaches b", "also struck: far", "38 more faults", "try this")
+        assert [view.count(text) for text in texts] == [1, 1, 1, 1]
+
+
+def test_a_notice_of_some_seeds_appears_once():
+    outcomes = [passed_seed(seed) for seed in (1, 2, 3)]
+    noticed = replace(outcomes[0].answer, notices=(Remark("spared", "a link"),))
+    outcomes[1:] = [replace(each, answer=noticed) for each in outcomes[1:]]
+    assert [it for it in seed_lines(outcomes) if "spared" in it] == ["  seed 2: spared: a link"]
+
+
+@pytest.mark.parametrize(
+    ("kind", "memory", "notices"),
+    [
+        ("host_crash", "8GiB", []),
+        ("host_crash", "40GiB", ["overfilled: memory of h"]),
+        ("host_hang", "8GiB", ["also struck: h2"]),
+    ],
+)
+def test_a_run_names_overfilled_and_further_hosts(kind, memory, notices, tmp_path):
+    keys = {
+        "hosts_per_process": 2,
+        "clusters": [{"name": "c", "memory_overcommit": {"ratio": 1, "restart_ratio": 3}}],
+        "vms": [DB | {"count": 3, "memory": memory, "boot": "1s"}],
+    }
+    experiment = {
+        "question": "Is it quick?",
+        "datacenter": written(tmp_path, keys),
+        "duration": "20s",
+        "faults": [{"kind": kind, "at": "2s", "targets": "h1"}],
+        "expectations": ["rto_s <= 1s"],
+    }
+    (tmp_path / "crash.yaml").write_text(json.dumps(experiment))
+    for view in views(carry_out(load(str(tmp_path / "crash.yaml")), control=NO_CONTROL)):
+        assert "fencing of h" in view
+        assert [
+            it for it in ("overfilled: memory of h", "also struck: h2") if it in view
+        ] == notices
