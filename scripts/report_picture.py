@@ -16,7 +16,7 @@ from cluster.cli.main import run
 from tests.support import browser
 
 EXPERIMENT = Path(__file__).parents[1] / "examples" / "shop" / "database-host-dies.yaml"
-WIDTH, HEIGHT = 1000, 780
+WIDTH, HEIGHT = 1100, 858
 
 #: Hides the parts between the verdict and the timeline, so that the picture has both.
 SHORTEN = """document.querySelectorAll('main > :not(header, :has(.timeline))')

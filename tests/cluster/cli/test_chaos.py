@@ -113,8 +113,9 @@ def test_a_run_is_judged_told_and_written_down(fusion: Fusion, folder: Path) -> 
         "chaos", "run", source, "--seed", "3", "--report", str(report), "--junit", str(junit)
     )
     assert said.code == 0, said.out
-    assert "pass: All 2 conditions held." in said.out
-    assert f"repeat: fusion chaos run {source} --world simulated --seed 3" in said.out
+    assert said.out.count("pass: ") == 2
+    assert said.out.endswith("seed 3, built-in timers; details: --verbose\n")
+    assert f"fusion chaos run {source} --world simulated --seed 3" in junit.read_text()
     assert "<svg" in (report / "report.html").read_text()
     assert json.loads((report / "report.json").read_text())["seed"] == 3
     (suite,) = ElementTree.parse(junit).getroot()
@@ -146,7 +147,7 @@ def test_many_seeds_are_distributions(fusion: Fusion, folder: Path) -> None:
     report, junit = folder / "report", folder / "junit.xml"
     arguments = ("--seeds", "1..3", "--jobs", "2")
     outputs = ("--report", str(report), "--junit", str(junit))
-    said = fusion("chaos", "run", written(folder), *arguments, *outputs)
+    said = fusion("chaos", "run", "--verbose", written(folder), *arguments, *outputs)
     assert said.code == 0, said.out
     assert "3 seeds; took " in said.out
     assert "3 pass" in said.out
@@ -173,7 +174,7 @@ def test_ctrl_c_tells_what_there_is_so_far(
         yield passed_seed(seeds[0], rto_s=9.0)
 
     monkeypatch.setattr(many_seeds, "run_seeds", interrupted)
-    said = fusion("chaos", "run", written(folder), "--seeds", "1..5")
+    said = fusion("chaos", "run", "--verbose", written(folder), "--seeds", "1..5")
     assert said.code == 4
     assert "1 of 5 seeds, interrupted" in said.out
     assert "1 pass" in said.out

@@ -72,7 +72,8 @@ def test_a_record_keeps_the_platform_of_the_option(capsys):
 def test_the_option_wins_over_both_files_and_is_in_every_report(capsys):
     assert run(["validate", "try.yaml"]) == 0
     assert default_timers("fusioncompute") in " ".join(capsys.readouterr().out.split())
-    run(["chaos", "run", "try.yaml", "--platform", "vsphere", "--report", "r", "--junit", "j.xml"])
+    outputs = ["--verbose", "--report", "r", "--junit", "j.xml"]
+    run(["chaos", "run", "try.yaml", "--platform", "vsphere", *outputs])
     files = [Path(name).read_text() for name in ("r/report.html", "r/report.json", "j.xml")]
     for text in (" ".join(capsys.readouterr().out.split()), *files):
         assert default_timers("vsphere") in text

@@ -101,7 +101,16 @@ def test_availability_and_error_budget_are_judged_for_each_seed(fusion: Fusion, 
     file.write_text(f"{EXPERIMENT.partition('hypotheses')[0]}expectations: {wanted}\n", "utf-8")
     junit = file.with_name("junit.xml")
     found = fusion(
-        "chaos", "run", str(file), "--seeds", "1..2", "--jobs", "1", "--junit", str(junit)
+        "chaos",
+        "run",
+        "--verbose",
+        str(file),
+        "--seeds",
+        "1..2",
+        "--jobs",
+        "1",
+        "--junit",
+        str(junit),
     )
     assert found.code == 1, found.err
     assert "service_error_budget_used of shop" in found.out
