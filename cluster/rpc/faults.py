@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from typing import Any, TypeVar
 
@@ -20,12 +20,15 @@ from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.parameters import SECONDS, LinkFault
 from fusion.chaos.faults.reach import Reach
 from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError, InvalidInput
 
 T = TypeVar("T")
 
 #: Time limit of a call. The service itself gives up on a fault after a minute.
 ANSWER_S = 120.0
+#: The same for recent faults, for which a status waits.
+RECENT_S = 3.0
 
 
 def fault_message(fault: Fault) -> pb.FaultSpec:
@@ -83,6 +86,11 @@ def _started(message: pb.ActiveFault) -> StartedFault:
     return StartedFault(message.id, fault, message.age_s, message.left_s, health=health)
 
 
+def _span(message: pb.RecentFaults.Span) -> FaultSpan:
+    ended_s = message.ended_s if message.HasField("ended_s") else None
+    return FaultSpan(fault_from_message(message.fault), message.fault.at_s, ended_s=ended_s)
+
+
 class FaultClient:
     """``cluster.runtime.faults.FaultControl`` of a datacenter that serves ``Faults``.
 
@@ -111,6 +119,10 @@ class FaultClient:
     async def under_way(self, *, examined: bool = True) -> list[StartedFault]:
         found = await _call(self._stub.ListFaults, pb.ListFaultsRequest())
         return [_started(each) for each in found.faults]
+
+    async def recent(self) -> Sequence[FaultSpan]:
+        found = await _call(self._stub.ListRecentFaults, pb.ListFaultsRequest(), RECENT_S)
+        return [_span(each) for each in found.spans]
 
     async def wait(self, name: str) -> None:
         await _call(self._stub.WaitForFault, pb.FaultName(id=name), None)

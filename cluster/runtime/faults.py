@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Protocol
 
@@ -11,6 +11,7 @@ from cluster.runtime.injector import Health
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
 from fusion.chaos.faults.reach import Reach
 from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.spans import FaultSpan
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,6 +70,9 @@ class FaultControl(Protocol):
 
     async def under_way(self, *, examined: bool = True) -> list[StartedFault]:
         """Return all active faults, whoever started them; ``examined``: with their health."""
+
+    async def recent(self) -> Sequence[FaultSpan]:
+        """Return the active faults, and the last ones that were healed."""
 
     async def wait(self, name: str) -> None:
         """Return when the duration of a fault that was started here is over, or it has ended."""

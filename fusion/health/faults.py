@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from fusion.chaos.faults.kinds import FaultKind, FaultSort
 from fusion.chaos.faults.parameters import LinkFault
+from fusion.chaos.faults.spans import FaultSpan
 
 #: An outage begins with the last sign of life, up to this time before its fault.
 BEFORE_S = 2.5
@@ -39,6 +40,13 @@ class InjectedFault:
     to_s: float = math.inf
     #: Planes of a fault of links; empty for other faults.
     planes: tuple[str, ...] = ()
+
+    @staticmethod
+    def of(span: FaultSpan) -> InjectedFault:
+        fault = span.fault
+        to_s = math.inf if span.ended_s is None else span.ended_s
+        planes = planes_of(fault.parameters)
+        return InjectedFault(fault.kind.value, fault.targets, span.began_s, to_s, planes)
 
     @property
     def disturbs_requests(self) -> bool:

@@ -22,7 +22,7 @@ from fusion.errors import FusionError, Refused
 from fusion.health.accounts.accounting import all_accounts
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
-from fusion.health.faults import InjectedFault, planes_of
+from fusion.health.faults import InjectedFault
 
 #: Time limit for the gateway: the rest of a status must not wait for one that hangs.
 GATEWAY_S = 3.0
@@ -89,25 +89,17 @@ async def accounts_with(connection: Connection, clients: Clients) -> Accounts:
         guests=None if record.why_incomplete(now_s, math.inf) else record.outages,
         gaps=gaps,
     )
-    found = Accounts(now_s, all_accounts(facts))
-    # Listing faults probes their effects, so it is left out where they could explain nothing.
-    if any(account.unexplained_s for account in found.open):
+    has_failures = any(it.failures for own in record.outages.values() for it in own)
+    has_downtime = any(it.state.is_outage for own in states.values() for it in own)
+    if has_failures or has_downtime or any(gaps.values()):  # else no command imports the faults
         with suppress(FusionError):
-            faults = await _active_faults(connection, now_s)
-            found = Accounts(now_s, all_accounts(replace(facts, faults=faults)))
-    return found
+            facts = replace(
+                facts, faults=[*map(InjectedFault.of, await connection.faults.recent())]
+            )
+    return Accounts(now_s, all_accounts(facts))
 
 
 async def _states(connection: Connection) -> Mapping[str, Sequence[ServiceState]]:
     reader = HistoryReader(connection.network.channel(GATEWAY, Plane.SERVICE))
     await reader.read(GATEWAY_S)
     return reader.history.states
-
-
-async def _active_faults(connection: Connection, now_s: float) -> list[InjectedFault]:
-    return [
-        InjectedFault(
-            it.fault.kind, it.fault.targets, now_s - it.age_s, planes=planes_of(it.fault.parameters)
-        )
-        for it in await connection.faults.under_way()
-    ]

@@ -51,6 +51,7 @@ _SOMETIMES: Mapping[str, Callable[[Any], bool]] = {
 AT_ONCE = (QUESTIONS - _NEVER) | {
     *_SOMETIMES,
     "/fusion.v1.Faults/ListFaults",
+    "/fusion.v1.Faults/ListRecentFaults",
     "/fusion.v1.Gateway/ReadAttempts",
     "/fusion.v1.PowerLog/ListOff",
     "/fusion.v1.ServiceMeasurements/ReadServiceHistory",

@@ -16,6 +16,7 @@ from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.health import outage_lines, print_lines
 from cluster.cli.terminal.options import DatacenterName, Json
+from fusion.availability.assumed_values import has_objective
 from fusion.availability.services.error_budget import format_budget
 from fusion.availability.services.spec import format_group
 from fusion.health.accounts.documents import account_to_json
@@ -62,15 +63,18 @@ def show(
 ) -> None:
     """Show a service, and where the seconds of each of its outages went."""
 
-    async def question(client: Connection) -> tuple[Row, Accounts]:
-        return await operations.find_service(client, name), await read_accounts(client)
+    async def question(client: Connection) -> tuple[Row, Accounts, bool]:
+        row = await operations.find_service(client, name)
+        site = client.deployment.spec()
+        is_stated = any(has_objective(it, site) for it in site.services if it.name == name)
+        return row, await read_accounts(client), is_stated
 
-    row, accounts = ask(datacenter, question)
+    row, accounts, with_objective = ask(datacenter, question)
     account = accounts.of_service(name)
     if json:
         output.document({**row, "accounts": [account_to_json(account)] if account.phases else []})
         return
-    tables.show_facts(output.console(), _facts(row, accounts.now_s))
+    tables.show_facts(output.console(), _facts(row, accounts.now_s, with_objective=with_objective))
     outages = account.outages()
     for outage in reversed(outages[-MOST_OUTAGES:]):
         print()
@@ -94,7 +98,7 @@ def _columns(rows: Sequence[Row], accounts: Accounts) -> list[Column]:
     ]
 
 
-def _facts(row: Row, now_s: float) -> dict[str, str]:
+def _facts(row: Row, now_s: float, *, with_objective: bool) -> dict[str, str]:
     is_lower_bound = row["unmeasured_s"] > 0
     period_s = row["error_budget_period_s"]
     budget = format_budget(row["error_budget_used"], period_s, at_least=is_lower_bound)
@@ -108,7 +112,7 @@ def _facts(row: Row, now_s: float) -> dict[str, str]:
         "Leader": _vms(row["leaders"]),
         "Downtime": _downtime(row),
         "Not measured": format_duration(row["unmeasured_s"]) if is_lower_bound else "",
-        "Objective": f"{100 * row['objective']:.10g} %; used: {budget}",
+        "Objective": f"{100 * row['objective']:.10g} %; used: {budget}" if with_objective else "",
     }
     return {label: text for label, text in facts.items() if text}
 

@@ -45,22 +45,27 @@ def leaders_of(services: Iterable[pb.Service]) -> str:
     return format_names(leaders, LISTED)
 
 
-def totals_of(services: Sequence[pb.Service], now_s: float) -> dict[str, str]:
+def totals_of(
+    services: Sequence[pb.Service], now_s: float, with_objective: Sequence[str]
+) -> dict[str, str]:
     """Return the services with lost and with unmeasured time, the worst first, by a label."""
     lost = sorted((it for it in services if it.lost_s), key=lambda it: -it.lost_s)
     unmeasured = sorted((it for it in services if it.unmeasured_s), key=lambda it: -it.unmeasured_s)
     totals = {
-        "downtime": [_lost(each, now_s) for each in lost],
+        "downtime": [_lost(it, now_s, has_objective=it.name in with_objective) for it in lost],
         "not measured": [f"{it.name} {format_duration(it.unmeasured_s)}" for it in unmeasured],
     }
     return {label: format_names(own, LISTED) for label, own in totals.items() if own}
 
 
-def _lost(service: pb.Service, now_s: float) -> str:
+def _lost(service: pb.Service, now_s: float, *, has_objective: bool) -> str:
+    downtime = f"{service.name} {format_duration(service.lost_s)}"
+    if not has_objective:
+        return downtime
     budget = error_budget(service.objective, service.lost_s, now_s)
     used, period_s = budget["error_budget_used"], budget["error_budget_period_s"]
     share = format_budget(used, period_s, at_least=service.unmeasured_s > 0)
-    return f"{service.name} {format_duration(service.lost_s)} ({share})"
+    return f"{downtime} ({share})"
 
 
 def _links(service: pb.Service) -> str:

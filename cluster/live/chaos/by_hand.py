@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import AbstractContextManager
 from pathlib import Path
 
@@ -20,6 +21,7 @@ from cluster.runtime.network import Network
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.spans import FaultSpan
 from fusion.spec import PresentDatacenter
 
 
@@ -71,6 +73,9 @@ class LiveFaults:
             )
             for each in self._lasting.under_way()
         ]
+
+    def spans(self) -> Sequence[FaultSpan]:
+        return self._lasting.spans()
 
     async def heal_left(self) -> list[HealResult]:
         return await self._lasting.heal_left()

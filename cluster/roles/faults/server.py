@@ -47,6 +47,13 @@ class FaultServer(FaultsServicer):
         return pb.ActiveFaults(faults=map(started_message, await self._control.under_way()))
 
     @unary
+    async def ListRecentFaults(self, request: pb.ListFaultsRequest) -> pb.RecentFaults:
+        answer = pb.RecentFaults()
+        for span in await self._control.recent():
+            answer.spans.add(fault=fault_message(span.dated), ended_s=span.ended_s)
+        return answer
+
+    @unary
     async def WaitForFault(self, request: pb.FaultName) -> pb.FaultName:
         await self._control.wait(request.id)
         return request

@@ -59,6 +59,11 @@ class FaultsStub(object):
                 request_serializer=cluster_dot_rpc_dot_v1_dot_faults__pb2.ListFaultsRequest.SerializeToString,
                 response_deserializer=cluster_dot_rpc_dot_v1_dot_faults__pb2.ActiveFaults.FromString,
                 _registered_method=True)
+        self.ListRecentFaults = channel.unary_unary(
+                '/fusion.v1.Faults/ListRecentFaults',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_faults__pb2.ListFaultsRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_faults__pb2.RecentFaults.FromString,
+                _registered_method=True)
         self.WaitForFault = channel.unary_unary(
                 '/fusion.v1.Faults/WaitForFault',
                 request_serializer=cluster_dot_rpc_dot_v1_dot_faults__pb2.FaultName.SerializeToString,
@@ -108,6 +113,13 @@ class FaultsServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListRecentFaults(self, request, context):
+        """Returns the active faults and the last healed ones, without examining their effects.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def WaitForFault(self, request, context):
         """Returns when the duration of the fault is over, or it has ended.
         """
@@ -149,6 +161,11 @@ def add_FaultsServicer_to_server(servicer, server):
                     servicer.ListFaults,
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_faults__pb2.ListFaultsRequest.FromString,
                     response_serializer=cluster_dot_rpc_dot_v1_dot_faults__pb2.ActiveFaults.SerializeToString,
+            ),
+            'ListRecentFaults': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListRecentFaults,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_faults__pb2.ListFaultsRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_faults__pb2.RecentFaults.SerializeToString,
             ),
             'WaitForFault': grpc.unary_unary_rpc_method_handler(
                     servicer.WaitForFault,
@@ -296,6 +313,33 @@ class Faults(object):
             '/fusion.v1.Faults/ListFaults',
             cluster_dot_rpc_dot_v1_dot_faults__pb2.ListFaultsRequest.SerializeToString,
             cluster_dot_rpc_dot_v1_dot_faults__pb2.ActiveFaults.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ListRecentFaults(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.Faults/ListRecentFaults',
+            cluster_dot_rpc_dot_v1_dot_faults__pb2.ListFaultsRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_faults__pb2.RecentFaults.FromString,
             options,
             channel_credentials,
             insecure,

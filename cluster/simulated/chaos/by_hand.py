@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from contextlib import AbstractContextManager, nullcontext
 from dataclasses import replace
 from functools import cached_property
@@ -15,6 +16,7 @@ from fusion.availability.sites import sites_of
 from fusion.chaos.experiment.selection import Parties
 from fusion.chaos.faults.kinds import DISK_LOSSES, ROLE_CRASHES, FaultKind, FaultSort, PartyRole
 from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError, Refused
 from fusion.spec import PresentDatacenter
 
@@ -123,6 +125,9 @@ class SimulatedFaults:
             )
             for each, _, _ in self._started.values()
         ]
+
+    def spans(self) -> Sequence[FaultSpan]:
+        return self._world.faults
 
     async def heal_left(self) -> list[HealResult]:
         return []

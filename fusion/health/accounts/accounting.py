@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import replace
 
@@ -11,9 +12,12 @@ from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.needs import Needs
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
 from fusion.health.accounts.silences import Silences, with_ends
-from fusion.health.accounts.timeline import Stretch, clipped
+from fusion.health.accounts.timeline import Stretch, clipped, without_slivers
 from fusion.health.accounts.waits import Wait
 from fusion.health.faults import AFTER_S, likeliest_fault
+
+#: Needs that are met within this time are met together.
+_TOGETHER_S = 1.0
 
 
 def all_accounts(facts: Facts) -> tuple[OutageAccount, ...]:
@@ -45,7 +49,8 @@ def _of_service(name: str, facts: Facts, needs: Needs) -> OutageAccount:
         if to_s >= facts.now_s:
             awaited = missed.why.awaited
         part = Outage(_take_steps(steps, missed.since_s, facts.slack_s))
-        for stretch in reversed(clipped(missed.why.stretches, part.steps[0].from_s, to_s)):
+        stretches = clipped(missed.why.stretches, part.steps[0].from_s, to_s)
+        for stretch in reversed(without_slivers(stretches, facts.slack_s, renewal_s=0.0)):
             phase = _phase(stretch, part.within(stretch.from_s, stretch.to_s), missed.silent, facts)
             phases.append(replace(phase, need=missed.need, via=missed.via))
     return OutageAccount(AccountKind.SERVICE, name, _merged(phases[::-1]), awaited)
@@ -93,15 +98,25 @@ def _phase(stretch: Stretch, lost_s: float, silent: tuple[str, ...], facts: Fact
 
 
 def _merged(phases: Sequence[Phase]) -> tuple[Phase, ...]:
-    """Join neighbours that have the same wait."""
+    """Join neighbours with the same wait, and those of two needs that were met together."""
     merged: list[Phase] = []
     for phase in phases:
-        if merged and (merged[-1].wait, merged[-1].to_s) == (phase.wait, phase.from_s):
+        if merged and _goes_on(merged[-1], phase):
             lost_s = merged[-1].lost_s + phase.lost_s
-            merged[-1] = replace(phase, from_s=merged[-1].from_s, lost_s=lost_s)
+            merged[-1] = replace(
+                merged[-1], to_s=phase.to_s, lost_s=lost_s, is_overtaken=phase.is_overtaken
+            )
         else:
             merged.append(phase)
     return tuple(merged)
+
+
+def _goes_on(older: Phase, phase: Phase) -> bool:
+    """Return whether the wait of the ``older`` phase explains the next one too."""
+    stops_all = math.isclose(older.lost_s, older.to_s - older.from_s, rel_tol=0.1)
+    end_together = older.need != phase.need and abs(older.wait.to_s - phase.to_s) <= _TOGETHER_S
+    is_same = older.wait == phase.wait or (stops_all and end_together)
+    return older.to_s == phase.from_s and is_same
 
 
 def _with_faults(account: OutageAccount, facts: Facts) -> OutageAccount:
