@@ -57,7 +57,7 @@ class Core:
         """Raise and store the generation, then read all state from ``store``."""
         generation = store.raise_counter("generation")
         tasks, inventory = Tasks(store, clock), Inventory.open(store, datacenter, clock.now)
-        events = Events(store, clock)
+        events = Events(store, clock, inventory.name_of_vm)
         reach = StorageReach(inventory.hosts, [array.name for array in datacenter.arrays])
         inventory.hooks.hosts_changed.follow(lambda _: reach.count_again())
         return Core(

@@ -321,4 +321,6 @@ def event_answer(event: Event) -> vrm_pb2.Event:
         host=event.host,
         vm=event.vm,
         task=event.task,
+        about=event.about,
+        vm_name=event.vm_name,
     )

@@ -47,9 +47,17 @@ LOST = agent_pb2.PAIR_PHASE_LOST
 ENDED = (ALONE, LOST)
 
 
-#: End of the reasons for which a VM has lost what it had acknowledged from its memory.
-_MEMORY_LOST = "and its memory is lost"
-_RESTARTED = f"it is restarted, {_MEMORY_LOST}"
+class _MemoryLoss(str):
+    """Reason for which a VM has lost what it had acknowledged from its memory."""
+
+    __slots__ = ()
+
+    @staticmethod
+    def after(why: str) -> _MemoryLoss:
+        return _MemoryLoss(f"{why}, and its memory is lost")
+
+
+_RESTARTED = _MemoryLoss.after("it is restarted")
 
 _AFTER_OTHERS = "the VMs of a failed or emptied host get room first"
 
@@ -113,7 +121,7 @@ class PairKeeper:
     def restarted(self, vm: Vm) -> None:
         """Report that ``vm``, which had no standby when it lost its host, loses its memory."""
         pair = self.core.pairs.of(vm)
-        if pair is not None and not pair.reason.endswith(_MEMORY_LOST):
+        if pair is not None and not isinstance(pair.reason, _MemoryLoss):
             self._report_unprotected(pair, _RESTARTED)
 
     def release(self, vm: Vm) -> None:
@@ -160,7 +168,7 @@ class PairKeeper:
         await self.resync.wait()  # before, the hosts of VMs are not certain
         vm = pair.vm
         if vm.failing_over:
-            if not pair.reason.endswith(_MEMORY_LOST):  # reported before a restart of the VRM
+            if not isinstance(pair.reason, _MemoryLoss):  # reported before a restart of the VRM
                 self.core.pairs.set_phase(pair, WAITING, self.core.clock.now(), _RESTARTED)
             return False
         reason = self._why_not_now(vm)
@@ -375,7 +383,7 @@ class PairKeeper:
                     why = str(pair.vm.unserved)
                 elif self.core.migrations.open_for(pair.vm) is not None:
                     why = "it migrates"
-            self._report_unprotected(pair, f"{why}, {_MEMORY_LOST}" if lost else why)
+            self._report_unprotected(pair, _MemoryLoss.after(why) if lost else why)
             if lost:
                 self._fail_over(pair, primary)
 
@@ -423,7 +431,7 @@ class PairKeeper:
                 self._end(pair)
                 lost = primary.has_lost(pair.primary_incarnation)
                 why = "both of its hosts were lost" if lost else "neither host has its storage"
-                self._report_unprotected(pair, f"{why}, {_MEMORY_LOST}")
+                self._report_unprotected(pair, _MemoryLoss.after(why))
                 self._fail_over(pair, primary)
 
     def _end_taken_over(self, pair: Pair, standby: Host) -> None:
@@ -457,7 +465,7 @@ class PairKeeper:
             self._losses.pop(pair, None)
             if gone:
                 why = f"host {standby.name} was lost as well"
-                self._report_unprotected(pair, f"{why}, {_MEMORY_LOST}")
+                self._report_unprotected(pair, _MemoryLoss.after(why))
                 self._fail_over(pair, standby)
             else:
                 state = VmState.RUNNING if standby.reachable else VmState.UNKNOWN

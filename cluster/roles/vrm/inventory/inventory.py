@@ -195,6 +195,11 @@ class Inventory:
         numbers = (self.vm_figures.host_row == host.row).nonzero()[0]
         return [self.vms[number] for number in numbers.tolist()]
 
+    def name_of_vm(self, identity: str) -> str:
+        """Return the name of a VM; nothing if it was deleted."""
+        vm = self.known_vm(identity)
+        return vm.name if vm is not None else ""
+
     def last_report_s(self, host: Host) -> float:
         """Return the instant of the last report of ``host``; -1 if there was none."""
         return float(self.host_figures.last_report_s[host.row])

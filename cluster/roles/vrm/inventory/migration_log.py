@@ -47,6 +47,7 @@ class Migration(VmRecord):
     started_s: float = NOT_YET
     ended_s: float = NOT_YET
     progress: agent_pb2.MigrationProgress = field(default_factory=agent_pb2.MigrationProgress)
+    gives_way: bool = False  # the VRM cancels it for the sake of restarts
 
     @property
     def id(self) -> str:
@@ -136,10 +137,16 @@ class MigrationLog(History[Migration, str]):
         self._end_with(migration, STAYED, reason)
         self._tasks.fail(migration.task, reason)
 
+    def mark_giving_way(self, migration: Migration) -> None:
+        """Record that the VRM is about to cancel it for the sake of restarts."""
+        migration.gives_way = True
+        self._table.put(migration)
+        self._tasks.set_wait_reason(migration.task, GIVES_WAY)
+
     def end_cancelled(self, migration: Migration) -> None:
         """Record that the VM did not move, because its migration was cancelled."""
         self._end_with(migration, CANCELLED)
-        if migration.task.reason == GIVES_WAY:
+        if migration.gives_way:
             self._tasks.end_cancelled(migration.task, GIVES_WAY, by="high availability")
         elif not migration.task.ended:
             self._tasks.end_cancelled(migration.task)

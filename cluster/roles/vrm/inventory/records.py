@@ -243,7 +243,7 @@ class Vm:
 
     @property
     def subject(self) -> Subject:
-        return Subject(self.spec.cluster, name_of(self.host), self.id)
+        return Subject(self.spec.cluster, name_of(self.host), self.id, self.name)
 
     @property
     def protected(self) -> bool:

@@ -368,7 +368,7 @@ class MigrationProcedure:
             if migration.task.mode == CANCELLING:
                 self.core.migrations.end_cancelled(migration)
                 message = f"the migration of VM {vm.title} to {destination.name} was cancelled"
-                if migration.task.reason.endswith(GIVES_WAY):
+                if migration.gives_way:
                     message += f": {GIVES_WAY}"
                 self._emit(migration, Severity.INFO, "vm.migrate", message)
             else:

@@ -8,7 +8,7 @@ from dataclasses import KW_ONLY, asdict, dataclass
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.history import UNDER_WAY
-from cluster.roles.vrm.inventory.migration_log import GIVES_WAY, KIND, Migration
+from cluster.roles.vrm.inventory.migration_log import KIND, Migration
 from cluster.roles.vrm.inventory.records import Host, Vm, name_of
 from cluster.roles.vrm.migration.planner import MigrationPlanner
 from cluster.roles.vrm.migration.procedure import MigrationProcedure
@@ -162,7 +162,7 @@ class MigrationService:
         if not migration.task.cancellable:
             return
         with self.core.store.transaction():
-            self.core.tasks.set_wait_reason(migration.task, GIVES_WAY)
+            self.core.migrations.mark_giving_way(migration)
             if migration.outcome == UNDER_WAY:
                 self.core.tasks.set_mode(migration.task, CANCELLING)
                 self.core.spawn(self._cancel_if_possible(migration))

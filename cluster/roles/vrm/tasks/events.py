@@ -22,8 +22,8 @@ KEPT = KEPT_EVENTS
 _TRIM_EVERY = 1_000
 _PAGE = 500
 
-_COLUMNS = "number, time_s, severity, kind, message, cluster, host, vm, task"
-_INSERT = f"INSERT INTO events ({_COLUMNS}) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
+_COLUMNS = "number, time_s, severity, kind, message, cluster, host, vm, task, about, vm_name"
+_INSERT = f"INSERT INTO events ({_COLUMNS}) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
 
 
 class Severity(StrEnum):
@@ -40,6 +40,7 @@ class Subject(NamedTuple):
     cluster: str = ""
     host: str = ""
     vm: str = ""
+    vm_name: str = ""
 
 
 class HasSubject(Protocol):
@@ -53,7 +54,7 @@ class HasSubject(Protocol):
 class Event:
     """Record of something that happened; names that do not apply are empty.
 
-    ``about`` is the name of another object, such as a datastore. Only followers get it.
+    ``about`` is the name of another object, such as a datastore.
     """
 
     number: int
@@ -66,12 +67,16 @@ class Event:
     vm: str
     task: str
     about: str = ""
+    vm_name: str = ""
 
 
 class Events:
     """The events of a datacenter."""
 
-    def __init__(self, store: VrmStore, clock: Clock) -> None:
+    def __init__(
+        self, store: VrmStore, clock: Clock, name_of_vm: Callable[[str], str] = str
+    ) -> None:
+        self._name_of_vm = name_of_vm
         self._store = store
         self._clock = clock
         self._added = Broadcast()
@@ -97,7 +102,7 @@ class Events:
 
         Give a ``host`` where the event is about a VM and another host than its present one.
         """
-        cluster, host_name, vm = about.subject if about is not None else Subject()
+        cluster, host_name, vm, vm_name = about.subject if about is not None else Subject()
         if host is not None:
             host_name = host.subject.host
         self.emit(
@@ -107,6 +112,7 @@ class Events:
             cluster=cluster,
             host=host_name,
             vm=vm,
+            vm_name=vm_name,
             task=task.id if task is not None else "",
         )
 
@@ -119,6 +125,7 @@ class Events:
         cluster: str = "",
         host: str = "",
         vm: str = "",
+        vm_name: str = "",
         task: str = "",
         about: str = "",
     ) -> None:
@@ -127,14 +134,15 @@ class Events:
         Give the name of the object that it is ``about`` where that has no task, host or VM.
         """
         self._last += 1
-        row = self._last, self._clock.now(), severity, kind, message, cluster, host, vm, task
+        subjects = cluster, host, vm, task, about, vm_name or (vm and self._name_of_vm(vm))
+        row = self._last, self._clock.now(), severity, kind, message, *subjects
         emitted = self._emitted.get(kind)
         if emitted is None:
             self._store.write(_INSERT, row)
         else:
             with self._store.transaction():
                 self._store.write(_INSERT, row)
-                emitted(Event(*row, about))
+                emitted(Event(*row))
         if self._last % _TRIM_EVERY == 0:
             self._store.write("DELETE FROM events WHERE number <= ?", (self._last - KEPT,))
         self.totals[severity] += 1

@@ -290,4 +290,10 @@ CREATE TABLE waits (
 );
 CREATE INDEX waits_by_change ON waits (changed);
 """,
+    # Facts that only the texts of events and tasks had.
+    """
+ALTER TABLE events ADD COLUMN about TEXT NOT NULL DEFAULT '';
+ALTER TABLE events ADD COLUMN vm_name TEXT NOT NULL DEFAULT '';
+ALTER TABLE migrations ADD COLUMN gives_way INTEGER NOT NULL DEFAULT 0;
+""",
 )

@@ -41,7 +41,7 @@ from fusion.vms.guest.client_sums import ClientSums, RequestSums
 from tests.cluster.tools.support.conftest import PASSWORD, WEBHOOK, change, log
 from tests.support.certificates import certificate
 
-EVENT = "INSERT INTO events VALUES (NULL, ?, 'error', 'host.faulty', ?, '', '', '', '')"
+EVENT = "INSERT INTO events VALUES (NULL, ?, 'error', 'host.faulty', ?, '', '', '', '', '', '')"
 
 
 @pytest.fixture
