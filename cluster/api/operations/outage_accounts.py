@@ -11,7 +11,10 @@ from typing import NamedTuple
 from cluster.api.connection import Connection
 from cluster.api.operations.clients import read_clients
 from cluster.rpc.service_history import HistoryReader
+from cluster.rpc.service_states import changes_from_message
 from cluster.rpc.v1.service_pb2 import ReadClientsReply
+from cluster.rpc.v1.services_pb2 import ListServicesRequest
+from cluster.rpc.v1.services_pb2_grpc import ServicesStub
 from cluster.rpc.v1.waits_pb2 import ListWaitsRequest, ListWaitsResponse
 from cluster.rpc.v1.waits_pb2_grpc import WaitsStub
 from cluster.rpc.waits import wait_from_message
@@ -68,7 +71,7 @@ async def clients_with_gaps(connection: Connection) -> Clients:
 async def accounts_with(connection: Connection, clients: Clients) -> Accounts:
     """Return the accounts, given the answer of ``clients_with_gaps``."""
     datacenter = connection.deployment.spec()
-    states = await _states(connection) if clients and datacenter.services else {}
+    states = await _states(connection, has_gateway=bool(clients)) if datacenter.services else {}
     record = await connection.deployment.guest_record()
     try:
         recorded = await connection.call(
@@ -99,7 +102,21 @@ async def accounts_with(connection: Connection, clients: Clients) -> Accounts:
     return Accounts(now_s, all_accounts(facts))
 
 
-async def _states(connection: Connection) -> Mapping[str, Sequence[ServiceState]]:
+async def _states(
+    connection: Connection, *, has_gateway: bool
+) -> Mapping[str, Sequence[ServiceState]]:
+    """Return the history of the gateway, after that of the VRM for the time that it lacks."""
     reader = HistoryReader(connection.network.channel(GATEWAY, Plane.SERVICE))
-    await reader.read(GATEWAY_S)
-    return reader.history.states
+    if has_gateway:
+        await reader.read(GATEWAY_S)
+    states = reader.history.states
+    if states and not any(own[0].lost_s for own in states.values()):
+        return states
+    with suppress(Refused):  # the VRM is of an older version
+        ask = ServicesStub(connection.channel).ListServiceChanges
+        reported = changes_from_message(await connection.call(ask, ListServicesRequest()))
+        for name, earlier in reported.changes.items():
+            own = states.get(name, [])
+            first_s = own[0].at_s if own else math.inf
+            states[name] = [*(state for state in earlier if state.at_s < first_s), *own]
+    return states

@@ -82,7 +82,7 @@ def show(
     if older := outages[:-MOST_OUTAGES]:
         output.note(f"--json also has {format_count(len(older), 'earlier outage')}")
     if (unlisted_s := row["lost_s"] - account.lost_s) >= 1.0:
-        output.note(f"the gateway has no record of the other {format_span(unlisted_s)} of downtime")
+        output.note(f"the outages of a further {format_span(unlisted_s)} are no longer on record")
 
 
 def _columns(rows: Sequence[Row], accounts: Accounts) -> list[Column]:

@@ -40,6 +40,11 @@ class ServicesStub(object):
                 request_serializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ListServicesRequest.SerializeToString,
                 response_deserializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ListServicesResponse.FromString,
                 _registered_method=True)
+        self.ListServiceChanges = channel.unary_unary(
+                '/fusion.v1.Services/ListServiceChanges',
+                request_serializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ListServicesRequest.SerializeToString,
+                response_deserializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ServiceChanges.FromString,
+                _registered_method=True)
 
 
 class ServicesServicer(object):
@@ -52,6 +57,13 @@ class ServicesServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListServiceChanges(self, request, context):
+        """The changes that the gateway has reported, also before a restart or a resume.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_ServicesServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -59,6 +71,11 @@ def add_ServicesServicer_to_server(servicer, server):
                     servicer.ListServices,
                     request_deserializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ListServicesRequest.FromString,
                     response_serializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ListServicesResponse.SerializeToString,
+            ),
+            'ListServiceChanges': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListServiceChanges,
+                    request_deserializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ListServicesRequest.FromString,
+                    response_serializer=cluster_dot_rpc_dot_v1_dot_services__pb2.ServiceChanges.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -89,6 +106,33 @@ class Services(object):
             '/fusion.v1.Services/ListServices',
             cluster_dot_rpc_dot_v1_dot_services__pb2.ListServicesRequest.SerializeToString,
             cluster_dot_rpc_dot_v1_dot_services__pb2.ListServicesResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ListServiceChanges(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/fusion.v1.Services/ListServiceChanges',
+            cluster_dot_rpc_dot_v1_dot_services__pb2.ListServicesRequest.SerializeToString,
+            cluster_dot_rpc_dot_v1_dot_services__pb2.ServiceChanges.FromString,
             options,
             channel_credentials,
             insecure,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 
 from fusion.availability.guest_record.entries import DownCause
@@ -14,6 +14,7 @@ from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFaultResponse
 
 OF_DISKS = (DownCause.STORAGE_WAIT, DownCause.VOLUME_UNSERVED)
 _OF_STORAGE = (*OF_DISKS, DownCause.LEASE_ENDED)
+_INTERRUPTIONS = (*_OF_STORAGE, DownCause.DATASTORE_FULL, DownCause.HOST_HANG)
 _RESTARTING = (GuestFaultResponse.RESTART, GuestFaultResponse.FAILOVER)
 
 
@@ -21,7 +22,7 @@ def guest_waits(outages: Sequence[GuestOutage], spec: VmSpec | None) -> list[Wai
     """Return a wait for each step with a known cause. A VM that is not in the file has no spec."""
     waits: list[Wait] = []
     for outage in outages:
-        for step, to_s in _periods(outage):
+        for step, to_s in outage.periods():
             wait = _wait_of(outage, step, to_s, spec)
             if wait is None:
                 continue
@@ -31,20 +32,17 @@ def guest_waits(outages: Sequence[GuestOutage], spec: VmSpec | None) -> list[Wai
     return waits
 
 
-def _periods(outage: GuestOutage) -> Iterator[tuple[OutageStep, float]]:
-    """Return its steps with their ends. A boot goes on while the guest only waits for a disk."""
-    steps: list[OutageStep] = []
-    for step in outage.steps:
-        was_booting = len(steps) > 1 and (steps[-2].cause, steps[-2].host) == (
-            step.cause,
-            step.host,
-        )
-        goes_on = was_booting and steps[-1].cause in OF_DISKS
-        if step.cause is DownCause.BOOTING and goes_on:
-            steps.pop()
-        else:
-            steps.append(step)
-    return replace(outage, steps=tuple(steps)).periods()
+def _booted_s(outage: GuestOutage, boot: OutageStep) -> float:
+    """Return for how long the guest had booted before storage or a hang interrupted ``boot``."""
+    booted_s = 0.0
+    for step, to_s in outage.periods():
+        if step is boot:
+            break
+        if step.host != boot.host or step.cause not in (DownCause.BOOTING, *_INTERRUPTIONS):
+            booted_s = 0.0
+        elif step.cause is DownCause.BOOTING:
+            booted_s += to_s - step.from_s
+    return booted_s
 
 
 def _wait_of(
@@ -54,7 +52,8 @@ def _wait_of(
     wait = Wait(vm, Cause.ORDER, vm, step.from_s, to_s)
     match step.cause:
         case DownCause.BOOTING:
-            due_s = step.from_s + (spec.boot_s if spec else 0.0)
+            left_s = spec.boot_s - _booted_s(outage, step) if spec else 0.0
+            due_s = step.from_s + max(left_s, 0.0)
             return replace(wait, cause=Cause.GUEST_BOOT, due_s=due_s)
         case DownCause.HOST_DEAD:
             return replace(wait, cause=Cause.HOST_DOWN, subject=step.host)

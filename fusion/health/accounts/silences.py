@@ -137,6 +137,8 @@ def _guest_periods(facts: Facts) -> Iterator[tuple[str, tuple[float, float], boo
     waits: dict[str, list[Wait]] = {}
     for wait in facts.waits:
         waits.setdefault(wait.vm, []).append(wait)
+        if wait.cause is Cause.ORDER:  # the record has no pauses, and no VM that never ran
+            yield wait.vm, (wait.from_s, wait.to_s), False
     for vm, outages in facts.guests.items():
         for outage in outages:
             yield vm, (outage.from_s, outage.to_s), False

@@ -49,6 +49,7 @@ class VmWaits:
     def __init__(self, facts: Facts) -> None:
         self._facts = facts
         self._specs = {vm.spec.name: vm.spec for vm in facts.datacenter.vms}
+        self._lasting = {vm.spec.name for vm in facts.datacenter.vms if vm.lasting}
         self._clusters_with_ha = {it.name for it in facts.datacenter.clusters if it.ha}
         self._recorded: dict[str, list[Wait]] = {}
         for wait in facts.waits:
@@ -68,7 +69,7 @@ class VmWaits:
         if not any(it.cause in OF_RESTARTS or it.cause in _IN_PLACE_OF_RESTARTS for it in decided):
             decided += (wait for wait in of_guest if wait.cause is Cause.HOST_DOWN)
         unexplained = Wait(silence.vm, Cause.NO_ANSWER, silence.vm, silence.from_s, silence.to_s)
-        if facts.guests is not None and silence.vm in self._specs and not outages:
+        if facts.guests is not None and silence.vm in self._lasting and not outages:
             unexplained = replace(unexplained, detail="its guest worked")
         sources = (
             decided,
@@ -171,5 +172,5 @@ def _with_exact_boots(decided: Sequence[Wait], of_guest: Sequence[Wait]) -> list
     waits = [wait for wait in decided if wait.cause is not Cause.GUEST_BOOT]
     expected_s = [it.due_s for it in decided if it.cause is Cause.GUEST_BOOT and it.is_open]
     for boot in (wait for wait in of_guest if wait.cause is Cause.GUEST_BOOT):
-        waits.append(replace(boot, due_s=expected_s[0]) if boot.is_open and expected_s else boot)
+        waits.append(replace(boot, due_s=max([boot.due_s, *expected_s])) if boot.is_open else boot)
     return waits

@@ -75,9 +75,7 @@ class SilentHostWaits:
                 return Wait(vm.name, Cause.NO_STORAGE, array, heartbeats.unanswered[array])
         # An array that has restarted knows no leases, and waits for a whole one.
         starts_s = (heartbeats.up_since_s.get(array, -math.inf) for array in vm.spec.arrays)
-        renewed_s = max(
-            self._renewed_s(host), *starts_s, self._reported_s(host) - detection.renewal_s
-        )
+        renewed_s = max([self._last_renewal_s(host), *starts_s])
         leased_s = renewed_s + self.core.inventory.datacenter.lease_s
         judged_s = silent_s + detection.isolation_s + detection.renewal_s / 2
         still_renews = self._renewed_s(host) > silent_s + self.core.interval_s
@@ -85,8 +83,12 @@ class SilentHostWaits:
             return Wait(vm.name, Cause.DETECTION, host.name, silent_s, due_s=judged_s)
         return Wait(vm.name, Cause.FENCING, host.name, renewed_s, due_s=leased_s)
 
-    def _reported_s(self, host: Host) -> float:
-        return self.core.inventory.last_report_s(host)
+    def _last_renewal_s(self, host: Host) -> float:
+        """Return its last renewal; an estimate until a reading has followed its last report."""
+        reported_s = self.core.inventory.last_report_s(host)
+        if self.detection.read_s > reported_s + self.core.interval_s:
+            return max(self._renewed_s(host), reported_s - self.detection.renewal_s)
+        return max(self._renewed_s(host), reported_s - self.detection.renewal_s / 2)
 
     def _renewed_s(self, host: Host) -> float:
         """Return the instant of the last renewal that was read; minus infinity without one."""

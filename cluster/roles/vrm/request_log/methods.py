@@ -67,7 +67,7 @@ QUESTIONS = frozenset(
             "Recoveries": "ListRecoveries",
             "Reservations": "GetReservation",
             "RollingMaintenance": "PlanRoll ListRolls",
-            "Services": "ListServices",
+            "Services": "ListServices ListServiceChanges",
             "Sites": "GetSites",
             "Templates": "ListTemplates",
             "Waits": "ListWaits",

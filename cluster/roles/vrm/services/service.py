@@ -9,10 +9,16 @@ from cluster.roles.vrm.services.alarms import ServiceAlarms
 from cluster.roles.vrm.services.watch import ServiceWatch
 from cluster.roles.vrm.vms import deployment
 from cluster.rpc.errors import unary
-from cluster.rpc.service_states import STATES, states_from_message, states_to_message
+from cluster.rpc.service_states import (
+    STATES,
+    changes_to_message,
+    states_from_message,
+    states_to_message,
+)
 from cluster.rpc.v1 import services_pb2 as pb
 from cluster.rpc.v1.services_pb2_grpc import ServiceReportsServicer, ServicesServicer
 from cluster.runtime.clock import Clock
+from fusion.availability.services.history import HistoryPart
 from fusion.availability.services.states import ServiceState, State
 from fusion.errors import InvalidInput, Refused
 
@@ -28,6 +34,11 @@ class ServicesService(ServicesServicer):
     @unary
     async def ListServices(self, request: pb.ListServicesRequest) -> pb.ListServicesResponse:
         return self.listed()
+
+    @unary
+    async def ListServiceChanges(self, request: pb.ListServicesRequest) -> pb.ServiceChanges:
+        measured_s = self._watch.measured_s
+        return changes_to_message(HistoryPart(0.0, measured_s, measured_s, self._watch.history()))
 
     def listed(self) -> pb.ListServicesResponse:
         return pb.ListServicesResponse(

@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.services.change_log import ServiceChangeLog
 from cluster.runtime.quiet import Skip
 from fusion.availability.services.error_budget import ErrorBudget, error_budget
 from fusion.availability.services.spec import ServiceSpec
@@ -39,6 +40,7 @@ class ServiceWatch:
         #: Whether the store has all states as unknown, since reports have stopped.
         self._is_overdue = False
         self._changes = 1
+        self._log = ServiceChangeLog(core.store)
         core.hooks.skip.follow(self._skip)
 
     def _skip(self, skip: Skip) -> None:
@@ -62,6 +64,8 @@ class ServiceWatch:
                 unmeasured_s=max(now.unmeasured_s, before.unmeasured_s),
             )
         self._states |= updated
+        if changed:
+            self._log.add(changed)
         self._store(self._states if self._is_overdue else updated, measured_s)
         self._is_overdue = False
         self._changes += bool(changed)
@@ -75,6 +79,7 @@ class ServiceWatch:
             if self.has_report and not (self.known or self._is_overdue):
                 self._is_overdue = True
                 self._store(self.after_last_report(), self.measured_s)
+                self._log.add(self.after_last_report())
 
     def _store(self, states: Mapping[str, ServiceState], measured_s: float) -> None:
         if rows := [(name, measured_s, each.to_json()) for name, each in states.items()]:
@@ -113,6 +118,9 @@ class ServiceWatch:
             return self._states
         now_s = self._core.clock.now()
         return {name: each.at(now_s) for name, each in self.after_last_report().items()}
+
+    def history(self) -> Mapping[str, Sequence[ServiceState]]:
+        return self._log.read()
 
     def after_last_report(self) -> Mapping[str, ServiceState]:
         """Return the states that hold if no further report comes."""

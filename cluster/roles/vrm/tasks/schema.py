@@ -296,4 +296,11 @@ ALTER TABLE events ADD COLUMN about TEXT NOT NULL DEFAULT '';
 ALTER TABLE events ADD COLUMN vm_name TEXT NOT NULL DEFAULT '';
 ALTER TABLE migrations ADD COLUMN gives_way INTEGER NOT NULL DEFAULT 0;
 """,
+    # Changes of services, as the gateway has reported them.
+    """
+CREATE TABLE service_changes (
+    number INTEGER PRIMARY KEY, name TEXT NOT NULL, at_s REAL NOT NULL, state TEXT NOT NULL
+);
+CREATE INDEX changes_by_service ON service_changes (name, at_s);
+""",
 )

@@ -28,27 +28,29 @@ class VmConditions:
         self._revision = -1
         self._not_running: list[Vm] = []
         core.hooks.vm_deleted.follow(self._note_deletion)
+        core.hooks.vm_taken_over.follow(self._note_given_up)
 
     def _note_deletion(self, vm: Vm) -> None:
-        """Record that nobody waits for a lost VM any longer."""
         if vm.loss_count:
-            now_s = self._core.clock.now()
-            self._core.waits.add(Wait(vm.name, Cause.ORDER, vm.name, now_s, now_s))
+            self._note_given_up(vm)
+
+    def _note_given_up(self, vm: Vm) -> None:
+        """Record an order without a length: nobody here waits for the VM any longer."""
+        now_s = self._core.clock.now()
+        self._core.waits.add(Wait(vm.name, Cause.ORDER, vm.name, now_s, now_s))
 
     def declare_waits(self, waits: list[Wait]) -> None:
         inventory = self._core.inventory
         if self._revision != inventory.revisions.total:
             self._revision = inventory.revisions.total
             self._not_running = [
-                vm for vm in inventory.vms.values() if vm.state is not VmState.RUNNING and vm.epoch
+                vm for vm in inventory.vms.values() if vm.state is not VmState.RUNNING
             ]
         waits += filter(None, map(self._wait_of, self._not_running))
 
     def _wait_of(self, vm: Vm) -> Wait | None:
         if vm.held == HOLD_CAUSE_SPACE and vm.state is not VmState.UNKNOWN and vm.host is not None:
             return Wait(vm.name, Cause.DATASTORE_FULL, thin_datastores(vm.spec), ONGOING)
-        if vm.holds.barred and vm.has_booted:
-            return Wait(vm.name, Cause.ORDER, vm.name, ONGOING, detail="the other site serves it")
         is_of_interest = vm.loss_count or vm.name in self._asked
         if not is_of_interest or vm.holds.barred or vm.awaits_resume:
             return None
@@ -56,7 +58,8 @@ class VmConditions:
             return self._boot_of(vm) if vm.has_booted else None
         if vm.abandoned and not vm.has_lost_volume:
             return wait_without_restart(self._core.inventory, vm, ONGOING)
-        if vm.paused or vm.desired is Desired.STOPPED:
+        is_new = vm.state is VmState.CREATING
+        if vm.paused or (vm.desired is Desired.STOPPED and not is_new):
             # The stop of a failed guest is the work of its setting, and not of an operator.
             failure = self._core.waits.find(vm.name, Cause.GUEST_FAULT, vm.name)
             if failure is not None and vm.spec.on_guest_fault is GuestFaultResponse.STOP:
