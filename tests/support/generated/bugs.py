@@ -14,6 +14,7 @@ from cluster.api.worlds import forecasting, simulating
 from cluster.files import datacenter_json
 from cluster.roles.gateway.services.senders import SenderRequests
 from cluster.roles.vrm.api import observation
+from cluster.roles.vrm.inventory.wait_log import WaitLog
 from cluster.simulated.world.power import SimulatedPowerSupply
 from cluster.tools.chaos.services import ObservedServices
 from cluster.tools.fault_forecast import program
@@ -26,6 +27,8 @@ from fusion.availability.services.states import ServiceState
 from fusion.chaos.experiment import epilogue, service_outages
 from fusion.chaos.splits import reachability
 from fusion.chaos.splits.pools import SplitPool
+from fusion.health.accounts import accounting
+from fusion.health.accounts.causes import Cause
 from tests.simulated.bugs.replacing import replaced
 
 Bug = AbstractContextManager[object]
@@ -186,6 +189,23 @@ def _with_history_of_hosts(present_with):
     return present
 
 
+def fencing_never_ends() -> Bug:
+    """The log keeps a fencing open, so that it also takes the time without a host."""
+
+    def wrong(update):
+        def keep(self, declared, *instants_s):
+            old = [wait for _, wait in self.open() if wait.cause is Cause.FENCING]
+            update(self, old or declared, *instants_s)
+
+        return keep
+
+    return replaced(WaitLog, "update", wrong)
+
+
+def account_drops_a_phase() -> Bug:
+    return replaced(accounting, "_merged", lambda merged: lambda phases: merged(phases)[-1:])
+
+
 BUGS: dict[str, Callable[[], Bug]] = {
     bug.__name__: bug
     for bug in (
@@ -208,6 +228,8 @@ BUGS: dict[str, Callable[[], Bug]] = {
         dead_host_is_on_a_side,
         partition_is_not_read_back,
         forecast_revives_hosts,
+        fencing_never_ends,
+        account_drops_a_phase,
     )
 }
 

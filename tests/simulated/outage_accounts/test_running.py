@@ -1,0 +1,128 @@
+"""Accounts of a running datacenter: predicted returns, and what outlives skips and resumes."""
+
+import pytest
+
+from cluster import Datacenter
+from tests.simulated.outage_accounts.labs import FULL, MANAGED, QUEUED, SHOP, SLOW_HOSTS, cluster
+from tests.support.lab_experiments import DB, HOSTS, POOL, PROXMOX, VSPHERE, db_with
+
+CRASH = "host_crash", "h1", {}
+
+#: Part of the file, a fault, and the seconds after it from which the VRM can know its kind.
+FAILOVERS = {
+    "built-in": ({}, CRASH, 2),
+    "vsphere": (VSPHERE, CRASH, 2),
+    "proxmox": (PROXMOX, CRASH, 2),
+    "fusioncompute": ({"platform": "fusioncompute"}, CRASH, 2),
+    "management": (MANAGED, CRASH, 6),
+    "queue": (QUEUED, CRASH, 4),
+    "pool": (POOL, CRASH, 6),
+    "reboot of all": (SLOW_HOSTS, ("reboot", "h*", {}), 6),
+    "hung guest": (db_with(on_guest_fault="failover"), ("guest_hang", "db", {}), 2),
+    "storage": (
+        VSPHERE | cluster(storage_fault="restart", storage_fault_delay="50s"),
+        ("partition", "h1", {"planes": ["storage"]}),
+        10,
+    ),
+    "isolation": (
+        VSPHERE | cluster(isolation_response="stop"),
+        ("partition", "h1", {"planes": ["management", "service"]}),
+        20,
+    ),
+}
+
+
+def causes(account):
+    return [phase.cause for phase in account.phases]
+
+
+@pytest.mark.parametrize("case", FAILOVERS)
+def test_status_predicts_the_return_within_five_seconds(case):
+    datacenter, (kind, target, options), known_after_s = FAILOVERS[case]
+    with Datacenter.simulate(SHOP | datacenter, seed=1) as dc:
+        dc.fault(kind, target, **options)
+        dc.run(known_after_s)
+        predicted_s = []
+        while down := [it for it in dc.status().accounts if it.name == "shop"]:
+            predicted_s.append(down[0].returns_s)
+            dc.run(1)
+        returned_s = dc.services["shop"].since_s
+
+    assert predicted_s
+    assert predicted_s == pytest.approx([returned_s] * len(predicted_s), abs=5)
+
+
+def test_a_rebuild_that_unblocks_a_pool_is_a_timer():
+    pool = POOL["storage"]["pools"][0] | {"rebuild_after": "40s"}
+    datacenter = {"hosts": [HOSTS | {"count": 5}], "storage": {"pools": [pool]}}
+    with Datacenter.simulate(SHOP | datacenter, seed=1) as dc:
+        dc.fault("host_crash", "h4", "h5")
+        dc.run(15)
+        account = dc.services["shop"].account()
+        dc.wait_until(lambda: dc.services["shop"].state == "up", timeout="10m")
+
+        assert [wait.cause for wait in account.awaited] == ["pool-blocked"]
+        assert account.returns_s == pytest.approx(dc.services["shop"].since_s, abs=5)
+
+
+def test_a_wait_without_a_timer_outlives_a_skip_and_a_restart_of_the_vrm():
+    with Datacenter.simulate(SHOP | FULL, seed=1) as dc:
+        dc.fault("host_crash", "h1")
+        assert dc.run("1d", skip_quiet=True).skipped_s > 80_000
+        dc.fault("vrm_crash", duration=5)
+        dc.run(40)
+        account = dc.services["shop"].account()
+
+    assert causes(account)[:2] == ["fencing", "no-room"]
+    assert account.phases[1].lost_s == pytest.approx(86_400, abs=60)
+    assert [wait.cause for wait in account.awaited] == ["no-room"]
+    assert account.returns_s is None
+    assert account.unexplained_s == 0
+
+
+def test_a_saved_state_keeps_the_accounts(tmp_path):
+    with Datacenter.simulate(SHOP, seed=1) as dc:
+        dc.fault("host_crash", "h1")
+        dc.run(20)
+        state = dc.save_state(tmp_path / "state")
+    with Datacenter.simulate(state) as dc:
+        assert [causes(it)[:2] for it in dc.outages()] == [["fencing", "guest-boot"]] * 2
+        shop = dc.services["shop"]
+        assert shop.account().lost_s == pytest.approx(shop.lost_s, abs=0.1)
+        assert not dc.status().accounts
+
+
+@pytest.mark.parametrize("order", ["stop", "delete"])
+def test_a_lost_vm_that_an_operator_gives_up_is_no_longer_down(order):
+    with Datacenter.simulate(SHOP | FULL | {"services": []}, seed=1) as dc:
+        dc.fault("host_crash", "h1")
+        dc.run(15)
+        assert dc.status().health.level == "outage"
+        dc.vms["db"].stop()
+        if order == "delete":
+            dc.vms["db"].delete()
+        dc.run(3)
+
+        assert dc.status().health.level == "degraded"
+
+
+def test_a_healed_fault_of_the_network_stays_the_cause():
+    with Datacenter.simulate(SHOP, seed=1) as dc:
+        dc.fault("partition", "h1", planes=["service"], duration=10)
+        dc.run(20)
+
+        assert causes(dc.services["shop"].account()) == ["no-network"]
+
+
+def test_a_hundred_lost_vms_are_a_few_problems():
+    vms = [DB | {"name": "vm-{}", "count": 100, "memory": "256MiB"}]
+    with Datacenter.simulate(SHOP | {"vms": vms, "services": []}, seed=1) as dc:
+        dc.fault("host_crash", "h1")
+        dc.run(9)
+        status = dc.status()
+        dc.wait_until(lambda: not dc.status().accounts, timeout="5m", every=10)
+        returned_s = max(account.phases[-1].to_s for account in dc.outages())
+
+    assert len(status.accounts) == 100
+    assert len(status.health.problems) <= 4
+    assert max(it.returns_s for it in status.accounts) == pytest.approx(returned_s, abs=5)
