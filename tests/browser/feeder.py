@@ -88,6 +88,9 @@ class Feeder:
             Frame(now_s, host_look, host_load, self._homes, vm_look, vm_load, host_load), patch
         )
 
+    async def add_accounts(self, sample: StateSample) -> None:
+        """Add none: nothing fails here."""
+
     def send(self, updates: int) -> None:
         """Send updates, each once all open pages have taken most of those before."""
 

@@ -44,7 +44,9 @@ class LiveDatacenter:
         gateway = PresentGateway()
         gateway.world = self.world
         sections = all_sections(gateway, datacenter) if datacenter.services else SECTIONS
-        recorder = Recorder(self._vrm, datacenter, sections, parties=self._parties)
+        recorder = Recorder(
+            self._vrm, datacenter, sections, self._parties, self._parties.guest_record
+        )
         dispatcher, faults = dispatcher_of(self.world)
         facts = {**about(datacenter, "live"), "orders": True}
         self.picture = LiveState(facts, recorder, self.world.loop.time, faults.read)

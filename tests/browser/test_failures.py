@@ -44,26 +44,25 @@ def tables(folder: Path) -> dict[str, dict[str, Any]]:
 
 def test_each_vm_has_its_way_and_its_time(page: Page, twice: Path, twice_url: str) -> None:
     found = tables(twice)
-    client_of = {vm: int(number) for number, (vm, _) in found["clients"].items()}
     for host, key in (("cna-01", FIRST_S), ("cna-05", SECOND_S)):
         page.open(twice_url, f"failures?at=105&failure={key}")
         page.shows(f"{host} lost its power.")
         rows = [row for row in found["failovers"].values() if row["from"] == host]
         assert rows
         for row in rows:
-            spans = [(row["last_seen"], row["running"])] + [
-                (gap["began"], gap["ended"])
-                for gap in found["gaps"].values()
-                if gap["client"] == client_of.get(row["vm"]) and gap["ended"] >= row["detected"]
-            ]
-            took_s = spans[-1][1] - spans[-1][0]
+            (took_s,) = (
+                account["ended"] - account["began"]
+                for account in found["accounts"].values()
+                if account["name"] == row["vm"]
+                and account["began"] <= row["detected"] <= account["ended"]
+            )
             way = f"{row['from']} → {row['to']}"
             page.shows(f"{row['vm']} {took_s:.1f} s {way}", ".lanes")
 
 
 def test_the_map_has_both_failures(page: Page, twice_url: str) -> None:
     page.open(twice_url, f"map?at={SECOND_S + 3}")
-    page.shows("Other failures", "aside")
+    page.shows("Recent failures", "aside")
     page.shows("cna-01 lost its power", "aside")
     page.shows("cna-05 lost its power", "aside")
 

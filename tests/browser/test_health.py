@@ -35,8 +35,8 @@ def at(run: Run, after_s: float) -> str:
 @pytest.mark.parametrize(
     ("kind", "cause", "on_map"),
     [
-        (FaultKind.ARRAY_CRASH, "Array crash: san-1", "shop is down"),
-        (FaultKind.CLOSED_PORT, "Closed port: web-1", "Clients of web-1 get no answer"),
+        (FaultKind.ARRAY_CRASH, "Array crash: san-1", "Now: no answer from storage san-1"),
+        (FaultKind.CLOSED_PORT, "Closed port: web-1", "Now: network fault on the way to web-1"),
         (FaultKind.SITE_LOSS, "Site loss: paris", "Site paris has no power"),
     ],
 )

@@ -20,7 +20,7 @@ def test_the_page_follows_a_failover(page: Page, live: LiveDatacenter) -> None:
     page.shows("cna-03 lost its power", "aside")
     live.wait(20)
     page.shows("Hosts 5/6 1 dead VMs 17/17", "header")
-    page.shows("2 VMs run again", "aside")
+    page.shows("were down for up to", "aside")
 
 
 def test_a_restart_of_the_vrm_needs_no_new_page(page: Page, live: LiveDatacenter) -> None:
@@ -55,9 +55,10 @@ def test_a_page_can_go_back_in_a_running_datacenter(page: Page, live: LiveDatace
     live.wait(45)
     page.open(live.url, "map?at=18")
     page.shows_time("09:00:18")
-    page.shows("2 VMs lost their hosts", "aside")
+    page.shows("Now: fencing of cna-03", "aside")
     live.wait(1)
     page.shows_time("09:00:18")
     page.click("Now")
     page.shows_time("09:01:01")
+    page.lacks("20×", ".transport")
     page.shows("Hosts 6/6 VMs 17/17", "header")

@@ -19,10 +19,28 @@ def test_a_blocked_pool_has_its_missing_hosts_and_its_rebuild(page):
         page.shows("tank is blocked, rebuilding", ".say")
         page.shows("h4, h5 are missing", ".store")
         page.show("")
-        page.shows("2 VMs are restarting")
+        page.shows("Now: pool tank blocked")
         page.show("storage")
         live.wait(25)
         page.shows("tank is degraded, rebuilding", ".say")
         live.wait(45)
         page.shows("healthy", ".store")
+        page.leave()
+
+
+def test_failures_begin_with_what_is_down_at_the_second_shown(page):
+    top = {"platform": "proxmox", "services": [{"name": "shop", "needs": [{"any": "on-*"}]}]}
+    with launched(load(NO_FILE, replaced=pool_file(5, top=top)), for_s=20) as live:
+        for host in ("h1", "h2"):
+            live.fail(FaultKind.HOST_CRASH, host, lasts_s=600.0)
+            live.wait(45)
+        page.open(live.url, "failures")
+        page.shows("Proxmox VE", "header")
+        page.shows("shop has been down for", ".say")
+        page.shows("End: no timer ends this", ".account")
+        page.shows("pool tank blocked", ".causes")
+        page.show("failures?at=57")
+        page.shows("on-h1 has been down for", ".say")
+        page.shows("Now: fencing of h1 (storage.lease), about 1m2", ".account")
+        page.lacks("blocked", "main")
         page.leave()

@@ -49,7 +49,7 @@ def test_every_vm_is_followed_to_its_new_host(up: Launched, page: Page) -> None:
     page.shows("VMs 4/6 2 ", "header")
     page.shows("VMs 6/6", "header")
     page.show("failures")
-    page.shows("Both VMs ran again, the slowest after", "main")
+    page.shows("were down for up to", "main")
     rows = re.findall(r"(web-\d+) ([\d.]+) s (\S+) → (\S+)", page.text("main"))
     failovers = up.told("failover", "list")["failovers"]
     assert {(vm, old, new) for vm, _, old, new in rows} == {

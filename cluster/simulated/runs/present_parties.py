@@ -5,6 +5,7 @@ from __future__ import annotations
 from cluster.rpc.v1 import replicas_pb2
 from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.world.world import SimulatedWorld
+from fusion.availability.guest_record.record import GuestRecord
 
 
 class PresentParties:
@@ -23,6 +24,10 @@ class PresentParties:
             if pair is not None and node in pair.nodes and pair.is_up(node):
                 return None if pair.processes[node].party.frozen else pair.nodes[node].describe()
         return None
+
+    async def guest_record(self) -> GuestRecord:
+        assert self._world is not None
+        return self._world.guests.record
 
     def site(self, name: str) -> PresentVrm | None:
         second = self._world.second_site if self._world is not None else None

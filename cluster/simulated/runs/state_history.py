@@ -19,6 +19,7 @@ from cluster.simulated.world.world import SimulatedWorld
 from cluster.telemetry.state_history.history_file import HistoryFileWriter
 from cluster.telemetry.state_history.recorder import Recorder, about, all_sections
 from cluster.telemetry.state_history.sections.faults import Faults
+from cluster.telemetry.state_history.sections.section import Patch
 from cluster.telemetry.state_history.settings import settings
 from cluster.telemetry.state_history.struck import SitePower
 
@@ -53,7 +54,9 @@ class HistoryObserver:
         self._channel, self._gateway = PresentVrm(), PresentGateway()
         self._parties = PresentParties()
         sections = all_sections(self._gateway, request.datacenter)
-        self._recorder = Recorder(self._channel, request.datacenter, sections, self._parties)
+        self._recorder = Recorder(
+            self._channel, request.datacenter, sections, self._parties, self._parties.guest_record
+        )
         self._faults = Faults()
         self._power = SitePower(request.datacenter.name)
 
@@ -67,6 +70,9 @@ class HistoryObserver:
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
+        patch = Patch()
+        at_once(self._recorder.accounts.catch_up(patch))
+        self.history_file.amend(patch)
         self.history_file.__exit__(kind, error, trace)
 
     def go_on(self, folder: Path, request: RunRequest, facts: Mapping[str, str]) -> None:
@@ -93,6 +99,7 @@ class HistoryObserver:
         self._parties.follow(world)
         sample = at_once(self._recorder.look(now_s))
         self._faults.read({str(n): span for n, span in enumerate(world.faults)}, sample.patch)
+        at_once(self._recorder.add_accounts(sample))
         sample.frame = self._power.shown(sample.frame, sample.patch.tables.get("faults", {}))
         self.history_file.add(sample)
 

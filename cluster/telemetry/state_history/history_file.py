@@ -13,6 +13,7 @@ from typing import Any, BinaryIO
 from cluster.files.output_files import Unwritten, reported, write_text
 from cluster.telemetry.state_history.history import CurrentTables, History
 from cluster.telemetry.state_history.recorder import StateSample
+from cluster.telemetry.state_history.sections.section import Patch
 from cluster.telemetry.state_history.states import VmDisplayState
 from fusion.errors import InvalidInput
 
@@ -66,6 +67,10 @@ class HistoryFileWriter:
         self._tables.apply(sample.patch)
         self._history.add(sample.frame)
         self._flush(len(self._history.index()) - 1)
+
+    def amend(self, patch: Patch) -> None:
+        """Add changes of tables to the last sample."""
+        self._tables.apply(patch)
 
     def _flush(self, until: int) -> None:
         """Write the chunks that are complete."""

@@ -15,7 +15,11 @@ import numpy as np
 
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
+from cluster.rpc.waits import WaitReader
 from cluster.runtime.log import Logger
+from cluster.telemetry.state_history.accounts.fact_sources import FactSources, ReadGuests
+from cluster.telemetry.state_history.accounts.site_moves import SiteMoves
+from cluster.telemetry.state_history.accounts.tables import AccountTables
 from cluster.telemetry.state_history.frames import NO_HOST, Frame
 from cluster.telemetry.state_history.sampler import FrameSampler
 from cluster.telemetry.state_history.sections.alarms import Alarms
@@ -87,13 +91,21 @@ class Recorder:
         datacenter: Datacenter,
         sections: Sequence[MakeSection] = SECTIONS,
         parties: PartySource | None = None,
+        guests: ReadGuests | None = None,
     ) -> None:
+        def vrm_of(site: str) -> grpc.aio.Channel | None:
+            return parties.site(site) if parties and site != datacenter.name else channel
+
         self._vrm = VrmStub(channel)
         made = [make(channel) for make in sections]
         # The gateway answers also while the VRM is away, when its clients matter most.
         self._of_gateway = [each for each in made if isinstance(each, Clients | Services)]
         self._sections = [each for each in made if each not in self._of_gateway]
         self._parties = Parties(channel, datacenter, parties) if parties else None
+        self._waits = WaitReader(channel)
+        services = next((each for each in made if isinstance(each, Services)), None)
+        sources = FactSources(datacenter, services, guests, SiteMoves(datacenter, vrm_of))
+        self.accounts = AccountTables(datacenter, sources)
         self._places = _places(datacenter)
         self._first_hosts = len(self._places)
         self._present = list(self._places)  # in the last answer with names
@@ -120,8 +132,10 @@ class Recorder:
                 frame = replace(self._last, time_s=states.now_s, gap=True)
             elif changes := host_changes(frame, self._last):
                 patch.logs["host_looks"] = changes
+            await self._waits.follow(states, PATIENCE_S)
             await self._read_sections(states, patch)
         except grpc.aio.AioRpcError:
+            await self._waits.follow(None, PATIENCE_S)
             frame = replace(self._last, time_s=max(now_s, self._last.time_s), gap=True)
         for section in self._of_gateway:
             await section.read(vrm_pb2.States(now_s=frame.time_s), patch)
@@ -132,6 +146,10 @@ class Recorder:
             return StateSample(frame, patch)
         added = len(self._places) - self._first_hosts
         return StateSample(frame, patch, {**_host_facts(self._places), "added_hosts": added})
+
+    async def add_accounts(self, sample: StateSample) -> None:
+        """Add waits and accounts to the last sample, once it has the table ``faults``."""
+        await self.accounts.follow(sample.frame.time_s, self._waits.waits, sample.patch)
 
     async def _read_hosts(self, present: list[str]) -> None:
         """Read the racks and clusters of hosts that were added, and give them rows."""

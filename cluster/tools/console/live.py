@@ -9,11 +9,11 @@ from contextlib import suppress
 from typing import Any
 
 from cluster.runtime.log import Logger
-from cluster.telemetry.state_history.health.source import Source
 from cluster.telemetry.state_history.health.tables import HealthTables
 from cluster.telemetry.state_history.history import CurrentTables, History
 from cluster.telemetry.state_history.recorder import Recorder
 from cluster.telemetry.state_history.sections.section import Patch
+from cluster.telemetry.state_history.source import Source
 from cluster.telemetry.state_history.struck import SitePower, silenced, stopped_by
 from cluster.tools.console.broadcast import (
     CHANGES,
@@ -94,6 +94,7 @@ class LiveState:
             await self._beside(sample.patch)
         if self._programs:
             await self._programs(sample.frame.time_s, sample.patch)
+        await self._recorder.add_accounts(sample)
         has_news = bool(sample.patch or sample.hosts)
         for name, read in self._facts.items():
             if read and (facts := read()) != self._tables.facts.get(name):

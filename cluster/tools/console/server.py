@@ -77,9 +77,11 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
         connection, faults, TimeRequests(control), PartyRequests(connection)
     )
     parties = LiveParties(run, connection)
+    sections = _sections(run, datacenter, everybody)
+    guests = connection.deployment.guest_record
     live_state = LiveState(
         {**about(datacenter, "live"), "launched": run.launched_at, "orders": True},
-        Recorder(connection.channel, datacenter, _sections(run, datacenter, everybody), parties),
+        Recorder(connection.channel, datacenter, sections, parties, guests),
         clock.now,
         faults.read,
         LivePower(everybody, timeout_s=_POWER_S).without_power,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from fusion.health.outages import InjectedFault, Loss, LossKind, find_outages
+from fusion.health.faults import InjectedFault, likeliest_fault
 from fusion.health.verdict import ActiveAlarm, HostTrouble, Level, Observations, VmCounts, assess
 
 RESTARTED = ActiveAlarm("vrm.restarted", "major", "", "the VRM was restarted", 9.0)
@@ -42,25 +42,17 @@ def test_the_worst_problem_decides(seen: Observations, level: Level, summary: st
 def test_overlapping_outages_keep_their_own_faults() -> None:
     first, second = (InjectedFault("host_crash", (h,), s, 90.0) for h, s in (("a", 10), ("b", 17)))
     burst = InjectedFault("load_burst", ("db",), 9.9, 12.0)
-    losses = [
-        Loss(LossKind.RESTART, "db", 9.8, 25.0, "a"),
-        Loss(LossKind.CLIENT, "db", 9.9, 26.0),
-        Loss(LossKind.RESTART, "web", 16.5, 30.0, "b"),
-    ]
-    one, two = find_outages(losses, [burst, second, first])
-    assert (one.faults[0], one.worst, two.faults[0]) == (first, losses[1], second)
-    assert burst not in two.faults
+    faults = [burst, second, first]
+    assert likeliest_fault(faults, {"db", "a"}, 9.8, 25.0) == first
+    assert likeliest_fault(faults, {"web", "b"}, 16.5, 30.0) == second
 
 
 def test_an_outage_needs_no_fault() -> None:
     old = InjectedFault("array_crash", ("san",), 1.0, 5.0)
-    losses = [Loss(LossKind.SERVICE, "shop", 60.0, 100.0), Loss(LossKind.FREEZE, "", 67.0, 99.0)]
-    (outage,) = find_outages(losses, [old])
-    assert (outage.faults, outage.worst.lasts_s) == ([], 40.0)
+    assert likeliest_fault([old], {"shop"}, 60.0, 100.0) is None
 
 
 def test_a_dead_host_explains_an_outage_better_than_a_dead_vrm() -> None:
     vrm = InjectedFault("vrm_crash", ("vrm",), 10.0, 60.0)
     host = InjectedFault("host_crash", ("h1",), 10.1, 60.0)
-    (outage,) = find_outages([Loss(LossKind.CLIENT, "db", 9.9, 50.0)], [vrm, host])
-    assert outage.faults == [host, vrm]
+    assert likeliest_fault([vrm, host], {"db"}, 9.9, 50.0) == host

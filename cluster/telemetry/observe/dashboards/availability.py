@@ -213,7 +213,7 @@ _PLATFORM = PanelRow(
             (Query(f"1 - (up{{{SCRAPED}}} == 0)", "{{process}}"),),
             Unit.STATE,
             absent="All have answered",
-            states=(("answers", Colour.GOOD), ("silent", Colour.BAD)),
+            states=(("answers", Colour.GOOD), ("no metrics", Colour.BAD)),
         ),
         States(
             "Management and quorum",

@@ -8,18 +8,20 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from cluster.telemetry.state_history.health.losses import host_periods
-from cluster.telemetry.state_history.health.source import Counts, Row, Source, count_of, end_of
+from cluster.telemetry.state_history.accounts.rows import wait_of
+from cluster.telemetry.state_history.health.losses import Loss, LossKind, host_periods
+from cluster.telemetry.state_history.source import Counts, Row, Source, count_of, end_of
 from cluster.telemetry.state_history.states import HostDisplayState, VmDisplayState
 from fusion.availability.services.clients import MARK
 from fusion.availability.services.outages import Step
-from fusion.health.outages import Loss, LossKind
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
 from fusion.health.verdict import (
     FIRST_ANSWER_S,
     ActiveAlarm,
     HostTrouble,
     Observations,
     ProgramTroubles,
+    Topic,
     VmCounts,
     assess,
 )
@@ -42,6 +44,7 @@ def conditions_of(
     """Yield everything on which health depends, but for the numbers of VMs."""
     for loss in losses:
         yield loss.kind, loss.name, loss.from_s, loss.to_s
+    yield from _outlooks(source)
     for sort, shown in (
         (HostTrouble.DEAD, HostDisplayState.FAILED),
         (HostTrouble.SILENT, HostDisplayState.SILENT),
@@ -73,6 +76,24 @@ def conditions_of(
     for sort, value, row in _sampled_troubles(source):
         # Rows have the rounded instant of their sample.
         yield sort, value, row["began"] - 0.05, end_of(row["ended"]) - 0.05
+
+
+def _outlooks(source: Source) -> Iterator[Condition]:
+    """Yield the outlooks of all accounts. The first one of each counts from its beginning."""
+    if not source.has_accounts:
+        yield "without accounts", None, -math.inf, math.inf
+    for row in source.table("accounts").values():
+        later_s = (outlook["began"] for outlook in row["outlooks"][1:])
+        edges_s = [row["began"], *later_s, end_of(row["ended"])]
+        for number, outlook in enumerate(row["outlooks"]):
+            yield "account", (row, outlook), edges_s[number], edges_s[number + 1]
+
+
+def _open_account(row: Row, outlook: Row, now_s: float) -> OutageAccount:
+    """Return an account as far as health needs it: with its beginning and its open waits."""
+    awaited = tuple(map(wait_of, outlook["waits"]))
+    phase = Phase(wait=awaited[0], from_s=row["began"], to_s=now_s, lost_s=now_s - row["began"])
+    return OutageAccount(AccountKind(row["kind"]), row["name"], (phase,), awaited)
 
 
 def _sampled_troubles(source: Source) -> Iterator[tuple[str, object, Row]]:
@@ -127,20 +148,23 @@ def _observations(active: Sequence[Condition], counts: Counts) -> Observations:
     values = defaultdict[str, list[Any]](list)
     for sort, value, _, _ in active:
         values[sort].append(value)
-    coming = count_of(counts, VmDisplayState.WAITS, VmDisplayState.BOOTS)
-    restarting = min(coming, len(values[LossKind.RESTART]))
+    vms = VmCounts(starting=count_of(counts, VmDisplayState.WAITS, VmDisplayState.BOOTS))
+    if values["without accounts"]:
+        restarting = min(vms.starting, len(values[LossKind.RESTART]))
+        vms = VmCounts(
+            silent=count_of(counts, VmDisplayState.SILENT),
+            frozen=count_of(counts, VmDisplayState.FROZEN),
+            restarting=restarting,
+            abandoned=count_of(counts, VmDisplayState.ABANDONED),
+            starting=vms.starting - restarting,
+        )
     return Observations(
         services=dict(values["measured"]) | dict(values["downtime"]),
         has_unmeasured=bool(values["unmeasured"]),
         never_answered=list(dict.fromkeys(values["never answered"])),
         unanswered=list(dict.fromkeys(values[LossKind.CLIENT])),
-        vms=VmCounts(
-            silent=count_of(counts, VmDisplayState.SILENT),
-            frozen=count_of(counts, VmDisplayState.FROZEN),
-            restarting=restarting,
-            abandoned=count_of(counts, VmDisplayState.ABANDONED),
-            starting=coming - restarting,
-        ),
+        accounts=[_open_account(row, outlook, counts[0]) for row, outlook in values["account"]],
+        vms=vms,
         programs=ProgramTroubles(
             failing_probes=values["probe failing"],
             ended=values["program ended"],
@@ -163,7 +187,9 @@ def _row(seen: Observations) -> Row:
     return {
         "level": health.level.value,
         "summary": health.summary,
-        "problems": [[problem.level.value, problem.text] for problem in health.problems],
+        "problems": [
+            [it.level.value, it.text, it.topic is Topic.ACCOUNTS] for it in health.problems
+        ],
         "unanswered": len(seen.unanswered),
         "lost_site": seen.lost_site,
     }

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.telemetry.state_history.health.older_downtimes import older_downtimes
-from cluster.telemetry.state_history.health.source import Source, end_of
+from cluster.telemetry.state_history.source import Source, end_of
 from fusion.availability.services.outages import Step, extend
 from fusion.availability.services.states import State
 

@@ -1,17 +1,40 @@
-"""Losses and faults in the tables of a state history."""
+"""Losses in the tables of a state history. In older records, they stand for the accounts."""
 
 from __future__ import annotations
 
 import math
-from bisect import bisect_left
 from collections.abc import Iterator
-from dataclasses import replace
-from operator import itemgetter
+from dataclasses import dataclass, replace
+from enum import StrEnum
 
-from cluster.telemetry.state_history.health.source import Source, count_of, end_of
+from cluster.telemetry.state_history.source import Source, count_of, end_of, fault_of
 from cluster.telemetry.state_history.states import DOWN, VmDisplayState
 from fusion.chaos.faults.kinds import FaultKind
-from fusion.health.outages import InjectedFault, Loss, LossKind
+
+
+class LossKind(StrEnum):
+    """Kinds of losses."""
+
+    CLIENT = "client"  # a client of a VM had none
+    RESTART = "restart"  # a VM was lost, until it ran again
+    FREEZE = "freeze"  # hosts had frozen VMs
+    HOST = "host"  # a host with VMs was silent, and they stayed there
+    SITE = "site"  # the datacenter had no power
+
+
+@dataclass(frozen=True, slots=True)
+class Loss:
+    """Period in which ``name`` did not work; one that lasts ends at infinity.
+
+    ``host`` is the host of a VM. ``key`` is that of its row, or else a number of VMs.
+    """
+
+    kind: LossKind
+    name: str
+    from_s: float
+    to_s: float = math.inf
+    host: str = ""
+    key: str = ""
 
 
 def together_s(source: Source) -> float:
@@ -19,15 +42,10 @@ def together_s(source: Source) -> float:
     return 2.0 * float(source.about.get("interval", 1.0)) + 1.0
 
 
-def injected_faults(source: Source) -> list[InjectedFault]:
-    return [
-        InjectedFault(row["kind"], tuple(row["targets"]), row["began"], end_of(row["ended"]))
-        for row in source.table("faults").values()
-    ]
-
-
 def platform_losses(source: Source) -> list[Loss]:
-    """Return all losses but those of services. The key of one of hosts is its number of VMs."""
+    """Return the losses of clients and sites, and without accounts also those of VMs."""
+    if source.has_accounts:
+        return [*_gaps(source), *_site_losses(source)]
     restarts = list(_restarts(source))
     found = [*_gaps(source), *restarts, *_freezes(source), *_site_losses(source)]
     if "failures" not in source.about.get("lacks", ()):  # else it is unknown whether VMs left
@@ -65,7 +83,7 @@ def _freezes(source: Source) -> Iterator[Loss]:
 
 def _site_losses(source: Source) -> Iterator[Loss]:
     name = source.about.get("datacenter")
-    for fault in injected_faults(source):
+    for fault in map(fault_of, source.table("faults").values()):
         if fault.kind == FaultKind.SITE_LOSS and name in fault.targets:
             yield Loss(LossKind.SITE, name, fault.from_s, fault.to_s)
 
@@ -89,15 +107,13 @@ def _silent_hosts(source: Source, restarts: list[Loss]) -> Iterator[Loss]:
     for restart in restarts:
         left_s.setdefault(restart.host, []).append(restart.from_s)
     missed_s: dict[str, list[float]] = {}
-    for at_s, _, kind, host, _ in source.logs.get("events", ()):
+    for at_s, _, kind, host, *_ in source.logs.get("events", ()):
         if kind == "host.disconnected":
             missed_s.setdefault(host, []).append(at_s)
     early_s = 5.0 * together_s(source)
     for loss in host_periods(source, DOWN):
         from_s, to_s = loss.from_s, loss.to_s
-        # While time is advanced, samples are far apart, and the silence began after the last one.
-        before = bisect_left(source.counts, from_s - 0.05, key=itemgetter(0))
-        earliest_s = min(from_s, source.counts[before - 1][0]) if before else from_s
+        earliest_s = source.sample_before_s(from_s)
         have_left = any(earliest_s - early_s < at_s <= to_s for at_s in left_s.get(loss.name, ()))
         # One late report is no failure; the VRM decides from when on a host is disconnected.
         was_missed = any(from_s - 1.0 <= at_s <= to_s for at_s in missed_s.get(loss.name, ()))

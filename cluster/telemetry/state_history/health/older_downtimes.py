@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
-from cluster.telemetry.state_history.health.source import Row, Source, end_of
+from cluster.telemetry.state_history.source import Row, Source, end_of
 from fusion.availability.services.outages import Step, outages
 from fusion.availability.services.silences import Periods, joined
 from fusion.availability.services.spec import (

@@ -14,27 +14,26 @@ from cluster.telemetry.state_history.health.course import (
     signature,
 )
 from cluster.telemetry.state_history.health.downtimes import downtimes_of
+from cluster.telemetry.state_history.health.failures import failure_rows
 from cluster.telemetry.state_history.health.losses import (
-    injected_faults,
     platform_losses,
-    together_s,
 )
-from cluster.telemetry.state_history.health.source import (
+from cluster.telemetry.state_history.health.older_accounts import older_accounts
+from cluster.telemetry.state_history.sections.section import Patch
+from cluster.telemetry.state_history.sections.timeline import StateTimeline
+from cluster.telemetry.state_history.source import (
     Counts,
     Row,
     Source,
     launch_end_s,
     written,
 )
-from cluster.telemetry.state_history.sections.section import Patch
-from cluster.telemetry.state_history.sections.timeline import StateTimeline
 from cluster.telemetry.state_history.states import VmDisplayState
-from fusion.health.outages import Loss, LossKind, Outage, find_outages, service_losses
 
 #: Tables, logs and facts on which health depends.
 _INPUTS = frozenset(
     {"services", "clients", "gaps", "gateway_away", "first_answers"}
-    | {"failovers", "alarms", "faults", "host_looks"}
+    | {"accounts", "failovers", "alarms", "faults", "host_looks"}
     | {"pools", "programs", "probes", "supervisor_away"}
 )
 
@@ -44,7 +43,7 @@ class HealthTables:
 
     def __init__(self) -> None:
         self._health = StateTimeline("health", digits=3)
-        self._rows: dict[str, dict[str, Row]] = {"outages": {}, "downtimes": {}}
+        self._rows: dict[str, dict[str, Row]] = {}
         self._conditions: Sequence[Condition] = ()
         self._signature: tuple[float, ...] | None = None
         self._due_s = -math.inf
@@ -82,9 +81,11 @@ class HealthTables:
             for step in its
         }
         self._replace("downtimes", steps, patch)
-        losses += [loss for name, its in downtimes.items() for loss in service_losses(name, its)]
-        found = find_outages(losses, injected_faults(source), together_s(source))
-        self._replace("outages", {f"{each.from_s:.3f}": _row(each) for each in found}, patch)
+        accounts = source.table("accounts")
+        if not source.has_accounts:
+            accounts = older_accounts(source, losses, downtimes)
+            self._replace("accounts", accounts, patch)
+        self._replace("outages", failure_rows(source, accounts), patch)
         self._note_launch(counts, patch)
 
     def _note_launch(self, counts: Sequence[Counts], patch: Patch) -> None:
@@ -92,10 +93,8 @@ class HealthTables:
             self._is_launched, patch.facts["launch_end"] = True, end_s
 
     def _replace(self, table: str, rows: dict[str, Row], patch: Patch) -> None:
-        before, self._rows[table] = self._rows[table], rows
-        changes = {key: rows.get(key) for key in before | rows if before.get(key) != rows.get(key)}
-        if changes:
-            patch.tables[table] = changes
+        patch.replace_rows(table, self._rows.get(table, {}), rows)
+        self._rows[table] = rows
 
 
 def with_health(document: Mapping[str, Any]) -> dict[str, Any]:
@@ -110,23 +109,3 @@ def with_health(document: Mapping[str, Any]) -> dict[str, Any]:
     HealthTables().add(Source(about, tables, document["logs"], facts, counts), counts, patch)
     derived = {"tables": tables | patch.tables, "facts": patch.facts | facts, "counts": counts}
     return {**document, **derived}
-
-
-def _row(outage: Outage) -> Row:
-    """Return an outage for the page. Gaps and failovers are keys of their tables."""
-    worst = outage.worst
-    return {
-        "began": written(outage.from_s),
-        "ended": written(outage.to_s),
-        "worst": {"kind": worst.kind.value, **_period(worst)},
-        "faults": [{"kind": each.kind, "targets": list(each.targets)} for each in outage.faults],
-        "services": [_period(loss) for loss in outage.of(LossKind.SERVICE)],
-        "gaps": [loss.key for loss in outage.of(LossKind.CLIENT)],
-        "failovers": [loss.key for loss in outage.of(LossKind.RESTART)],
-        "freezes": [{**_period(loss), "vms": int(loss.key)} for loss in outage.of(LossKind.FREEZE)],
-        "hosts": [{**_period(loss), "vms": int(loss.key)} for loss in outage.of(LossKind.HOST)],
-    }
-
-
-def _period(loss: Loss) -> Row:
-    return {"name": loss.name, "began": written(loss.from_s), "ended": written(loss.to_s)}

@@ -13,7 +13,7 @@ MOST = 500
 
 
 class Events:
-    """The log ``events``: instant, severity, kind, what it is about, and its text."""
+    """The log ``events``: instant, severity, kind, what it is about, its text, and its host."""
 
     def __init__(self, channel: Channel) -> None:
         self._vrm = VrmStub(channel)
@@ -28,7 +28,8 @@ class Events:
             self._last = event.number
             severity = word(pb.Severity, event.severity, "SEVERITY_")
             about = _name(event) or event.host or event.cluster
-            rows.append([round(event.time_s, 3), severity, event.kind, about, event.message])
+            at_s = round(event.time_s, 3)
+            rows.append([at_s, severity, event.kind, about, event.message, event.host])
         patch.logs["events"] = rows
 
 

@@ -24,6 +24,7 @@ from fusion.chaos.faults.parameters import (
 )
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.spans import FaultSpan
+from fusion.health.faults import planes_of
 from fusion.units import format_duration, format_rate, format_size
 
 #: Limit of the peers that a text names.
@@ -54,6 +55,7 @@ def row(span: FaultSpan) -> dict[str, Any]:
     return {
         "kind": fault.kind.value,
         "targets": list(fault.targets),
+        "planes": list(planes_of(fault.parameters)),
         "with": _details(fault),
         "began": round(span.began_s, 3),
         "ends": None if span.ends_s is None else round(span.ends_s, 3),

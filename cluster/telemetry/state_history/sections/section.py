@@ -26,6 +26,12 @@ class Patch:
     def __bool__(self) -> bool:
         return bool(self.tables or self.logs or self.facts)
 
+    def replace_rows(self, table: str, before: Mapping[str, Any], rows: Mapping[str, Any]) -> None:
+        """Add the changes that turn the rows ``before`` into ``rows``."""
+        for key in {**before, **rows}:
+            if before.get(key) != rows.get(key):
+                self.tables.setdefault(table, {})[key] = rows.get(key)
+
     def document(self) -> dict[str, Any]:
         """Return the changes for the page."""
         parts = {"tables": self.tables, "logs": self.logs, "facts": self.facts}

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from collections import ChainMap
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from cluster.rpc.service_history import HistoryReader
@@ -25,6 +26,7 @@ class Services:
         self._reader = HistoryReader(gateway)
         self._services = {service.name: service for service in services}
         self._rows: dict[str, dict[str, Any]] = {}  # that may still change, by service and key
+        self._states: dict[str, list[ServiceState]] = {}  # that accounts still need
         self._pause = 0
 
     async def read(self, states: vrm_pb2.States, patch: Patch) -> None:
@@ -35,13 +37,19 @@ class Services:
         # At the launch, the gateway starts after the VRM.
         self._pause = PAUSE if self._reader.checksums and not self._reader.was_answered else 0
         for name in changed if self._rows else self._services:
-            before, rows = self._rows.get(name, {}), self._rows_of(name)
-            patch.tables.setdefault("services", {}).update(
-                (key, rows.get(key)) for key in before | rows if before.get(key) != rows.get(key)
-            )
-            if name in self._reader.history.states:
+            patch.replace_rows("services", self._rows.get(name, {}), self._rows_of(name))
+            if recent := self._reader.history.states.get(name):
+                earlier = [it for it in self._states.get(name, ()) if it.at_s < recent[0].at_s]
+                self._states[name] = [*earlier, *recent]
                 self._reader.history.forget(name, kept=1)
             self._rows[name] = self._rows_of(name)
+
+    def keep_states(self, from_s: Callable[[str], float]) -> dict[str, list[ServiceState]]:
+        """Return the states of each service from an instant of its own, and forget earlier ones."""
+        for name, own in self._states.items():
+            begun = bisect_right(own, from_s(name), key=lambda state: state.at_s)
+            del own[: max(begun - 1, 0)]
+        return self._states
 
     def _rows_of(self, name: str) -> dict[str, Any]:
         states = self._reader.history.states.get(name) or [ServiceState(is_launching=True)]

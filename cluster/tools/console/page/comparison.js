@@ -9,9 +9,10 @@
  *   launched: boolean, used: number, fullest: number, moves: number | null, faults: number, alarms: number,
  *   loss: string, longest: number, level: string, summary: string }} Figures
  */
+import { closestToUsers, downtimeOf, isOpen } from "./accounts.js";
 import { clock, number, percent, plural, seconds } from "./format.js";
 import { healthAt } from "./health.js";
-import { exact, lasted, lossOf, outages } from "./outages.js";
+import { exact, lasted, outagesUntil } from "./outages.js";
 import { ABANDONED, FROZEN, IN_USE, indexAt, LOST, struck, WAITS, working } from "./run.js";
 
 /** Numbers of VMs in a row of `counts`, which begins with its instant. @param {number[]} row */
@@ -34,12 +35,10 @@ const countOf = (rows, name, until) => (rows ?? []).filter((row) => row[name] !=
  */
 export function figures(run, time) {
   const until = Math.min(time, run.last), { level, summary } = healthAt(run, until);
-  const begun = outages(run).filter(({ at }) => at <= until), ofServices = begun.filter(({ worst }) => worst.kind === "service"),
-    [worst] = (ofServices.length ? ofServices : begun).sort((a, b) => lasted(b.worst, until) - lasted(a.worst, until)),
-    lasting = ofServices.find(({ worst: { ended } }) => ended == null || ended > until),
-    early = level === "ok" && begun.some(({ end }) => end == null || end > until);
+  const begun = outagesUntil(run, until).flatMap(({ accounts }) => accounts), [worst] = closestToUsers(begun, until),
+    early = level === "ok" && begun.some((account) => isOpen(account, until));
   /** @type {Figures} */
-  const found = { loss: worst ? lossOf(lasting ?? worst, until) : "", longest: worst ? lasted(worst.worst, until) : 0,
+  const found = { loss: worst ? downtimeOf(begun, until) : "", longest: worst ? lasted(worst, until) : 0,
     level: early ? "outage" : level, summary: early ? "An outage begins" : summary, now: 0, most: 0, lost: 0, began: null, back: null, outages: 0, launched: false, used: 0, fullest: 0,
     moves: null, faults: countOf(run.about.faults, "began", until), alarms: countOf(run.about.alarms, "raised", until) };
   let out = false, before = 0, down = 0, unsure = 0;

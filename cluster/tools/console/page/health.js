@@ -3,7 +3,7 @@
  * @import { Run } from "./run.js"
  * @import { Service } from "./rows.js"
  * @typedef {{ from: number, lost: number, unmeasured: number }} Totals
- * @typedef {{ began: number, ended: number | null, level: string, summary: string, problems: [level: string, text: string][],
+ * @typedef {{ began: number, ended: number | null, level: string, summary: string, problems: [level: string, text: string, ofAccounts: boolean][],
  *   unanswered: number, lost_site: string }} Health
  * @typedef {{ name: string, began: number, ended: number | null, share: number, reason: string }} Downtime `share` of the users had answers
  */

@@ -9,7 +9,9 @@ import pytest
 from cluster.tools.chaos.report.user_outages import outages_of
 from cluster.tools.console.catalog import read
 from fusion.chaos.faults.kinds import FaultKind, PartyRole
+from fusion.health.accounts.documents import account_to_json
 from tests.support.one_fault import recorded_under
+from tests.support.three_outages import of_json, of_rows
 
 
 @pytest.mark.parametrize("kind", FaultKind)
@@ -32,7 +34,12 @@ def test_outages_are_those_of_the_report(kind: FaultKind, tmp_path: Path) -> Non
         assert kind.spec.only_target is PartyRole.GATEWAY
         assert "ok" not in levels(fault.began_s + 5.0, fault.ended_s)
         return
-    listed = [(row, each) for row in tables["outages"].values() for each in row["services"]]
+    listed = [
+        (row, each)
+        for row in tables["outages"].values()
+        for each in map(tables["accounts"].get, row["accounts"])
+        if each["kind"] == "service"
+    ]
     assert len(listed) == len(shop.outages)
     for (row, period), step in zip(listed, shop.outages, strict=True):
         assert levels(step.from_s + 0.01, step.to_s - 0.01) <= {"outage"}
@@ -40,5 +47,7 @@ def test_outages_are_those_of_the_report(kind: FaultKind, tmp_path: Path) -> Non
         if step.to_s < run.looks[-1].at_s - 1.0:
             assert period["ended"] - run.began_s == pytest.approx(step.to_s, abs=0.01)
         assert row["faults"] == [{"kind": kind.value, "targets": list(fault.targets)}]
-    assert all(outage.faults[0].kind == kind for outage in outages_of(run))
+    assert all(outage.phases[0].fault.kind == kind for outage in outages_of(run))
+    shown = of_rows(tables.get("accounts", {}).values(), run.began_s + run.lasted_s)
+    assert shown == pytest.approx(of_json(map(account_to_json, run.accounts)), abs=0.05)
     assert bool(shop.outages) or not kind.spec.stops_vms

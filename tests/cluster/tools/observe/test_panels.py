@@ -109,6 +109,13 @@ def test_a_pool_is_shown_from_healthy_to_blocked(panels: Panels) -> None:
     assert 0.0 < max(panels.courses("storage", "Rebuild")["tank"]) <= 1.0
 
 
+def test_waits_are_shown_by_cause(panels: Panels) -> None:
+    waits = panels.courses("availability", "Waits by cause")
+    assert waits["fencing"][:3] == [0, 1, 0]
+    assert waits["pool-blocked"][-1] > 0
+    assert "datastore-full" not in waits
+
+
 def test_a_lost_quorum_is_shown_as_in_the_status(panels: Panels) -> None:
     assert panels.courses("availability", "Management and quorum").keys() == {
         "management is down",

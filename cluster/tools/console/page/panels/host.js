@@ -3,6 +3,8 @@ import { alarmed } from "../health.js";
 import { clock, number, percent, plural, seconds } from "../format.js";
 import { HostActions } from "../host_actions.js";
 import { movesUntil, stateAt } from "../migrations.js";
+import { downAt } from "../accounts.js";
+import { Outlook } from "./account.js";
 import { gapOf, takeovers } from "../outages.js";
 import { byHost, GONE, HOST_STATES, MOVES, NO_QUORUM, PROTECTED, reports, RUNS, STATES, UNREACHABLE } from "../run.js";
 import { h } from "../ui.js";
@@ -41,12 +43,14 @@ export function Host(page) {
 
 /** @param {Page} page */
 export function Vm(page) {
-  const { run, frame, state } = page, row = rowOf(page, state.vm ?? "");
+  const { run, frame, time, state } = page, row = rowOf(page, state.vm ?? "");
   if (row < 0) return null;
+  const account = downAt(run, time).flat().find(({ kind, name }) => kind === "vm" && name === state.vm);
   const look = frame.vmState[row], host = run.about.hosts[frame.vmHost[row]], ways = waysOf(page, state.vm ?? "");
   return h("section", { key: "vm", paint: reveal(state.vm ?? "") },
     h("h2", state.vm, h("small", [host ? `on ${host}` : "on no host", look === undefined ? "not created yet" : look === UNREACHABLE ? `${frame.gap ? "" : "runs, but "}gives no answer` : STATES[look], works(look) && `CPU ${percent(frame.vmLoad[row] / 255)}`]
       .filter(Boolean).join(" · "))),
+    account && h("div.account", Outlook(account, time)),
     VmActions(page, state.vm ?? ""),
     VmProgram(page, state.vm ?? ""),
     VmDetails(page, row),

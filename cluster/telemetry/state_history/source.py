@@ -1,13 +1,16 @@
-"""The parts of a state history from which its health follows."""
+"""The tables of a state history as a source of accounts and health, and the values in rows."""
 
 from __future__ import annotations
 
 import math
+from bisect import bisect_left
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from operator import itemgetter
 from typing import Any
 
 from cluster.telemetry.state_history.states import VmDisplayState
+from fusion.health.faults import InjectedFault
 
 Row = dict[str, Any]
 #: Instant of a sample, its numbers of VMs by display state, and whether the VRM was away.
@@ -31,6 +34,15 @@ class Source:
     def first_s(self) -> float:
         return self.counts[0][0] if self.counts else 0.0
 
+    @property
+    def has_accounts(self) -> bool:
+        return bool(self.facts.get("has_accounts"))
+
+    def sample_before_s(self, at_s: float) -> float:
+        """Return the instant of the previous sample. It is long ago while time is advanced."""
+        before = bisect_left(self.counts, at_s - 0.05, key=itemgetter(0))
+        return self.counts[before - 1][0] if before else at_s
+
     def first_answer_s(self, client: int) -> float:
         """Return the instant from which a client counts: a VM that boots has lost nothing."""
         known = self.facts.get("first_answers")
@@ -48,6 +60,20 @@ def end_of(instant: float | None) -> float:
 def written(instant_s: float) -> float | None:
     """Return an instant as rows have it."""
     return round(instant_s, 3) if math.isfinite(instant_s) else None
+
+
+def fault_of(row: Row) -> InjectedFault:
+    """Return the fault of a row of the table ``faults``, or of ``fault_row``."""
+    to_s = end_of(row.get("ended"))
+    if math.isfinite(to_s):  # a row ends only once the healing is complete
+        to_s = min(to_s, end_of(row.get("ends")))
+    planes = tuple(row.get("planes", ()))
+    return InjectedFault(row["kind"], tuple(row["targets"]), row["began"], to_s, planes)
+
+
+def fault_row(fault: InjectedFault) -> Row:
+    """Return the label of a fault. It has no end, so that it is the same at any time."""
+    return {"kind": fault.kind, "targets": list(fault.targets), "began": fault.from_s}
 
 
 def count_of(counts: Counts, *states: VmDisplayState) -> int:

@@ -1,0 +1,109 @@
+"""Rows of accounts for records without waits. Only the instants of failovers give causes there."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from operator import itemgetter
+
+from cluster.telemetry.state_history.accounts.rows import phase_row
+from cluster.telemetry.state_history.health.losses import Loss, LossKind
+from cluster.telemetry.state_history.source import Row, Source, end_of, fault_of, fault_row
+from fusion.availability.services.outages import Step
+from fusion.availability.services.silences import joined
+from fusion.availability.services.spec import format_group
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.outage_account import AccountKind
+from fusion.health.faults import likeliest_fault
+from fusion.units import format_count
+
+_UNKNOWN = "this record has no cause"
+
+
+def older_accounts(
+    source: Source, losses: Sequence[Loss], downtimes: Mapping[str, Sequence[Step]]
+) -> dict[str, Row]:
+    """Return the table ``accounts``."""
+    rows = [*_of_services(downtimes), *_of_vms(source, losses), *_of_unnamed_vms(losses)]
+    faults = [fault_of(row) for row in source.table("faults").values()]
+    for row in rows:
+        names = {row["name"], row["subject"]}
+        fault = likeliest_fault(faults, names, row["began"], end_of(row["ended"]))
+        row["fault"] = fault_row(fault) if fault else None
+    return {str(number): row for number, row in enumerate(rows)}
+
+
+def _of_services(downtimes: Mapping[str, Sequence[Step]]) -> Iterator[Row]:
+    for name, steps in downtimes.items():
+        for from_s, to_s in joined((step.from_s, step.to_s) for step in steps):
+            own = [step for step in steps if from_s <= step.from_s < to_s]
+            phases = [_unknown("no answer", it.from_s, it.to_s, 1.0 - it.share) for it in own]
+            need = f"{name} needs {format_group(own[0].reason)}"
+            yield _row(name, "", phases) | {"kind": AccountKind.SERVICE.value, "need": need}
+
+
+def _of_vms(source: Source, losses: Sequence[Loss]) -> Iterator[Row]:
+    """Yield the failovers and the gaps of each VM, joined where they overlap."""
+    by_vm: dict[str, list[Loss]] = {}
+    for loss in losses:
+        if loss.kind in (LossKind.CLIENT, LossKind.RESTART):
+            by_vm.setdefault(loss.name, []).append(loss)
+    for vm, own in by_vm.items():
+        for from_s, to_s in joined((loss.from_s, loss.to_s) for loss in own):
+            failovers = [
+                source.table("failovers")[loss.key]
+                for loss in own
+                if loss.kind is LossKind.RESTART and from_s <= loss.from_s < to_s
+            ]
+            failovers.sort(key=itemgetter("detected"))
+            host = failovers[0]["from"] if failovers else ""
+            yield _row(vm, host, list(_phases(failovers, from_s, to_s)))
+
+
+def _phases(failovers: Sequence[Row], from_s: float, to_s: float) -> Iterator[Row]:
+    for failover in failovers:
+        for cause, subject, end in (
+            (Cause.DETECTION, failover["from"], "detected"),
+            (Cause.FENCING, failover["from"], "fenced"),
+            (None, "", "started"),
+            (Cause.GUEST_BOOT, failover["vm"], "running"),
+        ):
+            end_s = min(end_of(failover[end]), end_of(failover["ended"]), to_s)
+            if end_s <= from_s:
+                continue
+            if cause is None:
+                yield _unknown("wait for a restart", from_s, end_s)
+            else:
+                yield phase_row(cause, cause.spec.words.format(subject), from_s, end_s)
+            from_s = end_s
+    if from_s < to_s:
+        yield _unknown("no answer", from_s, to_s)
+
+
+def _of_unnamed_vms(losses: Sequence[Loss]) -> Iterator[Row]:
+    for loss in losses:
+        if loss.kind is LossKind.SITE:
+            text = Cause.SITE_DOWN.spec.words.format(loss.name)
+            phase = phase_row(Cause.SITE_DOWN, text, loss.from_s, loss.to_s)
+            yield _row(loss.name, loss.name, [phase])
+        elif loss.kind in (LossKind.FREEZE, LossKind.HOST):
+            state = f"silent on {loss.name}" if loss.name else "frozen"
+            vms = int(loss.key)
+            phase = _unknown(state, loss.from_s, loss.to_s)
+            yield _row(f"{format_count(vms, 'VM')} {state}", loss.name, [phase]) | {"vms": vms}
+
+
+def _unknown(state: str, from_s: float, to_s: float, weight: float = 1.0) -> Row:
+    return phase_row(Cause.NO_ANSWER, f"{state} ({_UNKNOWN})", from_s, to_s, weight)
+
+
+def _row(name: str, subject: str, phases: list[Row]) -> Row:
+    return {
+        "kind": AccountKind.VM.value,
+        "name": name,
+        "began": phases[0]["began"],
+        "ended": phases[-1]["ended"],
+        "need": "",
+        "subject": subject,
+        "phases": phases,
+        "outlooks": [],
+    }

@@ -1,0 +1,54 @@
+/**
+ * What is down, with its reason and its expected end, and an account as one bar of phases.
+ * @import { Account, Phase } from "../accounts.js"
+ */
+import { downtimeOf, lastToReturn, lostUntil, namesOf, outlookOn, phaseOn } from "../accounts.js";
+import { exact } from "../outages.js";
+import { h } from "../ui.js";
+
+/** Groups of accounts that are explained; the others are counted. */
+const MOST = 3;
+
+/** Shapes of phases, with their meanings. */
+export const SIGNS = { waits: "waits for a timer", boots: "boots", stuck: "waits for a repair", unexplained: "unexplained" };
+
+/** @param {Phase} phase @returns {keyof typeof SIGNS} */
+export function signOf({ cause, ending }) {
+  if (cause === "guest-boot") return "boots";
+  if (ending === "unknown") return "unexplained";
+  return ending === "timer" ? "waits" : "stuck";
+}
+
+/** The first group has the `heading` and the bar. @param {Account[][]} groups of `downAt` @param {number} time @param {string} heading */
+export function DownNow(groups, time, heading) {
+  const rest = groups.slice(MOST).flat();
+  return [groups.slice(0, MOST).map((group, row) => {
+    const last = lastToReturn(group, time), vms = group.filter(({ kind }) => kind !== last.kind);
+    return h("div.account", h(row ? "h3" : heading, downtimeOf(group, time)), Outlook(last, time),
+      vms.length > 0 && h("p.quiet", `Down for the same reason: ${namesOf(vms)[0]}`), !row && Bar(last, time));
+  }), rest.length > 0 && h("p.quiet", `For other reasons, ${downtimeOf(rest, time)}.`)];
+}
+
+/** @param {Account} account @param {number} time */
+export function Outlook(account, time) {
+  const outlook = outlookOn(account, time);
+  if (!outlook) return h("p", h("b", "Now: "), phaseOn(account, time).text);
+  const { now, due, end, then } = outlook, left = due != null && `, about ${span(due - time)} more`;
+  return [now.map((text) => h("p", h("b", "Now: "), text, left)), end && h("p", h("b", "End: "), end), then && h("p", h("b", "Then: "), then)];
+}
+
+/** Time until an expected end, in the form of the server's words beside it. @param {number} s */
+function span(s) {
+  const whole = Math.max(1, Math.round(s)), parts = { h: Math.floor(whole / 3600), m: Math.floor(whole / 60) % 60, s: whole % 60 };
+  return Object.entries(parts).map(([unit, count]) => (count ? `${count}${unit}` : "")).join("");
+}
+
+/** The downtime of an account until `time`, by cause. @param {Account} account @param {number} time */
+export function Bar(account, time) {
+  const causes = [...Map.groupBy(account.phases.filter(({ began }) => began <= time), ({ text }) => text)]
+    .map(([text, phases]) => ({ text, sign: signOf(phases[0]), lost: lostUntil({ phases }, time) }));
+  const total = lostUntil(account, time) || 1;
+  return h("div.causes", h("p.quiet", account.need || `Downtime of ${account.name}`),
+    h("div.stack", causes.map(({ text, sign, lost }) => h(`i.part.${sign}`, { key: text, title: text, style: `flex-grow:${100 * lost / total}` }))),
+    h("div.rows", causes.map(({ text, sign, lost }) => [h(`i.sign.${sign}`), h("b", exact(lost)), h("span", text)])));
+}

@@ -1,0 +1,123 @@
+"""A state history has the accounts of ``fusion status`` and of experiments."""
+
+import json
+
+import pytest
+
+from cluster import Datacenter
+from cluster.telemetry.state_history.accounts import tables as account_tables
+from cluster.telemetry.state_history.health.tables import with_health
+from cluster.tools.chaos.file import load
+from cluster.tools.chaos.simulated_experiment import run_in_new_world
+from cluster.tools.console.catalog import read
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.health.accounts.accounting import all_accounts
+from fusion.health.accounts.documents import account_to_json
+from tests.released.interfaces import fusion
+from tests.support.lab_experiments import CLIENT, DB, LAB, fault, write_experiment
+from tests.support.one_fault import datacenter_for
+from tests.support.pools import crash, pooled
+from tests.support.three_outages import CASES, DURATION_S, FILE, of_json, of_rows
+
+
+def tables_of(dc, folder):
+    dc.write_run(folder / "run")
+    return read(folder / "run").document["tables"]
+
+
+def compare_with_experiment(folder, file, faults, duration_s):
+    conditions = ["violations == 0"]
+    loaded = load(write_experiment(folder, file, faults, duration_s, expectations=conditions))
+    run = run_in_new_world(loaded, disturbed=True, history_file=folder / "run").run
+    rows = read(folder / "run").document["tables"]["accounts"].values()
+    shown = of_rows(rows, run.began_s + run.lasted_s)
+    assert shown == pytest.approx(of_json(map(account_to_json, run.accounts)), abs=0.05)
+    return shown
+
+
+@pytest.fixture
+def calculations(monkeypatch):
+    """The facts of all calculations."""
+    seen = []
+
+    def noting(facts):
+        seen.append(facts)
+        return all_accounts(facts)
+
+    monkeypatch.setattr(account_tables, "all_accounts", noting)
+    return seen
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_accounts_are_those_of_the_experiment(name, tmp_path):
+    case = CASES[name]
+    shown = compare_with_experiment(tmp_path, FILE, [case.fault], DURATION_S)
+    assert shown[case.service, case.cause] > 15
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_open_accounts_are_those_of_status(name, tmp_path, monkeypatch):
+    monkeypatch.setenv("FUSION_HOME", str(tmp_path / "home"))
+    case = CASES[name]
+    options = {key: case.fault[key] for key in ("peers", "planes") if key in case.fault}
+    with Datacenter.simulate(FILE, seed=1) as dc:
+        dc.time.pause()
+        dc.serve_commands()
+        dc.run(5)
+        dc.fault(case.fault["kind"], *case.fault["targets"], **options)
+        dc.run(24)
+        accounts = json.loads(fusion("status", "--json")[1])["accounts"]
+        rows = tables_of(dc, tmp_path)["accounts"].values()
+        assert of_rows(rows, dc.now) == pytest.approx(of_json(accounts), abs=0.05)
+    assert (case.service, case.cause) in of_json(accounts)
+    returns_s = {row["name"]: row["outlooks"][-1]["returns"] for row in rows}
+    assert returns_s == pytest.approx({it["name"]: it["returns_s"] for it in accounts}, abs=1)
+
+
+def test_a_long_outage_keeps_only_its_own_facts(tmp_path, calculations):
+    left = DB | {"name": "left", "initial_host": "h2", "ha": False}
+    services = [{"name": f"of-{vm}", "needs": [{"any": vm}]} for vm in ("db", "left")]
+    faults = [fault("host_crash", 2, "h2"), *(fault("guest_crash", at, "db") for at in (9, 250))]
+    compare_with_experiment(tmp_path, {"vms": [DB, left], "services": services}, faults, 280)
+    assert len(calculations[-1].guests["db"]) == 1
+    assert len(calculations) < 100
+
+
+def test_many_outages_are_complete_although_seldom_calculated(tmp_path, monkeypatch):
+    monkeypatch.setattr(account_tables, "OUTAGES_PER_S", 0.001)
+    assert compare_with_experiment(tmp_path, LAB | CLIENT, [fault("host_crash", 2)], 30)
+
+
+def test_each_crash_by_hand_is_one_failure_with_its_effect_on_the_pool(tmp_path):
+    with pooled(5, top={"platform": "proxmox"}) as dc:
+        for host in ("h1", "h2"):
+            crash(dc, host)
+            dc.run(60)
+        tables = tables_of(dc, tmp_path)
+    assert [row["hosts"] for row in tables["outages"].values()] == [["h1"], ["h2"]]
+    causes = {row["cause"] for row in tables["waits"].values()}
+    assert causes >= {"fencing", "pool-stall", "pool-blocked"}
+
+
+def test_a_record_without_accounts_has_the_phases_of_its_failovers(tmp_path):
+    compare_with_experiment(tmp_path, CLIENT, [fault("host_crash", 2)], 30)
+    document = json.loads((tmp_path / "run" / "picture.json").read_text())
+    del document["facts"]["has_accounts"], document["tables"]["accounts"]
+    tables = with_health(document)["tables"]
+    (account,) = tables["accounts"].values()
+    assert {it["cause"] for it in account["phases"]} >= {"detection", "fencing", "guest-boot"}
+    (failure,) = tables["outages"].values()
+    assert failure["faults"] == [{"kind": "host_crash", "targets": ["h1"]}]
+    assert "outage" in {row["level"] for row in tables["health"].values()}
+
+
+def test_an_outage_ends_when_the_other_site_runs_its_vm(tmp_path):
+    with Datacenter.simulate(datacenter_for(FaultKind.SITE_LOSS), seed=1) as dc:
+        dc.run(30)
+        dc.fault("site_loss", "paris")
+        dc.run(20)
+        dc.sites.groups["shop"].fail_over(force=True)
+        dc.run(20)
+        rows = tables_of(dc, tmp_path)["accounts"].values()
+        assert {cause for _, cause in of_rows(rows, dc.now)} == {"site-down", "site-recovery"}
+    assert all(row["ended"] for row in rows)
