@@ -10,10 +10,10 @@ from cluster.tools.chaos.observer import Observer
 from fusion.availability.guest_record.outages import GuestOutage
 from fusion.availability.guest_record.record import GuestRecord
 from fusion.chaos.experiment.evidence import Run
-from fusion.chaos.faults.kinds import FaultKind
 from fusion.health.accounts.accounting import all_accounts
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.facts import Facts
+from fusion.health.accounts.site_waits import with_site_waits
 from fusion.health.accounts.waits import Wait
 from fusion.health.faults import InjectedFault
 
@@ -22,7 +22,19 @@ def with_accounts(run: Run, observer: Observer, record: GuestRecord) -> Run:
     """Return ``run`` with its waits and accounts. ``record`` is that of the first site."""
     lasts_s = run.lasted_s
     recorded = (wait.within(observer.vrm_zero_s, lasts_s) for wait in observer.waits.waits)
-    waits = _with_sites([wait for wait in recorded if wait is not None], run)
+    faults = [
+        InjectedFault(
+            it.kind,
+            it.targets,
+            it.began_s,
+            math.inf if it.to_the_end else it.ended_s,
+            it.planes,
+        )
+        for it in run.faults
+    ]
+    failed_vms = dict.fromkeys(outage.vm for outage in run.guest_outages)
+    waits = [wait for wait in recorded if wait is not None]
+    waits = with_site_waits(waits, [*_site_recoveries(run)], faults, failed_vms)
     states = observer.services.final_states() if observer.services else {}
     gaps: dict[str, list[tuple[float, float]]] = {}
     for client in run.clients:
@@ -37,16 +49,7 @@ def with_accounts(run: Run, observer: Observer, record: GuestRecord) -> Run:
         waits=waits,
         guests=None if run.unrecorded else _guests(run, record, observer.vrm_zero_s),
         gaps=gaps,
-        faults=[
-            InjectedFault(
-                it.kind,
-                it.targets,
-                it.began_s,
-                math.inf if it.to_the_end else it.ended_s,
-                it.planes,
-            )
-            for it in run.faults
-        ],
+        faults=faults,
     )
     return replace(run, waits=tuple(waits), accounts=all_accounts(facts))
 
@@ -61,25 +64,6 @@ def _guests(run: Run, record: GuestRecord, zero_s: float) -> dict[str, list[Gues
     for outage in sorted((*run.guest_outages, *ordered), key=lambda outage: outage.from_s):
         guests.setdefault(outage.vm, []).append(outage)
     return guests
-
-
-def _with_sites(waits: list[Wait], run: Run) -> list[Wait]:
-    """Add the waits for the other site, which the VRM of a lost site cannot record."""
-    recoveries = [*_site_recoveries(run)]
-    losses = []
-    for fault in (each for each in run.faults if each.kind == FaultKind.SITE_LOSS):
-        healed_s = math.inf if fault.to_the_end else fault.ended_s
-        # The VRM is away because its site is.
-        waits = [
-            it
-            for it in waits
-            if it.cause is not Cause.VRM_DOWN or not it.from_s < healed_s <= it.to_s
-        ]
-        for vm in dict.fromkeys(outage.vm for outage in run.guest_outages):
-            ordered_s = (it.from_s for it in recoveries if it.vm == vm and it.to_s > fault.began_s)
-            to_s = min([healed_s, *ordered_s])
-            losses.append(Wait(vm, Cause.SITE_DOWN, fault.targets[0], fault.began_s, to_s))
-    return [*waits, *losses, *recoveries]
 
 
 def _site_recoveries(run: Run) -> Iterator[Wait]:
