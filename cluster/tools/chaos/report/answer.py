@@ -154,7 +154,8 @@ def _other_findings(
             continue
         text = reasons.once(explain_finding(finding))
         account = account_for(finding, evidence.run)
-        if account is None or explained is None or _subjects(account) != _subjects(explained):
+        is_explained = account and explained and _subjects(account) <= _subjects(explained)
+        if not is_explained:
             why = _short_why(finding, account, evidence.run)
             text += why and f" Why: {why}"
         yield Remark(finding.judgement.value, text)
