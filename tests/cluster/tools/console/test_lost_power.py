@@ -22,6 +22,9 @@ class Calm:
 
     sampler = SimpleNamespace(forget_before=lambda _: None)
 
+    async def add_accounts(self, sample: StateSample) -> None:
+        """Add none."""
+
     async def look(self, now_s: float) -> StateSample:
         hosts = Frame.empty(2)
         vms = np.array([0, 1, 1], np.uint16), np.full(3, VmDisplayState.RUNS, np.uint8)
