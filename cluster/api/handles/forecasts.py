@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.api.handles.outages import OutageAccount
 from cluster.api.handles.records import Record, Records
 from fusion.chaos.faults.kinds import FaultKind
 
@@ -58,6 +59,8 @@ class Forecast(Record):
     causes: list[str]
     #: Sentence on the platform whose timers were used, the boot times, and assumptions on storage.
     timers: str
+    #: Of these services and VMs. Their instants count from the beginning of the fault.
+    accounts: Records[OutageAccount]
 
 
 COMMANDS: dict[str, str] = {}

@@ -20,10 +20,15 @@ from cluster.tools.fault_forecast.running import read_running
 from fusion.availability.services.spec import format_group
 from fusion.base.names import format_names
 from fusion.chaos.faults.schedule import Fault
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount
+from fusion.health.accounts.words import format_causes, format_wait
 from fusion.units import format_duration
 
 #: Limit of the VMs that a line on a reason names.
 NAMED = 5
+
+#: Limit of those lines.
+MOST_REASONS = 8
 
 #: Least uncertainty of restarts that is worth a line.
 SHOWN_SPREAD_S = 0.5
@@ -72,15 +77,30 @@ def show(found: Forecast) -> None:
     for effect in found.vms:
         if why := _why(effect):
             reasons.setdefault(why, []).append(effect.vm)
-    for why, vms in reasons.items():
+    for why, vms in [*reasons.items()][:MOST_REASONS]:
         for line in paragraph(f"{format_names(vms, NAMED)}: {why}", indent=2):
             print(line)
+    if len(reasons) > MOST_REASONS:
+        print(f"and {len(reasons) - MOST_REASONS} more reasons; --json has all")
+    returning = {each.vm for each in found.vms if not each.why}
+    of_vms = [it for it in found.accounts if it.kind is AccountKind.VM and it.name in returning]
+    if of_vms:
+        last = max(of_vms, key=lambda account: account.lost_s)
+        print(*paragraph(f"{last.name} takes longest: {_causes(last)}", indent=2), sep="\n")
     if found.spread_s >= SHOWN_SPREAD_S:
         output.sentence(f"restart times can vary by ±{_seconds(found.spread_s)}")
+    accounts = {it.name: it for it in found.accounts if it.kind is AccountKind.SERVICE}
     for service in found.services:
         output.sentence(f"service {service.service}: {_service(service)}")
+        if service.service in accounts:
+            print(*paragraph(_causes(accounts[service.service]), "  why: "), sep="\n")
     for sentence in filter(None, (*found.causes, found.timers)):
         print(*paragraph(sentence, indent=2), sep="\n")
+
+
+def _causes(account: OutageAccount) -> str:
+    """Return its causes. The seconds of an open one would only show the length of the run."""
+    return "; ".join(map(format_wait, account.awaited)) or format_causes(account)
 
 
 def _why(effect: VmEffect) -> str:

@@ -9,11 +9,12 @@ from dataclasses import dataclass, replace
 
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.settled_datacenter import SettledDatacenter, settled_datacenter
+from cluster.tools.fault_forecast.accounts import accounts_of
 from cluster.tools.fault_forecast.effects import (
     ServiceEffect,
     VmEffect,
-    causes_of,
     service_effects,
+    side_effects,
     vm_effects,
     with_volumes,
 )
@@ -29,6 +30,7 @@ from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
+from fusion.health.accounts.outage_account import OutageAccount
 from fusion.policy.availability.failover_times import autostart_s, management_delay_s
 from fusion.spec import Datacenter
 from fusion.storage.pool_spec import Condition
@@ -55,6 +57,7 @@ class Effects:
     problem: str = ""
     failed: bool = False
     causes: tuple[str, ...] = ()
+    accounts: tuple[OutageAccount, ...] = ()
 
     @property
     def restarted_s(self) -> float:
@@ -179,7 +182,8 @@ class Attempt:
             tuple(vms),
             tuple(service_effects(run, datacenter, course, lost, further_s)),
             "" if struck.observed else f"the fault has no effect now: {struck.unseen}",
-            causes=(*causes_of(run, datacenter, fault, course), *storage.left_over()),
+            causes=(*side_effects(run, datacenter, fault, course), *storage.left_over()),
+            accounts=tuple(accounts_of(run, course)),
         )
 
 

@@ -7,6 +7,7 @@ from typing import Any
 
 from cluster.tools.fault_forecast.effects import VmEffect
 from cluster.tools.fault_forecast.forecast import Forecast
+from fusion.health.accounts.documents import account_to_json
 
 
 def document_of(found: Forecast) -> dict[str, Any]:
@@ -34,6 +35,7 @@ def document_of(found: Forecast) -> dict[str, Any]:
         "notes": list(found.notes),
         "causes": list(found.causes),
         "timers": found.timers,
+        "accounts": [account_to_json(account) for account in found.accounts],
     }
 
 

@@ -3,25 +3,27 @@
 from __future__ import annotations
 
 import math
-import re
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 
-from cluster.rpc.errors import MANAGEMENT_DOWN
+from cluster.tools.fault_forecast.accounts import waits_at_healing
 from cluster.tools.fault_forecast.instants import FaultInstants
 from cluster.tools.fault_forecast.present import SILENT
+from fusion.availability.guest_record.entries import OFF_HOST
 from fusion.availability.services.outages import Outage
 from fusion.availability.services.spec import vms_of, with_needed
 from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import HEALTHY_STATES, ObservedFailover, Run
-from fusion.chaos.experiment.not_restarted import stated_reasons
 from fusion.chaos.experiment.quorum_losses import QuorumLosses
 from fusion.chaos.faults.reach import reach
 from fusion.chaos.faults.schedule import Fault
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.outage_account import AccountKind
+from fusion.health.accounts.waits import Wait
+from fusion.health.accounts.words import format_wait
 from fusion.hosts.states import HostState
 from fusion.policy.availability.lost_votes import more_votes, without_quorum
-from fusion.spec import Datacenter, UnprotectedVms
-from fusion.storage.local_volumes import is_all_local
+from fusion.spec import Datacenter
 from fusion.storage.pool_outages import outages_of
 from fusion.storage.pool_spec import Condition
 from fusion.storage.replication import Pool
@@ -62,37 +64,27 @@ class ServiceEffect:
     is_doubted: bool = False  # because of poor links in a majority; ``lost_s`` is the worst case
 
 
-_HALTED = re.compile(r"VM (?P<vm>.+?) \(i-\d+\) is no longer on ")
-_OF_POOLS = re.compile(r"datastore \S+ (is stalled|is blocked|has lost) ")
-
 #: Time before a fault from which on a silence is not its effect: requests may be under way.
 NOTICED_S = 1.0
 
 #: States of hosts whose votes the others lack.
 _VOTELESS = (*SILENT, HostState.BOOTING)
 
-#: Reasons why a VM is down that nothing restarts, by its state.
-_REASONS = {
-    "paused": "it cannot use its volumes",
-    "unknown": "its host does not report",
-    "stopped": "nothing starts it again",
-}
+#: Alarms that matter even if no VM has to wait. The event of their end has the same kind.
+_ALARMS = ("vrm.management-down", "datastore.blocked", "datastore.lost")
 
 
 def vm_effects(run: Run, datacenter: Datacenter, course: FaultInstants) -> Iterator[VmEffect]:
     """Yield the effect on each VM that stops, is restarted, or gives no answers."""
     restarts = {each.vm: each for each in run.recoveries if _ended_s(each) > course.began_s}
     silent_s, before = _silences(run, datacenter, course)
-    reasons = stated_reasons(run)
-    down = {
-        vm: state
-        for vm, state in _down_at(run, course.healed_s).items()
-        if state != "unknown" or vm in reasons or vm in silent_s  # else only the VRM lacks it
-    } | dict(_kept(run, datacenter, course))
-    quorum = QuorumLosses.of(run.events, course.end_s)
-    voteless = _without_quorum(
-        datacenter, quorum, _down_at(run, min(course.healed_s, run.looks[-1].at_s))
-    )
+    waits = {
+        account.name: waits_at_healing(account, run, course)
+        for account in run.accounts
+        if account.kind is AccountKind.VM
+    }
+    for cluster in datacenter.guest_clusters:  # their clients count for the active member
+        waits[cluster.vms[0]] = waits.get(cluster.vms[0]) or waits.get(cluster.name, [])
     first = _down_at(run, course.began_s)
     # Only the VRM lacks the VMs of a host that is isolated, as one without the quorum is.
     cut_off = (vm for vm in datacenter.vms if first.get(vm.initial_host) == HostState.ISOLATED)
@@ -100,14 +92,17 @@ def vm_effects(run: Run, datacenter: Datacenter, course: FaultInstants) -> Itera
         it.spec.name for it in cut_off if first.get(it.spec.name) == "unknown"
     }
     # A host that returns before it is found dead ends its VMs without a failover.
-    halted = {found["vm"] for each in run.events if (found := _HALTED.match(each.message))}
-    down |= {vm: it for vm, it in _down_at(run, run.looks[-1].at_s).items() if vm in halted}
+    halted = {
+        outage.vm
+        for outage in run.guest_outages
+        if outage.to_s > course.began_s and any(it.cause in OFF_HOST for it in outage.failures)
+    }
     for planned in datacenter.vms:
         vm = planned.spec.name
         restart, lost_s, already = restarts.get(vm), silent_s.get(vm), vm in before
         host = planned.initial_host if restart is None else restart.from_host
-        is_lost = restart is not None or host in quorum.reset or vm in halted
-        if not planned.at_launch or not (is_lost or vm in down or lost_s is not None):
+        is_lost = restart is not None or vm in halted
+        if not planned.at_launch or not (is_lost or waits.get(vm) or lost_s is not None):
             continue
         if restart is not None and (ran_s := _ended_s(restart)) <= course.end_s:
             runs_after_s = course.since(ran_s)
@@ -116,14 +111,7 @@ def vm_effects(run: Run, datacenter: Datacenter, course: FaultInstants) -> Itera
         if is_lost and planned.spec.autostart and (back_s := _back_s(run, vm)) < run.looks[-1].at_s:
             yield VmEffect(vm, host, host, course.since(back_s), lost_s, already=already)
             continue
-        reason = reasons.get(vm, "")
-        if restart and planned.spec.ha and planned.spec.cluster in voteless:
-            reason = f"cluster {planned.spec.cluster} has no quorum"
-        elif reason and host in quorum.reset:
-            reason = f"the watchdog resets its host; {reason}"
-        why = _why_down(restart, down.get(vm, ""), reason)
-        if not why and lost_s == float("inf"):
-            why = "it gives no answers"
+        why = "; ".join(map(format_wait, waits.get(vm, ())))
         yield VmEffect(vm, host, silent_s=lost_s, why=why, already=already)
 
 
@@ -149,19 +137,17 @@ def with_volumes(
             effect = replace(effect, silent_s=effect.silent_s + further_s[vm])
         already = effect.already or was is Condition.BLOCKED
         if vm in lost and was is not Condition.LOST:
-            why, silent_s = (
-                f"its volume on datastore {lost[vm]} is lost",
-                effect.silent_s and math.inf,
-            )
+            why = format_wait(Wait(vm, Cause.VOLUME_LOST, vm, 0.0, detail=f"on {lost[vm]}"))
+            silent_s = effect.silent_s and math.inf
             yield VmEffect(vm, effect.host, "", None, silent_s, why, already, data_lost=True)
         elif vm in blocked and planned.at_launch and effect.runs_after_s is None:
-            why = f"its volume on datastore {blocked[vm]} is blocked"
+            why = effect.why or format_wait(Wait(vm, Cause.POOL_BLOCKED, blocked[vm], 0.0))
             yield replace(effect, why=why, already=already)
         elif vm in known:
             yield replace(effect, already=already)
 
 
-def causes_of(
+def side_effects(
     run: Run, datacenter: Datacenter, fault: Fault, course: FaultInstants
 ) -> Iterator[str]:
     """Yield sentences on lost quorums, resets, management that is down, pools and majorities."""
@@ -172,9 +158,10 @@ def causes_of(
         hosts = (replace(it, start=it.start and it.name not in missing) for it in voters)
         now, lost = datacenter.with_hosts(hosts), reach(fault, datacenter, ()).hosts
         yield "; ".join((text, *(more_votes(now, it, lost) for it in without_quorum(now, lost))))
-    yield from [each.message for each in since if each.message.startswith(MANAGEMENT_DOWN)][:1]
-    messages = (each.message for each in since if each.kind.startswith("datastore."))
-    yield from dict.fromkeys(filter(_OF_POOLS.match, messages))
+    stalls = (it for it in run.waits if it.cause is Cause.POOL_STALL and it.to_s > course.began_s)
+    yield from dict.fromkeys(map(format_wait, stalls))
+    alarms = (each for each in since if each.kind in _ALARMS and each.severity == "error")
+    yield from dict.fromkeys(alarm.message for alarm in alarms)
     yield from dict.fromkeys(_split_majorities(run, course))
 
 
@@ -185,41 +172,10 @@ def _split_majorities(run: Run, course: FaultInstants) -> Iterator[str]:
                 yield f"{some_of(step.cut_off)} cannot reach a majority"
 
 
-def _without_quorum(
-    datacenter: Datacenter, quorum: QuorumLosses, down: Collection[str]
-) -> set[str]:
-    """Return the clusters in which hosts have lost the quorum, and all are ``down``."""
-    lost = {host.cluster for host in datacenter.hosts if host.name in quorum.without_quorum}
-    return lost - {it.cluster for it in datacenter.hosts if it.start and it.name not in down}
-
-
-def _kept(run: Run, datacenter: Datacenter, course: FaultInstants) -> Iterator[tuple[str, str]]:
-    """Yield the VMs that are down without a failover when the run ends early, and their states."""
-    down = _down_at(run, min(course.healed_s, run.looks[-1].at_s))
-    keeping = {it.name for it in datacenter.clusters if it.unprotected_vms is UnprotectedVms.KEEP}
-    for vm in datacenter.vms:
-        states = down.get(vm.spec.name), down.get(vm.initial_host)
-        has_halted = states[0] in ("paused", "stopped") and vm.lasting
-        is_kept = vm.spec.cluster in keeping or is_all_local(vm.spec)
-        if has_halted or (is_kept and states == ("unknown", "faulty")):
-            yield vm.spec.name, down[vm.spec.name]
-
-
 def _back_s(run: Run, vm: str) -> float:
     """Return the end of the last period in which ``vm`` did not run."""
     spans = (it for it in run.states if it.entity == vm and it.state not in HEALTHY_STATES)
     return max((span.to_s for span in spans), default=float("inf"))
-
-
-def _why_down(restart: ObservedFailover | None, state: str, reason: str) -> str:
-    """Return why a VM is down at the end of the fault; empty if it runs. ``reason`` is that of the
-    VRM, if it gave one.
-    """
-    if restart is not None and "fence" not in dict(restart.phases):
-        return "its array does not answer"  # so a copy of the VM may still write there
-    if restart is None and not state:
-        return ""
-    return reason or _REASONS.get(state, "its restart does not end")
 
 
 def service_effects(

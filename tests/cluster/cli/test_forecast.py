@@ -12,8 +12,13 @@ from cluster.tools.fault_forecast.effects import ServiceEffect, VmEffect
 from cluster.tools.fault_forecast.forecast import Forecast
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
+from fusion.health.accounts.waits import Wait
 
 INFINITE = float("inf")
+BOOT = Phase(wait=Wait("web-03", Cause.GUEST_BOOT, "web-03", 0, 12), from_s=0, to_s=12, lost_s=12)
+NO_ROOM = Phase(wait=Wait("db-03", Cause.NO_ROOM, "db-03", 0), from_s=0, to_s=60, lost_s=60)
 FOUND = Forecast(
     Fault(FaultKind.HOST_CRASH, 0.0, 0.0, ("cna-03",)),
     (
@@ -22,6 +27,10 @@ FOUND = Forecast(
     ),
     (ServiceEffect("shop", INFINITE, 0.0, "all db-*"), ServiceEffect("site", 1.5, 0.0, "any web")),
     spread_s=1.0,
+    accounts=(
+        OutageAccount(AccountKind.SERVICE, "shop", (NO_ROOM,), (NO_ROOM.wait,)),
+        OutageAccount(AccountKind.VM, "web-03", (BOOT,)),
+    ),
 )
 
 
@@ -37,8 +46,10 @@ def test_each_vm_and_service_has_a_line(
         "web-03 cna-03 cna-05 12.3 s 12.4 s",
         "db-03 cna-03 - - until healed",
         "db-03: already down: no host has room",
+        "web-03 takes longest: 12s boot of web-03",
         "restart times can vary by ±1.0 s",
         "service shop: down until the fault is healed (all db-*)",
+        "why: no host with room for db-03",
         "service site: down for 1.5 s (web)",
     ]
 

@@ -81,7 +81,7 @@ def test_a_forecast_names_the_vms_of_a_host_that_returns_within_the_lease():
     with simulate("proxmox", vms=vms, host={"boot": "40s"}) as dc:
         found = dc.forecast("host_crash", "h1", duration="10s").vms
         effects = {it.vm: (it.restarts_on, it.why_down) for it in found}
-        assert effects == {"vm-1": ("h1", None), "plain": (None, "nothing starts it again")}
+        assert effects == {"vm-1": ("h1", None), "plain": (None, "no HA for plain (vms.ha)")}
 
 
 def test_operators_set_autostart():

@@ -100,9 +100,12 @@ def test_vms_wait_for_their_array_and_for_room(tmp_path: Path) -> None:
     found = forecast_in(tmp_path, (0.0, fault(K.ARRAY_CRASH, "san-1")))
     assert len(found.vms) == 10
     assert {each.silent_s for each in found.vms} == {INFINITE}
-    assert {each.why for each in found.vms} == {"it cannot use its volumes"}
+    assert {each.why for each in found.vms} == {"no answer from storage san-1"}
     [shop] = found.services
     assert shop.lost_s == INFINITE
+    assert {(it.awaited[0].cause, it.returns_s) for it in found.accounts} == {
+        ("no-storage", INFINITE)
+    }
 
 
 @pytest.mark.parametrize("lasts_s", [5.0, 600.0])
@@ -115,3 +118,6 @@ def test_a_host_returns(lasts_s: float, tmp_path: Path) -> None:
     assert len(found.vms) == 10
     assert all(lasts_s < (each.runs_after_s or 0.0) < lasts_s + 30.0 for each in found.vms)
     assert all(lasts_s < (each.silent_s or 0.0) < lasts_s + 30.0 for each in found.vms)
+    account = found.accounts[0]
+    assert account.lost_s == pytest.approx(found.services[0].lost_s, abs=0.1)
+    assert all(phase.lost_s < 30.0 for phase in account.phases if phase.cause != "host-down")

@@ -130,7 +130,7 @@ def test_a_forecast_begins_in_a_block_and_shows_a_loss():
         now = present_of(dc)
     blocked = effects_of(now, "vrm_crash", "vrm", lasts_s=3)["on-h1"]
     assert blocked.already
-    assert blocked.why == "its volume on datastore tank is blocked"
+    assert blocked.why == "pool tank blocked (h3 is missing; no current copy is up)"
     assert [it.data_lost for it in effects_of(now, "disk_loss", "h1").values()] == [True] * 3
 
 
