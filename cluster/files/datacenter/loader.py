@@ -131,6 +131,11 @@ def load_checked(
     return datacenter, checked
 
 
+def source_text(source: str) -> str:
+    """Return the text of a file or of a packaged scenario. Raises ``DatacenterFileError``."""
+    return _read(source)[0]
+
+
 def has_groups(source: str) -> bool:
     """Return whether ``source`` is for ``check_file``, unlike a file with a resolved datacenter."""
     return not is_resolved(_read(source)[0])

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import math
-import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from enum import IntEnum
 
@@ -15,10 +14,9 @@ from fusion.chaos.experiment.quorum_losses import QuorumLosses
 from fusion.chaos.experiment.spec import PlannedFault
 from fusion.chaos.experiment.verdict import explain_unapplied
 from fusion.chaos.faults.kinds import FaultKind
-
-_WAITS = re.compile(r"VM (?P<vm>\S+) \(.*?\) waits for a host: (?P<why>.*)")
-_AWAITS_STORAGE = re.compile(r"VM (?P<vm>\S+) \(.*?\) waits for storage: ")
-_WOKEN = re.compile(r"host (?P<host>\S+) is switched on for VM ")
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount
+from fusion.health.accounts.waits import Wait
 
 #: Beginning of the first failure.
 FIRST_S = 2.0
@@ -73,6 +71,11 @@ class Case:
         return self.last_s + self.lasts_s
 
     @property
+    def stuck_s(self) -> float:
+        """Instant that shows who waits for the repair."""
+        return self.repair_s - 1.5
+
+    @property
     def end_s(self) -> float:
         """End of the run: all that waited for the repair has restarted."""
         return self.repair_s + self.restart_s
@@ -87,7 +90,7 @@ class Harm:
 
     ``lost_s`` is lost until a repair ``lasted_s`` after the last failure, and ``after_s`` after it.
     ``stuck`` is the share of users without an answer just before the repair: these wait for it,
-    however long it takes, because of the group ``waits_for``. If some ``stay_down``, the repair
+    however long it takes. If some ``stay_down``, the repair
     does not help them, and ``after_s`` includes their wait for an operator. ``resets``: a watchdog
     has reset a host. Without a repair, the rebuild of a pool ends the wait ``rebuilt_s`` after the
     last failure. If it ``loses_data``, volumes of its VMs are lost. The parts of a pair are
@@ -100,7 +103,6 @@ class Harm:
     reason: str = ""
     steps: tuple[Step, ...] = ()
     lasted_s: float = 0.0
-    waits_for: str = ""
     stay_down: bool = False
     resets: bool = False
     rebuilt_s: float = math.inf
@@ -115,8 +117,6 @@ class Harm:
         after_s = outage.within(repair_s, case.end_s) + left * OPERATOR_S if stuck else 0.0
         # As if the failures had lasted for the whole time, so that harms can be compared.
         lost_s = outage.within(0.0, repair_s) + stuck * (case.restart_s - case.lasts_s)
-        last = (each.reason for each in outage.steps if each.from_s <= repair_s - 1.5 < each.to_s)
-        waits_for = next(last, "")
         # A repeated run ends then, even if some VMs never return by themselves.
         steps = tuple(
             replace(each, to_s=min(each.to_s, case.end_s))
@@ -130,7 +130,6 @@ class Harm:
             outage.reason,
             steps,
             case.restart_s,
-            waits_for,
             stay_down=bool(left),
             resets=resets,
         )
@@ -144,9 +143,9 @@ class Harm:
 class Result:
     """Result of a case.
 
-    ``silent`` are the VMs that answered nobody just before the repair. ``waits`` has the last
-    reason for which no host could take a VM. ``lost_entries`` were acknowledged as durable, and are
-    missing at the end. ``problem`` names a violated invariant, or the reason for a missing result.
+    ``silent`` are the VMs that answered nobody just before the repair. ``lost_entries`` were
+    acknowledged as durable, and are missing at the end. ``problem`` names a violated invariant, or
+    the reason for a missing result.
     It is ``rearranged`` if a VM migrated, or lost or got a standby.
     """
 
@@ -154,7 +153,8 @@ class Result:
     harms: Mapping[str, Harm] = field(default_factory=dict)
     recoveries: tuple[ObservedFailover, ...] = ()
     silent: frozenset[str] = frozenset()
-    waits: Mapping[str, str] = field(default_factory=dict)
+    #: Waits that began before the repair, by VM.
+    waits: Mapping[str, Sequence[Wait]] = field(default_factory=dict)
     lost_entries: float = 0.0
     problem: str = ""
     rearranged: bool = False
@@ -162,10 +162,15 @@ class Result:
     quorum: QuorumLosses = field(default_factory=QuorumLosses)  # before the repair
     #: VMs with lost volumes, each with the datastore.
     lost: Mapping[str, str] = field(default_factory=dict)
-    #: VMs whose restart has waited for a pool.
-    awaited_storage: frozenset[str] = frozenset()
-    #: Hosts on standby that were switched on for VMs.
-    woken: frozenset[str] = frozenset()
+    #: By service.
+    accounts: Mapping[str, OutageAccount] = field(default_factory=dict)
+
+    def open_waits(self, vm: str) -> list[Wait]:
+        """Return what ``vm`` waits for just before the repair."""
+        return [it for it in self.waits.get(vm, ()) if it.from_s <= self.case.stuck_s < it.to_s]
+
+    def vms_waiting_for(self, *causes: Cause) -> set[str]:
+        return {vm for vm, waits in self.waits.items() if any(it.cause in causes for it in waits)}
 
     def loses_data(self, service: str) -> bool:
         """Return whether data is lost that may be that of ``service``."""
@@ -193,18 +198,13 @@ class Result:
                 for name, outage in found.items()
             },
             tuple(_as_at_end(each, run.lasted_s) for each in begun),
-            _silent(run, case.repair_s - 1.5),
-            dict(_waits(run)),
+            _silent(run, case.stuck_s),
+            _waits(run, case.repair_s),
             run.outcomes.get("lost_durable_entries", 0.0),
             run.aborted or "; ".join(run.violations[:1]) or explain_unapplied(refused),
             bool(run.migrations) or any(each.from_s for each in run.protection),
             quorum=quorum,
-            awaited_storage=frozenset(
-                match["vm"] for each in run.events if (match := _AWAITS_STORAGE.match(each.message))
-            ),
-            woken=frozenset(
-                it["host"] for each in run.events if (it := _WOKEN.match(each.message))
-            ),
+            accounts={it.name: it for it in run.accounts if it.kind is AccountKind.SERVICE},
         )
 
 
@@ -233,11 +233,12 @@ def _silent(run: Run, at_s: float) -> frozenset[str]:
     return frozenset(vm for vm, gaps in asked if any(a <= at_s <= b for a, b in gaps))
 
 
-def _waits(run: Run) -> Iterator[tuple[str, str]]:
-    """Yield VMs with the reason for which no host could take them, the last one last."""
-    for event in run.events:
-        if event.kind == "vm.failover.waits" and (found := _WAITS.match(event.message)):
-            yield found["vm"], found["why"]
+def _waits(run: Run, before_s: float) -> dict[str, list[Wait]]:
+    by_vm: dict[str, list[Wait]] = {}
+    for wait in run.waits:
+        if wait.vm and wait.from_s < before_s:
+            by_vm.setdefault(wait.vm, []).append(wait)
+    return by_vm
 
 
 def started_s(recovery: ObservedFailover) -> float:

@@ -11,6 +11,7 @@ from cluster.tools.survey.harm import OPERATOR_S, Harm, Result, ended_s
 from cluster.tools.survey.outlook import Outlook, Room
 from cluster.tools.survey.side_effects import struck_hosts
 from fusion.availability.services.spec import vms_of, with_needed
+from fusion.health.accounts.causes import Cause
 from fusion.storage.pool_outages import outages_of
 from fusion.storage.pool_spec import Condition
 
@@ -60,6 +61,7 @@ def _further_waits_s(
     struck = {host for each in of_hosts for host in struck_hosts(datacenter, each)}
     ran = (each for each in result.recoveries if ended_s(each) < result.case.repair_s)
     now = {**placement, **{each.vm: each.to_host for each in ran}}
+    failing_over = {each.vm for each in result.recoveries}
     homeless = Room(outlook, now).homeless(struck)
     arrays = {each.part.name for each in failures if each.part.role == "array"}
 
@@ -68,7 +70,9 @@ def _further_waits_s(
             return math.inf
         if now.get(vm) not in struck | result.quorum.reset:
             return 0.0
-        return outlook.specs[vm].boot_s if vm in result.awaited_storage else math.inf
+        causes = {wait.cause for wait in result.open_waits(vm)}
+        awaits_only_pool = vm in failing_over and causes == {Cause.POOL_BLOCKED}
+        return outlook.specs[vm].boot_s if awaits_only_pool else math.inf
 
     return {vm: wait_s(vm) for vm in result.silent if vm in outlook.specs}
 

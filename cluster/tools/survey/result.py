@@ -8,6 +8,8 @@ from dataclasses import asdict, dataclass, field, replace
 from enum import StrEnum
 from typing import Any
 
+from cluster.tools.remedies.sorts import Reason
+from cluster.tools.remedies.table import remedy_for
 from cluster.tools.survey.assumptions import assumption_of_bound, assumptions_of
 from cluster.tools.survey.causes import Cause, causes_of
 from cluster.tools.survey.failures import failures_of
@@ -21,16 +23,15 @@ from cluster.tools.survey.omissions import (
 )
 from cluster.tools.survey.rates import YEAR_S
 from cluster.tools.survey.reasons import Reasons
-from cluster.tools.survey.remedies import remedy_for
 from cluster.tools.survey.services import Basis
 from cluster.tools.survey.side_effects import lost_voters
-from cluster.tools.survey.sorts import Reason
 from cluster.tools.survey.sources import FailureRate, sources_of
 from cluster.tools.survey.survey import Finding, Survey
 from cluster.tools.survey.verification import Verification
 from cluster.tools.survey.year import Year, high_with_s, year_of
 from fusion.availability.services.outages import Step
 from fusion.availability.services.spec import ServiceSpec
+from fusion.health.accounts.documents import account_to_json
 from fusion.policy.availability.lost_votes import more_votes
 from fusion.spec import Datacenter
 
@@ -147,6 +148,8 @@ class WeakSpot:
     more_like_it: int
     lost_entries: float
     confirmed: bool = True
+    #: Of each service with downtime in that experiment, as JSON.
+    accounts: tuple[dict[str, Any], ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -374,6 +377,7 @@ def _spot(survey: Survey, number: int, findings: Sequence[Finding]) -> WeakSpot:
         more_like_it=max(finding.like_it for finding in findings),
         lost_entries=result.lost_entries,
         confirmed=result.method is Method.EXACT,
+        accounts=tuple(map(account_to_json, result.accounts.values())),
     )
 
 

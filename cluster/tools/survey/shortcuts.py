@@ -6,6 +6,7 @@ from cluster.runtime.policies.loading import references
 from cluster.tools.survey.failures import has_disk_losses
 from cluster.tools.survey.harm import Method, Result
 from fusion.availability.services.clients import EVERY_S
+from fusion.health.accounts.causes import Cause
 from fusion.hosts.chassis import chassis_of
 from fusion.spec import Datacenter
 
@@ -18,6 +19,8 @@ LONGEST_HEARTBEAT_S = 1.0
 
 #: Time between the fence and the start of a VM from which it has waited for other restarts.
 _QUEUED_S = 1.0
+
+_FOR_HOSTS = (Cause.NO_ROOM, Cause.NO_HOST, Cause.NO_QUORUM, Cause.HOST_DOWN, Cause.HOST_BOOT)
 
 
 def quickest_method(datacenter: Datacenter) -> Method:
@@ -55,6 +58,6 @@ def depends_on_order(result: Result, datacenter: Datacenter) -> bool:
     phases = (dict(each.phases) for each in result.recoveries if each.vm not in pinned)
     return (
         result.rearranged
-        or not pinned.issuperset(result.waits)
+        or not pinned.issuperset(result.vms_waiting_for(*_FOR_HOSTS))
         or any(each.get("queue", 0.0) + each.get("place", 0.0) >= _QUEUED_S for each in phases)
     )

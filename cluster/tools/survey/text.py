@@ -164,7 +164,7 @@ def _cause(cause: YearlyCause, of_s: float) -> Iterator[Line]:
 def _entry(entry: Entry) -> Iterator[Line]:
     yield from _spot(entry.first)
     for remedy in entry.remedies:
-        yield "       remedy: ", remedy
+        yield "       ", f"may help (not tested): {remedy}"
     yield from other_lines(entry)
 
 

@@ -7,12 +7,12 @@ from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from cluster.tools.chaos.runner import never_interrupted
+from cluster.tools.remedies.sorts import Reason, Sort
 from cluster.tools.survey.causes import causes_of
 from cluster.tools.survey.failures import Part
 from cluster.tools.survey.harm import Case, Result
 from cluster.tools.survey.rates import YEAR_S
 from cluster.tools.survey.reasons import Reasons
-from cluster.tools.survey.sorts import Reason, Sort
 from cluster.tools.survey.survey import Finding, Survey
 
 #: Share of the harm that has to remain when a rack is replaced by one of its hosts.

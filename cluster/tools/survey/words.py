@@ -139,7 +139,8 @@ def fate_of_vms(single: SingleFailure) -> str:
     ]
     fate = ", ".join(clauses) or single.problem or "no VM is affected"
     # The weak spot has the details of the remedy.
-    return "; ".join(filter(None, (single.cause, fate, single.remedy.partition(":")[0])))
+    advice = single.remedy and f"may help (not tested): {single.remedy.partition(':')[0]}"
+    return "; ".join(filter(None, (single.cause, fate, advice)))
 
 
 def headline(services: Sequence[ServiceYear]) -> str:

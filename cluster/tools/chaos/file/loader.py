@@ -78,6 +78,11 @@ def experiments() -> list[str]:
     return sorted(name.stem for name in names if name.suffix == ".yaml")
 
 
+def experiment_text(source: str) -> str:
+    """Return the text of a file or of a packaged experiment. Raises ``ExperimentFileError``."""
+    return _read(source)[0]
+
+
 def is_experiment(source: str) -> bool:
     """Return whether ``source`` is a packaged experiment, or a file with keys that only experiments
     have. Its content is not checked.

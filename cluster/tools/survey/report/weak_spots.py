@@ -60,7 +60,9 @@ def _brief(spot: WeakSpot) -> Markup:
 
 
 def _remedies(entry: Entry) -> list[Markup]:
-    return [element("p", element("strong", "Remedy: "), each) for each in entry.remedies]
+    return [
+        element("p", element("strong", "May help (not tested): "), each) for each in entry.remedies
+    ]
 
 
 def _command(spot: WeakSpot) -> Markup:

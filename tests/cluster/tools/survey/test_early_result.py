@@ -58,7 +58,7 @@ def test_only_a_terminal_gets_the_early_result(
     early, later = shown.err.split("0 of 2 pairs", 1)
     assert "Early result: all 2 single failures, not confirmed" in early
     assert "2 of 2 runs of single failures" in early
-    assert "remedy: " in early
+    assert "may help (not tested): " in early
     assert "could add at most" in early
     assert "roughly" in later.splitlines()[0]
 

@@ -43,7 +43,7 @@ def test_a_single_host(tmp_path: Path) -> None:
         "vms": [{**VM, "name": "web"}],
         "services": [{"name": "shop", "needs": [{"all": "web"}]}],
     }
-    assert surveyed(tmp_path, tree)["host h1 dies: shop"] == "no host of cluster default is left"
+    assert surveyed(tmp_path, tree)["host h1 dies: shop"] == "host h1 down (no other host is up)"
 
 
 def test_services_that_share_vms(tmp_path: Path) -> None:
@@ -56,7 +56,7 @@ def test_services_that_share_vms(tmp_path: Path) -> None:
         ],
     }
     found = surveyed(tmp_path, tree, pairs=2)
-    why = "db is not restarted elsewhere: high availability is off for db"
+    why = "no HA for db (vms.ha)"
     assert found["host h1 dies: shop"] == found["host h1 dies: office"] == why
 
 
@@ -68,4 +68,4 @@ def test_a_host_that_power_management_has_to_switch_on(tmp_path: Path) -> None:
         "services": [{"name": "shop", "needs": [{"all": "web"}], "objective": "99.99%"}],
     }
     found = surveyed(tmp_path, tree, pairs=0)
-    assert not any("nothing replaces it" in why for why in found.values())
+    assert not any("unexplained" in why for why in found.values())

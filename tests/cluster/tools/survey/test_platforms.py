@@ -223,14 +223,14 @@ def test_a_vm_waits_for_a_host_on_standby(tmp_path: Path) -> None:
     file.write_text(resolved_text(replace(datacenter, hosts=hosts)))
     result = result_alone(survey_one, file, "host h1 dies")
     [effect] = result.weak_spots[0].services
-    assert "the boot of h2" in effect.why
+    assert "boot of host h2" in effect.why
     assert "least_hosts" in effect.remedy
     assert not result.services[0].at_least  # no further host can go off
 
 
 @pytest.mark.parametrize(
     ("failure", "words"),
-    [("host h1 loses storage", "until its standby takes over"), ("VM vm hangs", "while it boots")],
+    [("host h1 loses storage", "no answer from storage"), ("VM vm hangs", "boot of vm")],
 )
 def test_a_protected_vm_boots_only_if_its_guest_fails(
     tmp_path: Path, failure: str, words: str

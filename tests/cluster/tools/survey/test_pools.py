@@ -83,7 +83,10 @@ def test_a_death_stalls_a_service_and_two_block_it(tmp_path):
     assert 23 <= single.effects[0].lost_s <= 30
     assert not single.effects[0].until_repair
     [web] = spot.services
-    assert web.why == "two of three monitors die: tank blocks all VMs until one returns"
+    assert (
+        web.why
+        == "pool tank blocked (h1, h2 are missing; the monitors (h1, h2, h3) have no quorum)"
+    )
     assert (web.remedy, web.rebuilt_s) == ("give tank five monitors, which takes 5 hosts", None)
 
 

@@ -9,20 +9,21 @@ import pytest
 import yaml
 
 from cluster.files import datacenter as datacenter_file
+from cluster.tools.remedies.sorts import Reason, Sort
+from cluster.tools.remedies.table import REMEDIES, remedy_for
 from cluster.tools.survey.assumptions import assumptions_of
-from cluster.tools.survey.failures import Failure, failures_of
+from cluster.tools.survey.failures import failures_of
 from cluster.tools.survey.harm import FIRST_S, Case, Harm, Result
 from cluster.tools.survey.outlook import Outlook
-from cluster.tools.survey.reasons import LATE_S, Reasons
-from cluster.tools.survey.remedies import REMEDIES, remedy_for
+from cluster.tools.survey.reasons import QUEUED_S, Reasons
 from cluster.tools.survey.services import Basis
-from cluster.tools.survey.sorts import Reason, Sort
-from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.chaos.experiment.evidence import ObservedFailover
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
+from fusion.health.accounts.waits import Wait
 from fusion.spec import Datacenter, Manager
 
 PLACEMENT = {"db": "h1", "web-1": "h2", "web-2": "h2", "batch": "h1"}
-NO_MEMORY = "no host of cluster default fits: 2 lack memory (at most 1 GiB free, 4 GiB needed)"
 
 
 @pytest.fixture(scope="module")
@@ -58,25 +59,26 @@ def failover(vm: str, to_host: str, *, lasts_s: float) -> ObservedFailover:
 def reason(
     datacenter: Datacenter,
     service: str,
-    group: str,
+    causes: Cause | dict[Cause, float],
     *failures: str,
-    waits: str = "",
     recoveries: Iterable[ObservedFailover] = (),
 ) -> Reason:
-    """Return why ``service`` is down until the repair of ``failures``, because of ``group``."""
-    known: dict[str, Failure] = {
-        str(each): each for each in failures_of(datacenter, datacenter.services)
-    }
+    """Return why ``service`` is down: for one cause until the repair, or for several with times."""
+    known = {str(each): each for each in failures_of(datacenter, datacenter.services)}
     case = Case(tuple((FIRST_S, known[each]) for each in failures), 60.0)
-    harm = Harm(60.0, 1.0, reason=group, waits_for=group)
-    vms = {"data": ["db"], "shop": ["db"], "web": ["web-1", "web-2"]}[service]
-    result = Result(
-        case,
-        {service: harm, "data": Harm(60.0, 1.0, reason="all db", waits_for="all db")},
-        tuple(recoveries),
-        frozenset(vms),
-        {vm: waits for vm in vms if waits},
-    )
+    need, vms = ("any web-*", ("web-1", "web-2")) if service == "web" else ("all db", ("db",))
+    via = ("data",) if service == "shop" else ()
+    is_stuck = isinstance(causes, Cause)
+    phases = []
+    for cause, lost_s in ({causes: 60.0} if is_stuck else causes).items():
+        from_s = phases[-1].to_s if phases else FIRST_S
+        wait = Wait(vms[0], cause, "san-1" if cause is Cause.NO_STORAGE else vms[0], from_s)
+        phases.append(
+            Phase(wait=wait, from_s=from_s, to_s=from_s + lost_s, lost_s=lost_s, need=need, via=via)
+        )
+    account = OutageAccount(AccountKind.SERVICE, service, tuple(phases))
+    harms = {service: Harm(account.lost_s, float(is_stuck))}
+    result = Result(case, harms, tuple(recoveries), frozenset(vms), accounts={service: account})
     return Reasons(datacenter, Outlook(datacenter), PLACEMENT).of(result, service)
 
 
@@ -84,131 +86,98 @@ def test_an_array_that_loses_both_nodes(datacenter: Datacenter) -> None:
     paired = replace(datacenter, arrays=(replace(datacenter.arrays[0], standby=True),))
     tried = [str(each) for each in failures_of(paired, ()) if "array" in each.part.role]
     assert tried == ["array node san-1-a dies", "array node san-1-b dies"]
-    found = reason(paired, "data", "all db", *tried)
+    found = reason(paired, "data", Cause.NO_STORAGE, *tried)
     assert (found.sort, found.about) == (Sort.ARRAY, "san-1")
-    assert found.text == "db waits for array san-1, which has lost both nodes"
-
-
-def test_a_host_without_another_one_for_its_vm(datacenter: Datacenter) -> None:
-    waits = "no host of cluster default fits: 1 is faulty, 2 may not run it (it is pinned to h1)"
-    found = reason(datacenter, "data", "all db", "host h1 dies", waits=waits)
-    assert (found.sort, found.about) == (Sort.NO_HOST, "all db")
-    assert found.text == "no other host may run db: 2 may not run it (it is pinned to h1)"
 
 
 def test_no_room_since_a_vm_with_a_higher_priority_took_it(datacenter: Datacenter) -> None:
     taken = [failover("batch", "h3", lasts_s=15.0)]
-    args = datacenter, "data", "all db", "host h1 dies"
-    assert reason(*args, waits=NO_MEMORY).sort is Sort.NO_ROOM
-    assert reason(*args, waits=NO_MEMORY, recoveries=taken).sort is Sort.PRIORITY
+    found = reason(datacenter, "data", Cause.NO_ROOM, "host h1 dies", recoveries=taken)
+    assert found.sort is Sort.PRIORITY
 
 
 def test_vms_that_replace_each_other_on_one_host(datacenter: Datacenter) -> None:
-    found = reason(datacenter, "web", "any web-*", "host h2 dies", waits=NO_MEMORY)
+    found = reason(datacenter, "web", Cause.NO_ROOM, "host h2 dies")
     assert found.sort is Sort.TOGETHER
-    assert found.text.startswith(
-        "all VMs of web-* are on host h2; no other host has room for web-1"
-    )
-
-
-def test_a_vm_that_nobody_reaches_where_it_was_restarted(datacenter: Datacenter) -> None:
-    again = [failover("db", "h3", lasts_s=15.0)]
-    args = datacenter, "data", "all db", "host h1 dies"
-    assert reason(*args, recoveries=again).sort is Sort.UNREACHABLE
-    # Its new host died as well, and nothing restarts it.
-    second = reason(*args, "rack r2 loses power", "VRM dies", recoveries=again)
-    assert second.sort is Sort.NO_VRM
+    assert found.text == "all VMs of web-* are on host h2; no host with room for web-1"
 
 
 @pytest.mark.parametrize(
-    ("failure", "sort"),
+    ("failures", "cause", "sort", "about"),
     [
-        ("array san-1 dies", Sort.ARRAY),
-        ("datastore ds-1 is full", Sort.ARRAY),
-        ("host h1 is isolated", Sort.ISOLATION),
-        ("host h1 loses storage", Sort.STORAGE_FAULT),
-        ("uplink h1.eth0 fails", Sort.UPLINK),
-        ("VM db gets a wrong VLAN", Sort.ALONE),
+        ("array san-1 dies", Cause.NO_STORAGE, Sort.ARRAY, "san-1"),
+        ("datastore ds-1 is full", Cause.DATASTORE_FULL, Sort.ARRAY, "san-1"),
+        ("host h1 dies", Cause.NO_HOST, Sort.NO_HOST, "all db"),
+        ("host h1 dies", Cause.NO_ROOM, Sort.NO_ROOM, "all db"),
+        ("host h1 dies, VRM dies", Cause.VRM_DOWN, Sort.NO_VRM, "VRM"),
+        ("host h3 dies, VRM dies", Cause.NO_ANSWER, Sort.OTHER, "all db"),
+        ("host h3 dies, rack r1 loses power", Cause.HOST_DOWN, Sort.NONE_LEFT, "default"),
+        ("host h1 is isolated", Cause.ISOLATED, Sort.ISOLATION, "default"),
+        ("host h1 loses storage", Cause.NO_STORAGE, Sort.STORAGE_FAULT, "default"),
+        ("uplink h1.eth0 fails", Cause.NO_NETWORK, Sort.UPLINK, ""),
+        ("switch r1 fails", Cause.NO_NETWORK, Sort.SWITCH, "r1"),
+        ("VM db gets a wrong VLAN", Cause.NO_NETWORK, Sort.ALONE, ""),
     ],
 )
-def test_what_a_vm_stands_on(datacenter: Datacenter, failure: str, sort: Sort) -> None:
-    assert reason(datacenter, "data", "all db", failure).sort is sort
+def test_a_sort_follows_from_cause_and_place(datacenter, failures, cause, sort, about) -> None:
+    found = reason(datacenter, "data", cause, *failures.split(", "))
+    assert (found.sort, found.about) == (sort, about)
 
 
 def test_a_service_is_down_for_the_reason_of_the_one_that_it_needs(datacenter: Datacenter) -> None:
-    found = reason(datacenter, "shop", "service data", "array san-1 dies")
-    assert found.sort is Sort.ARRAY
-    assert found.text.startswith("needs data: db waits for array san-1")
+    found = reason(datacenter, "shop", Cause.NO_STORAGE, "array san-1 dies")
+    assert (found.sort, found.text) == (Sort.ARRAY, "needs data: no answer from storage san-1")
 
 
 @pytest.mark.parametrize(
-    ("kind", "least", "words"),
-    [
-        (GroupKind.ANY, 1, "all VMs of vms are in rack r1, and have to restart"),
-        (GroupKind.PRIMARY, 1, "all VMs of vms are in rack r1, and have to restart"),
-        (GroupKind.MAJORITY, 2, "db waits 20 s for its turn"),
-        (GroupKind.ALL, 3, "web-1 waits 40 s for its turn"),
-    ],
+    ("queued_s", "sort"), [(QUEUED_S - 1, Sort.TOGETHER), (QUEUED_S, Sort.QUEUE)]
 )
-def test_the_vm_whose_return_ends_the_outage_is_explained(
-    datacenter: Datacenter, kind: GroupKind, least: int, words: str
-) -> None:
-    queued_s = {"web-1": 40.0, "web-2": 0.0, "db": 20.0}
-    group = ServiceGroup(kind, "vms", tuple(queued_s), least)
-    datacenter = replace(datacenter, services=(ServiceSpec("shop", (group,)),))
-    [rack] = (each for each in failures_of(datacenter, ()) if str(each.part) == "rack r1")
-    recoveries = tuple(
-        replace(failover(vm, "h3", lasts_s=5.0), phases=(("queue", seconds), ("boot", 5.0)))
-        for vm, seconds in queued_s.items()
-    )
-    result = Result(Case.of(rack, 60.0), {"shop": Harm(10.0, reason=str(group))}, recoveries)
-    assert words in Reasons(datacenter, Outlook(datacenter), PLACEMENT).of(result, "shop").text
+def test_a_long_wait_before_a_restart_decides_the_sort(datacenter, queued_s, sort) -> None:
+    causes = {Cause.QUEUE: queued_s, Cause.GUEST_BOOT: 30.0}
+    again = [failover("web-1", "h3", lasts_s=40.0)]
+    found = reason(datacenter, "web", causes, "rack r1 loses power", recoveries=again)
+    assert found.sort is sort
+    assert found.text.endswith(f"{queued_s:g}s other restarts before web-1, 30s boot of web-1")
 
 
-@pytest.mark.parametrize("failure", ["host h1 is isolated", "host h1 loses storage"])
+@pytest.mark.parametrize(
+    ("cause", "failure"),
+    [(Cause.ISOLATED, "host h1 is isolated"), (Cause.NO_STORAGE, "host h1 loses storage")],
+)
 @pytest.mark.parametrize("change", [{"pinned_to": "h1"}, {"ha": False}])
 def test_no_response_of_the_cluster_alone_is_blamed_for_a_vm_that_cannot_leave(
-    datacenter: Datacenter, failure: str, change: dict
+    datacenter: Datacenter, cause: Cause, failure: str, change: dict
 ) -> None:
     db, *others = datacenter.vms
     bound = replace(datacenter, vms=(replace(db, spec=replace(db.spec, **change)), *others))
-    found = reason(bound, "data", "all db", failure)
+    found = reason(bound, "data", cause, failure)
     assert (found.sort is Sort.NO_HOST, found.needs_ha) == ("pinned_to" in change, "ha" in change)
 
 
 def test_each_known_sort_of_weakness_has_a_remedy() -> None:
-    assert set(Sort) - set(REMEDIES) == {Sort.OTHER}
+    assert {sort for sort in Sort if not REMEDIES[sort].advice} == {Sort.OTHER}
 
 
-@pytest.mark.parametrize(
-    ("before_s", "sort"),
-    [(LATE_S + 0.1, Sort.UNREACHABLE), *((it, Sort.NO_ROOM) for it in (LATE_S - 0.1, 1.4, -5.0))],
-)
-def test_no_network_is_blamed_for_a_vm_that_got_room_late(
-    datacenter: Datacenter, before_s: float, sort: Sort
-) -> None:
-    phases = ("place", 50.0 - before_s), ("boot", 10.0)
-    late = [replace(failover("db", "h3", lasts_s=0.0), phases=phases)]
-    found = reason(datacenter, "data", "all db", "host h1 dies", waits=NO_MEMORY, recoveries=late)
-    assert found.sort is sort
-    assert ("until a host has room" in found.text) == (sort is Sort.NO_ROOM)
+@pytest.mark.parametrize("cause", Cause)
+def test_each_cause_is_told_in_the_words_of_accounts(datacenter: Datacenter, cause: Cause) -> None:
+    for causes in (cause, {cause: 20.0}):
+        found = reason(datacenter, "data", causes, "host h1 dies")
+        assert cause.spec.words.format("db") in found.text.replace("san-1", "db")
+        assert bool(remedy_for(found, datacenter)) == (found.sort is not Sort.OTHER)
 
 
 def test_no_network_is_blamed_without_evidence(datacenter: Datacenter) -> None:
-    args = "data", "all db", "host h1 dies"
+    args = "data", Cause.NO_ANSWER, "host h1 dies"
     near, far = ([failover("db", host, lasts_s=15.0)] for host in ("h2", "h3"))
-    assert reason(datacenter, *args, "array san-1 dies", recoveries=far).sort is Sort.ARRAY
+    assert reason(datacenter, *args, recoveries=far).sort is Sort.UNREACHABLE
     assert reason(datacenter, *args, recoveries=near).sort is Sort.OTHER
     assert reason(replace(datacenter, network=None), *args, recoveries=far).sort is Sort.OTHER
 
 
-def test_the_vrm_is_not_blamed_for_a_vm_that_needs_no_restart(datacenter: Datacenter) -> None:
-    assert reason(datacenter, "data", "all db", "VRM dies", "host h3 dies").sort is Sort.OTHER
-
-
 def test_no_rack_is_blamed_for_vms_that_wait_for_their_array(datacenter: Datacenter) -> None:
-    found = reason(datacenter, "web", "any web-*", "rack r1 loses power", "array san-1 dies")
-    assert (found.sort, found.text) == (Sort.ONE_ARRAY, "all VMs of web-* are on array san-1")
+    found = reason(datacenter, "web", Cause.NO_STORAGE, "rack r1 loses power", "array san-1 dies")
+    assert found.sort is Sort.ONE_ARRAY
+    assert found.text.startswith("all VMs of web-* are on array san-1;")
 
 
 @pytest.mark.parametrize(
@@ -235,4 +204,4 @@ def test_switches_that_the_file_does_not_name_are_assumptions(datacenter) -> Non
 @pytest.mark.parametrize(("switch", "helps"), [("core", False), ("r1", True)])
 def test_a_second_switch_is_advised_only_where_it_helps(datacenter, switch, helps) -> None:
     remedy = remedy_for(Reason(Sort.SWITCH, switch, ""), datacenter)
-    assert (remedy == REMEDIES[Sort.SWITCH]) == helps
+    assert (remedy == REMEDIES[Sort.SWITCH].advice) == helps

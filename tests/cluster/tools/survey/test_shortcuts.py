@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
@@ -156,6 +157,21 @@ def test_harms_and_weak_spots_are_those_of_the_exact_survey(
     alone(compare, _load(tmp_path, design, f"seed: {seed}"), step, is_listed, patience_s=800.0)
 
 
+def _seconds_by_cause(result: Result) -> dict[tuple[str, str], float]:
+    """Return the downtime that the accounts have before the repair, by service and cause."""
+    latest_s = result.case.last_s + result.case.restart_s
+    seconds = defaultdict(float)
+    for service, account in result.accounts.items():
+        for phase in account.phases:
+            # Like harms, a wait for the repair counts as if that had not come early.
+            is_stuck = phase.to_s > result.case.stuck_s
+            if phase.from_s < result.case.stuck_s:
+                seconds[service, phase.cause] += (
+                    latest_s - phase.from_s if is_stuck else phase.lost_s
+                )
+    return seconds
+
+
 def compare(datacenter: Datacenter, step: int, is_listed: bool) -> None:
     quick, quick_result = _whole(datacenter, step, exact=False)
     exact, exact_result = _whole(datacenter, step, exact=True)
@@ -167,6 +183,10 @@ def compare(datacenter: Datacenter, step: int, is_listed: bool) -> None:
         within_s = 0.01 if is_exact else deviation_s(datacenter, result.method)
         assert agree(result, exact[case], within_s), (str(case), result.harms, exact[case].harms)
         assert not result.problem
+        own_s, exact_s = _seconds_by_cause(result), _seconds_by_cause(exact[case])
+        for key in own_s | exact_s:
+            apart_s = abs(own_s[key] - exact_s[key])
+            assert apart_s <= deviation_s(datacenter, result.method), (str(case), own_s, exact_s)
     assert exact_result.weak_spots
     assert (exact_result.quick_runs, quick_result.refuted_runs) == (0, 0)
     assert quick_result.weak_spots == exact_result.weak_spots

@@ -1,0 +1,160 @@
+"""Sorts of weaknesses, and the sort that follows from the cause of a wait."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass, replace
+from enum import StrEnum
+
+from fusion.chaos.faults.kinds import FaultKind, FaultSort, PartyRole
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
+from fusion.spec import ClusterSpec, Datacenter, IsolationResponse, StorageFault, VmSpec
+from fusion.vms.guest_faults.faults import GuestFaultResponse
+
+
+class Sort(StrEnum):
+    """Sorts of weaknesses, by what would help."""
+
+    LOST = "lost volumes"
+    ONE_RACK = "one rack"  # all hosts of a cluster are in it
+    NETWORK = "management network"  # without it, all hosts stop their VMs
+    MONITORS = "monitors"  # of a pool; too few are left
+    COPIES = "copies"  # a pool has too few left
+    NO_QUORUM = "no quorum"
+    MANAGEMENT = "management"  # it is down with the VMs of the VRM, and restarts need it
+    TOGETHER = "together"  # VMs that replace each other are on one host, or in one rack
+    ONE_ARRAY = "one array"  # or they are on one array
+    LOCAL = "local datastore"  # it binds the VM to its host
+    NO_HOST = "no host"  # no other host suits the VM, however empty it is
+    NONE_LEFT = "none left"  # all hosts of a cluster have failed
+    NO_ROOM = "no room"
+    STANDBY = "host on standby"  # it has room, but has to boot first
+    PRIORITY = "priority"  # others take the room first
+    WATCHDOG = "watchdog"  # it resets a host with VMs that nothing restarts
+    HA = "ha"  # it is off
+    QUEUE = "queue"  # others restart first
+    STORAGE_FAULT = "storage fault"
+    UNREACHABLE = "unreachable"  # it runs again, where users do not reach it
+    ISOLATION = "isolation"
+    ARRAY = "array"
+    ONE_SWITCH = "one switch"  # VMs that replace each other are behind it, and others are not
+    UPLINK = "uplink"
+    SWITCH = "switch"
+    DATASTORE = "datastore"
+    GUEST = "guest"  # nobody restarts it
+    STALL = "stall"  # of a pool
+    SLOW = "slow"  # it takes long to boot
+    ALONE = "alone"  # there is no second VM that an operator's mistake would spare
+    NO_VRM = "no VRM"
+    OTHER = "other"
+
+
+@dataclass(frozen=True, slots=True)
+class Reason:
+    """Reason why a service is down. Reasons of one ``sort`` ``about`` the same have one remedy.
+
+    A lost quorum lacks the votes of the hosts ``lost``. With ``autostart``, that key would bring
+    back a VM that stays off. If it ``needs_ha``, the usual remedy helps only together with that.
+    A ``remedy`` replaces the usual one.
+    """
+
+    sort: Sort
+    about: str
+    text: str = ""
+    lost: frozenset[str] = frozenset()
+    autostart: bool = False
+    needs_ha: bool = False
+    remedy: str = ""
+    cause: Cause = Cause.NO_ANSWER
+
+
+#: Sorts that are about the VM that waits.
+_ABOUT_VM = {
+    Cause.TAKEOVER: Sort.SLOW,
+    Cause.STANDBY_TAKEOVER: Sort.SLOW,
+    Cause.MEMBER_TAKEOVER: Sort.SLOW,
+    Cause.ARRAY_TAKEOVER: Sort.SLOW,
+    Cause.DETECTION: Sort.SLOW,
+    Cause.FENCING: Sort.SLOW,
+    Cause.ISOLATION_DELAY: Sort.SLOW,
+    Cause.STORAGE_DELAY: Sort.SLOW,
+    Cause.HOST_BOOT: Sort.SLOW,
+    Cause.GUEST_BOOT: Sort.SLOW,
+    Cause.QUEUE: Sort.QUEUE,
+    Cause.HOST_DOWN: Sort.ALONE,
+    Cause.ORDER: Sort.ALONE,
+    Cause.NO_ROOM: Sort.NO_ROOM,
+    Cause.NO_HOST: Sort.NO_HOST,
+    Cause.VOLUME_LOST: Sort.LOST,
+}
+
+#: Sorts that are about the datastore for which it waits.
+_ABOUT_DATASTORE = {
+    Cause.POOL_STALL: Sort.STALL,
+    Cause.POOL_BLOCKED: Sort.COPIES,
+    Cause.DATASTORE_FULL: Sort.DATASTORE,
+}
+
+_OF_ARRAYS = ((PartyRole.ARRAY,), (PartyRole.ARRAY_NODE,))
+_CUT_OFF = (Cause.ISOLATED, Cause.NO_STORAGE, Cause.NO_NETWORK)
+_WITHOUT_HOST = (Cause.HOST_DOWN, Cause.HOST_BOOT, Cause.NO_HOST, Cause.HA_OFF, Cause.ISOLATED)
+
+
+def reason_of(wait: Wait, faults: Collection[FaultKind], datacenter: Datacenter) -> Reason:
+    """Return the sort of a wait during ``faults``, by its cause and the settings of its VM."""
+    reason = Reason(_ABOUT_VM.get(wait.cause, Sort.OTHER), wait.vm)
+    if wait.cause in _ABOUT_DATASTORE:
+        reason = Reason(_ABOUT_DATASTORE[wait.cause], wait.subject)
+    elif vm := next((it.spec for it in datacenter.vms if it.spec.name == wait.vm), None):
+        cluster = next(each for each in datacenter.clusters if each.name == vm.cluster)
+        reason = _by_faults(wait, faults) or _by_settings(wait, vm, cluster) or reason
+    return replace(reason, cause=wait.cause)
+
+
+def _by_faults(wait: Wait, faults: Collection[FaultKind]) -> Reason | None:
+    """Return the reason if it depends on which part has failed."""
+    sorts = {kind.spec.sort for kind in faults}
+    if wait.cause is Cause.NO_STORAGE and any(it.spec.targets in _OF_ARRAYS for it in faults):
+        return Reason(Sort.ARRAY, wait.subject)
+    if wait.cause is Cause.NO_NETWORK and FaultSort.PORT in sorts:
+        return Reason(Sort.ALONE, "")
+    if wait.cause in _CUT_OFF and FaultSort.UPLINK in sorts:
+        return Reason(Sort.SWITCH if FaultKind.SWITCH_DOWN in faults else Sort.UPLINK, "")
+    return None
+
+
+def _by_settings(wait: Wait, vm: VmSpec, cluster: ClusterSpec) -> Reason | None:
+    """Return the reason if it depends on the file."""
+    needs_ha = not (vm.ha and cluster.ha)
+    match wait.cause:
+        case cause if cause in _WITHOUT_HOST and vm.local_host:
+            return Reason(Sort.LOCAL, vm.name)
+        case Cause.ISOLATED | Cause.NO_STORAGE if vm.only_host:
+            return Reason(Sort.NO_HOST, vm.name)
+        case Cause.NO_STORAGE if cluster.storage_fault is StorageFault.WAIT:
+            return Reason(Sort.STORAGE_FAULT, cluster.name, needs_ha=needs_ha)
+        case Cause.ISOLATED if _leaves_running(cluster, needs_ha=needs_ha):
+            return Reason(Sort.ISOLATION, cluster.name, needs_ha=needs_ha)
+        case (
+            Cause.HA_OFF | Cause.ISOLATED | Cause.NO_STORAGE | Cause.HOST_DOWN | Cause.HOST_BOOT
+        ) if needs_ha:
+            return Reason(Sort.HA, vm.name if cluster.ha else f"cluster {cluster.name}")
+        case Cause.NO_STORAGE:  # the cluster would restart it, and that has not helped
+            return Reason(Sort.STORAGE_FAULT, cluster.name)
+        case Cause.GUEST_FAULT:
+            stays_down = vm.on_guest_fault in (GuestFaultResponse.LEAVE, GuestFaultResponse.STOP)
+            return Reason(Sort.GUEST if stays_down else Sort.SLOW, vm.name)
+        case Cause.NO_QUORUM:
+            return Reason(Sort.NO_QUORUM, cluster.name)
+        case Cause.MANAGEMENT:
+            return Reason(Sort.MANAGEMENT, "")
+        case Cause.VRM_DOWN:
+            return Reason(Sort.NO_VRM, "VRM")
+    return None
+
+
+def _leaves_running(cluster: ClusterSpec, *, needs_ha: bool) -> bool:
+    """Return whether the response to isolation is to blame. With a quorum, HA alone would help."""
+    stops = cluster.isolation_response is IsolationResponse.STOP
+    return not stops and not (needs_ha and cluster.quorum is not None)

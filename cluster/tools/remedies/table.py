@@ -1,0 +1,192 @@
+"""Remedies: the change of a datacenter that helps against each sort of weakness."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from cluster.tools.remedies import edits
+from cluster.tools.remedies.edits import Edit, Weakness
+from cluster.tools.remedies.sorts import Reason, Sort
+from cluster.tools.remedies.written_file import WrittenDatacenter
+from fusion.chaos.faults.uplinks import physical_switches_of
+from fusion.health.accounts.causes import Cause
+from fusion.policy.availability.lost_votes import more_votes
+from fusion.spec import AdmissionKind, Datacenter, RestartPriority, StorageFault
+
+
+class Remedy(NamedTuple):
+    """Advice for people, and functions that yield edits of a file, which a run can test."""
+
+    advice: str
+    edits: Sequence[Callable[[Weakness, WrittenDatacenter], Iterator[Edit]]] = ()
+
+
+#: The advice names no VM, so that a weak spot of many services has few remedies.
+REMEDIES: Mapping[Sort, Remedy] = {
+    Sort.ONE_RACK: Remedy("put hosts into a second rack, or write their real racks into the file"),
+    Sort.NETWORK: Remedy("give the management network a second, independent path"),
+    Sort.NO_QUORUM: Remedy("add a vote", [edits.add_arbiter]),
+    Sort.LOST: Remedy("keep the volumes in a pool or on an array, and keep backups elsewhere"),
+    Sort.MONITORS: Remedy("give the pool more monitors"),
+    Sort.COPIES: Remedy("give the pool more hosts, monitors and copies"),
+    Sort.STALL: Remedy("shorten the stall of the pool, or add a VM on other storage"),
+    Sort.LOCAL: Remedy(
+        "keep the volumes in a pool or on an array, or add a VM on another host that can replace it"
+    ),
+    Sort.MANAGEMENT: Remedy(
+        "let hosts restart VMs without management (vrm: {needed_for_ha: false}), or keep two VMs "
+        "of the VRM on different hosts, with a short vrm.takeover",
+        [edits.enable_host_autonomy],
+    ),
+    Sort.WATCHDOG: Remedy(
+        "switch high availability on (ha: true), or keep VMs with HA off such hosts"
+    ),
+    Sort.TOGETHER: Remedy(
+        "separate the VMs with an anti-affinity (keep-apart) rule, across racks if they share one",
+        [edits.keep_apart],
+    ),
+    Sort.ONE_ARRAY: Remedy(
+        "put the volumes of these VMs on different arrays, or give the array a standby"
+    ),
+    Sort.NO_HOST: Remedy(
+        "make a second host eligible for the VM, or add a VM on another host that can replace it",
+        [edits.add_host],
+    ),
+    Sort.NONE_LEFT: Remedy(
+        "add a host to the cluster, in another rack if possible", [edits.add_host]
+    ),
+    Sort.NO_ROOM: Remedy(
+        "add memory or a host, or reserve capacity with admission control", [edits.add_host]
+    ),
+    Sort.STANDBY: Remedy("raise least_hosts of power_management, or shorten the boot of the hosts"),
+    Sort.PRIORITY: Remedy(
+        "raise the restart_priority of the VM above that of the others, or add capacity"
+    ),
+    Sort.HA: Remedy("switch high availability on (ha: true)", [edits.enable_ha]),
+    Sort.QUEUE: Remedy(
+        "raise the restart_priority of the VM, or restarts_per_host of the cluster",
+        [edits.shorten_queue],
+    ),
+    Sort.STORAGE_FAULT: Remedy(
+        "set storage_fault of the cluster to restart", [edits.restart_without_storage]
+    ),
+    Sort.UNREACHABLE: Remedy("connect all hosts of the cluster to the networks of the VM"),
+    Sort.ISOLATION: Remedy(
+        "set isolation_response of the cluster to stop, so that the VM can restart",
+        [edits.restart_isolated],
+    ),
+    Sort.ARRAY: Remedy(
+        "give the array a standby, or add a VM on another array that can replace this one",
+        [edits.add_array_node],
+    ),
+    Sort.ONE_SWITCH: Remedy("put the VMs on hosts behind different switches"),
+    Sort.UPLINK: Remedy("give each host a second uplink"),
+    Sort.SWITCH: Remedy("connect each host to a second switch"),
+    Sort.DATASTORE: Remedy(
+        "keep space free in the datastore, or add a VM on another one", [edits.thicken_volumes]
+    ),
+    Sort.GUEST: Remedy("set on_guest_fault of the VM to restart", [edits.restart_guests]),
+    Sort.SLOW: Remedy(
+        "add a second VM that answers meanwhile", [edits.shorten_delay, edits.protect_vms]
+    ),
+    Sort.ALONE: Remedy("add a second VM that can answer in its place"),
+    Sort.NO_VRM: Remedy(
+        "give the VRM a standby (vrm: {standby: true}), or add a VM on another host",
+        [edits.enable_host_autonomy, edits.add_vrm_node],
+    ),
+    Sort.OTHER: Remedy(""),
+}
+
+#: Advice against ``Sort.SLOW`` where operators can shorten the longest wait.
+_OF_TIMERS: Mapping[Cause, str] = {
+    Cause.GUEST_BOOT: "shorten the boot, or add a VM that answers meanwhile",
+    Cause.TAKEOVER: "shorten the takeover of the service",
+    Cause.MEMBER_TAKEOVER: "shorten the takeover of the guest cluster",
+    Cause.ARRAY_TAKEOVER: "add a VM on another array that can replace this one",
+    Cause.ISOLATION_DELAY: "shorten isolation_delay, or add a VM that answers meanwhile",
+    Cause.STORAGE_DELAY: "shorten storage_fault_delay, or add a VM that answers meanwhile",
+}
+
+#: It prevents the failure, so it also helps VMs that nothing would restart.
+_SECOND_PATH = "give each host a second path"
+
+#: Remedies in place of settings that a platform lacks, or has under another name.
+_OF_PLATFORMS: Mapping[str, Mapping[Sort, str]] = {
+    "proxmox": {
+        Sort.NETWORK: "give Corosync a second link, on another network",
+        Sort.NO_ROOM: "add memory or a host",
+        Sort.PRIORITY: "add memory or a host",
+        Sort.QUEUE: "spread the VMs over more hosts",
+        Sort.STORAGE_FAULT: f"{_SECOND_PATH} to its storage",
+        Sort.ISOLATION: f"{_SECOND_PATH} to its networks",
+        Sort.GUEST: "give the VM a watchdog device (on_guest_fault: restart)",
+    },
+    "vsphere": {
+        Sort.STORAGE_FAULT: "let VM Component Protection restart VMs (storage_fault: restart)",
+        Sort.GUEST: "switch VM Monitoring on (on_guest_fault: restart)",
+    },
+}
+
+#: Remedies for a datacenter that has a setting of the usual ones.
+_FURTHER: Mapping[Sort, str] = {
+    Sort.STORAGE_FAULT: f"{_SECOND_PATH} to its storage",
+    Sort.ARRAY: "add a VM on another array that can replace this one",
+    Sort.QUEUE: "spread the VMs over more hosts",
+    Sort.NO_ROOM: "add memory or a host",
+}
+
+
+def _is_applied(reason: Reason, datacenter: Datacenter) -> bool:
+    """Return whether ``datacenter`` has a setting that the usual remedy names."""
+    vm = next((it.spec for it in datacenter.vms if it.spec.name == reason.about), None)
+    match reason.sort:
+        case Sort.ARRAY:
+            return any(it.standby for it in datacenter.arrays if it.name == reason.about)
+        case Sort.STORAGE_FAULT:
+            clusters = (it for it in datacenter.clusters if it.name == reason.about)
+            return any(it.storage_fault is StorageFault.RESTART for it in clusters)
+        case Sort.QUEUE if vm is not None:
+            return vm.restart_priority is RestartPriority.HIGH
+        case Sort.NO_ROOM if vm is not None:
+            clusters = (it for it in datacenter.clusters if it.name == vm.cluster)
+            return any(it.admission.kind is not AdmissionKind.NONE for it in clusters)
+    return False
+
+
+def _for_restarts(datacenter: Datacenter) -> str:
+    """Return what helps if restarts wait for the VRM."""
+    autonomy = "switch host autonomy on (vrm: {needed_for_ha: false})"
+    if datacenter.standby_vrm:
+        return "add a VM on another host"
+    if datacenter.manager.vms:  # a VRM in VMs cannot have the key standby
+        return autonomy
+    if datacenter.platform == "fusioncompute":
+        return f"{autonomy}, or give the VRM a standby (vrm: {{standby: true}})"
+    return REMEDIES[Sort.NO_VRM].advice
+
+
+def remedy_for(reason: Reason, datacenter: Datacenter) -> str:
+    """Return what helps against ``reason``."""
+    sort = reason.sort
+    if sort is Sort.NO_VRM:
+        return _for_restarts(datacenter)
+    if sort is Sort.SWITCH and reason.about in physical_switches_of(datacenter)[:1]:
+        # A second switch would not help, since the gateway is connected to the first one only.
+        return (
+            f"make sure that the real switch {reason.about} is redundant, such as a stack: in the "
+            "emulator, all users come through this one switch"
+        )
+    remedy = _OF_PLATFORMS.get(datacenter.platform, {}).get(sort) or REMEDIES[sort].advice
+    if sort is Sort.SLOW:
+        remedy = _OF_TIMERS.get(reason.cause, remedy)
+    if _is_applied(reason, datacenter):
+        remedy = _FURTHER[sort]
+    remedy = reason.remedy or remedy
+    if sort is Sort.NO_QUORUM:
+        remedy = more_votes(datacenter, reason.about, reason.lost)
+    if reason.needs_ha and not remedy.startswith(_SECOND_PATH):
+        return f"{remedy}; VMs also need high availability (ha: true)"
+    if sort in (Sort.HA, Sort.WATCHDOG) and reason.autostart:
+        return f"{remedy}; with autostart, a VM at least returns with its host"
+    return remedy
