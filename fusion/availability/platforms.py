@@ -39,6 +39,8 @@ class Platform:
 
     title: str
     defaults: Mapping[str, Default]
+    #: Keys for which the product has no setting. A file may write them, but no remedy does.
+    lacks: tuple[str, ...] = ()
 
 
 PLATFORMS: Mapping[str, Platform] = {
@@ -74,6 +76,16 @@ PLATFORMS: Mapping[str, Platform] = {
             "vms.on_guest_fault": Default("leave", _API),
             "vrm.needed_for_ha": Default(False, _MANUAL),
         },
+        lacks=(
+            "clusters.isolation_delay",
+            "clusters.isolation_response",
+            "clusters.restarts_per_host",
+            "clusters.storage_fault",
+            "clusters.storage_fault_delay",
+            "vms.fault_tolerance",
+            "vms.restart_priority",
+            "vrm.standby",
+        ),
     ),
     "fusioncompute": Platform(
         "FusionCompute",
@@ -94,6 +106,11 @@ def platform_named(written: str) -> str:
             f"{written!r} is no platform; write {', '.join(PLATFORMS)} or {NO_PLATFORM}"
         )
     return name
+
+
+def has_setting(platform: str, key: str) -> bool:
+    """Return whether operators of ``platform`` can change what ``key`` stands for."""
+    return platform not in PLATFORMS or key not in PLATFORMS[platform].lacks
 
 
 def needs_quorum(platform: str) -> bool:

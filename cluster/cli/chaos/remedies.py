@@ -1,0 +1,165 @@
+"""``chaos run --remedies``: the trials after a failure, as lines of the summary and as JSON."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from functools import cached_property
+from typing import Any
+
+from cluster.cli.terminal import output
+from cluster.cli.terminal.interrupts import first_interrupt
+from cluster.cli.terminal.status_line import StatusLine
+from cluster.files.datacenter.loader import has_groups
+from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.runner import ExperimentProgress
+from cluster.tools.remedies.candidates import Candidate, advice_for, candidates_for
+from cluster.tools.remedies.sorts import Sort
+from cluster.tools.remedies.trial import Outcome, Trial, try_candidate
+from fusion.chaos.experiment.evidence import Evidence, Judgement, World
+from fusion.chaos.experiment.formatting import FigureKey
+from fusion.chaos.experiment.spec import Hypothesis
+from fusion.errors import FusionError, InvalidInput
+from fusion.units import format_count
+
+
+def check_options(*, is_live: bool, has_seeds: bool, is_dry_run: bool) -> None:
+    """Raise ``InvalidInput`` if another option excludes ``--remedies``."""
+    if is_live:
+        raise InvalidInput("--remedies: only in the simulated world; leave out --world live")
+    if has_seeds:
+        raise InvalidInput("--remedies: only with one seed; give --seed with one that fails")
+    if is_dry_run:
+        raise InvalidInput("--remedies and --dry-run exclude each other; give one of them")
+
+
+def check_experiment(loaded: Loaded) -> None:
+    """Raise ``InvalidInput`` if no change of this datacenter can be tested."""
+    if loaded.datacenter.programs is not None:
+        raise InvalidInput(
+            "--remedies: runs with real programs cannot be repeated exactly; leave the option out"
+        )
+    if not has_groups(source := loaded.experiment.scenario):
+        raise InvalidInput(
+            f"--remedies: {source} is the state of a datacenter, which cannot be edited; name the "
+            "file that describes it"
+        )
+
+
+class Remedies:
+    """Remedies for one run. If they ``are_wanted``, the first use of them starts the trials."""
+
+    def __init__(self, loaded: Loaded, evidence: Evidence, *, are_wanted: bool) -> None:
+        self._loaded = loaded
+        self._evidence = evidence
+        self._are_wanted = are_wanted
+
+    def lines(self) -> Iterator[str]:
+        """Yield the lines of the summary."""
+        if self._evidence.verdict.judgement is not Judgement.FAIL:
+            return
+        if self._candidates and not self._are_wanted:
+            changes = format_count(len(self._candidates), "change")
+            yield f"--remedies tests {changes} of the datacenter file"
+            return
+        passed = [trial for trial in self._trials if trial.outcome is Outcome.PASSED]
+        for trial in passed:
+            yield f"passes with {trial.candidate.title} ({_tested(trial)}):"
+            yield from (f"    {line}" for line in trial.candidate.lines)
+        for trial in self._trials:
+            if not passed or trial.outcome is Outcome.INTERRUPTED:
+                yield _no_remedy(trial)
+        if self._are_wanted and not self._candidates:
+            yield "--remedies found no change of the datacenter file to test"
+        if advice := self._advice():
+            yield f"may help (not tested): {advice}"
+
+    def document(self) -> dict[str, Any]:
+        """Return the keys that the option adds to the JSON of the run."""
+        if not self._are_wanted:
+            return {}
+        if self._candidates:  # the document has to wait for the trials
+            output.note(f"fail: {self._evidence.verdict.why}")
+        remedies = [_trial_to_json(trial) for trial in self._trials]
+        return {"remedies": remedies, "untested_advice": self._advice() or None}
+
+    def _advice(self) -> str:
+        """Return the advice, unless there is a remedy, or a trial has just refuted it."""
+        sort, advice = advice_for(self._evidence, self._loaded.datacenter)
+        for trial in self._trials:
+            # Against slow restarts, the advice is another VM, which no edit adds.
+            is_tried = trial.candidate.sort is sort and sort is not Sort.SLOW
+            if is_tried or trial.outcome is Outcome.PASSED:
+                return ""
+        return advice
+
+    @cached_property
+    def _candidates(self) -> list[Candidate]:
+        if self._evidence.world is World.LIVE or self._loaded.datacenter.programs is not None:
+            return []
+        sys.stdout.flush()  # a reader of a pipe gets the verdict before the trials
+        try:
+            with first_interrupt():
+                return candidates_for(self._loaded, self._evidence)
+        except FusionError as problem:  # a file has changed during the run; the verdict stands
+            output.note(f"note: no remedy can be tested: {problem}")
+            return []
+
+    @cached_property
+    def _trials(self) -> list[Trial]:
+        trials = [Trial(candidate, Outcome.INTERRUPTED) for candidate in self._candidates]
+        with suppress(KeyboardInterrupt), first_interrupt() as interrupted:
+            for place, candidate in enumerate(self._candidates):
+                if not interrupted():
+                    label = f"testing {candidate.title} ({place + 1} of {len(trials)})"
+                    trials[place] = self._try(candidate, label, interrupted)
+        return trials
+
+    def _try(self, candidate: Candidate, label: str, interrupted: Callable[[], bool]) -> Trial:
+        status = StatusLine()
+
+        def show(progress: ExperimentProgress) -> None:
+            status.write(f"{label}: {progress.phase} {progress.at_s:.0f} of {progress.of_s:.0f} s")
+
+        try:
+            return try_candidate(
+                candidate, self._loaded, self._evidence, watcher=show, interrupted=interrupted
+            )
+        except FusionError as problem:
+            return Trial(candidate, Outcome.INCONCLUSIVE, str(problem))
+        finally:
+            status.clear()
+
+
+def _tested(trial: Trial) -> str:
+    finding = trial.findings[0]
+    words = "tested"
+    # The worst value of a hypothesis may be one that it tolerates for a time.
+    if trial.value is not None and not isinstance(finding.of, Hypothesis):
+        words += f": {FigureKey.of(finding.condition).shown_bare(trial.value)}"
+    return f"{words}, whichever of their hosts is hit" if len(trial.findings) > 1 else words
+
+
+def _no_remedy(trial: Trial) -> str:
+    title = trial.candidate.title
+    match trial.outcome:
+        case Outcome.INTERRUPTED:
+            return f"interrupted, so not tested: {title}"
+        case Outcome.REJECTED:
+            return f"rejected: {title}, since {trial.why}"
+        case Outcome.INCONCLUSIVE:
+            return f"not proven with {title}: {trial.why}"
+    return f"still fails with {title}: {trial.why}"
+
+
+def _trial_to_json(trial: Trial) -> dict[str, Any]:
+    return {
+        "title": trial.candidate.title,
+        "lines": list(trial.candidate.lines),
+        "outcome": trial.outcome.value,
+        "why": trial.why or None,
+        "condition": str(trial.findings[0].condition) if trial.findings else None,
+        "value": trial.value,
+        "runs": len(trial.findings),
+    }

@@ -1,0 +1,85 @@
+"""The edits that are worth a run after an experiment has failed, and advice where none is."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from itertools import islice
+
+from cluster.files.datacenter.loader import has_groups
+from cluster.files.datacenter.room import foreseen_launch
+from cluster.tools.chaos.file import Loaded
+from cluster.tools.remedies.edits import Edit
+from cluster.tools.remedies.sorts import Sort
+from cluster.tools.remedies.table import REMEDIES, remedy_for
+from cluster.tools.remedies.weaknesses import failed_accounts, weaknesses_of
+from cluster.tools.remedies.written_file import WrittenDatacenter
+from fusion.availability.platforms import has_setting
+from fusion.chaos.experiment.evidence import Evidence
+from fusion.errors import FusionError
+from fusion.spec import Datacenter
+
+#: Limit of the edits that are tested, since each takes at least one further run.
+MOST_CANDIDATES = 3
+
+
+@dataclass(frozen=True, slots=True)
+class Candidate:
+    """An edit against a ``sort`` of weakness: its ``lines``, and the experiment with them."""
+
+    sort: Sort
+    title: str
+    lines: tuple[str, ...]
+    loaded: Loaded
+
+
+def candidates_for(loaded: Loaded, evidence: Evidence) -> list[Candidate]:
+    """Return the candidates, those against the longest cause first.
+
+    Raises ``FusionError`` if the files cannot be read again.
+    """
+    if not failed_accounts(evidence) or not has_groups(loaded.experiment.scenario):
+        return []
+    return list(islice(_candidates(loaded, evidence), MOST_CANDIDATES))
+
+
+def advice_for(evidence: Evidence, datacenter: Datacenter) -> tuple[Sort, str]:
+    """Return the sort of the longest cause, and untested advice against it, which may be empty."""
+    for reason, _ in weaknesses_of(evidence, datacenter):
+        return reason.sort, remedy_for(reason, datacenter)
+    return Sort.OTHER, ""
+
+
+def _candidates(loaded: Loaded, evidence: Evidence) -> Iterator[Candidate]:
+    file = WrittenDatacenter(loaded)
+    seen: list[Edit] = []
+    for reason, weakness in weaknesses_of(evidence, loaded.datacenter):
+        for edit in (it for make in REMEDIES[reason.sort].edits for it in make(weakness, file)):
+            if edit in seen:
+                continue
+            seen.append(edit)
+            if edited := _edited(edit, file, loaded.datacenter):
+                yield Candidate(reason.sort, edit.title, file.lines(edit.changes), edited)
+
+
+def _edited(edit: Edit, file: WrittenDatacenter, before: Datacenter) -> Loaded | None:
+    """Return the experiment with ``edit``; None if that is impossible, or changes nothing."""
+    keys = [f"{change.place[0]}.{change.key}" for change in edit.changes]
+    if not keys or not all(has_setting(before.platform, key) for key in keys):
+        return None
+    try:
+        edited = file.load(edit.changes)
+    except FusionError:  # the loader knows which settings exclude each other
+        return None
+    after = edited.datacenter
+    is_same = replace(after, notes=before.notes, written_keys=before.written_keys) == before
+    return None if is_same or _displaces_vms(before, after) else edited
+
+
+def _displaces_vms(before: Datacenter, after: Datacenter) -> bool:
+    """Return whether further VMs or standbys get no host at the launch."""
+    old = foreseen_launch(before)
+    new = foreseen_launch(after)
+    without_host = new.why_none.keys() - old.why_none.keys()
+    without_standby = new.standbys.why_none.keys() - old.standbys.why_none.keys()
+    return bool(without_host or without_standby)

@@ -1,0 +1,78 @@
+"""Objections to a pass: signs that an edit has not removed the downtime, or has only moved it.
+
+Each function compares the run ``before`` an edit with one ``after`` it, and yields clauses.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from fusion.chaos.experiment.evidence import Run
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount
+from fusion.health.accounts.words import format_span
+
+#: Downtime that others may have in addition, since any edit shifts the phases of heartbeats.
+MORE_SHARE = 0.1
+SLACK_S = 2.5
+
+_LOST_DATA = "lost_durable_entries"
+
+
+def lasting_downtime(before: Run, after: Run, decisive: Iterable[OutageAccount]) -> Iterator[str]:
+    """Object if only the figure has improved, and a ``decisive`` account is not shorter."""
+    for account in decisive:
+        old_s = _counterpart(account, before).lost_s
+        new_s = _counterpart(account, after).lost_s
+        if new_s > old_s - min(SLACK_S, old_s / 2):
+            yield f"{account.name} is still down for {format_span(new_s)}"
+
+
+def harm_to_others(before: Run, after: Run, *, is_redirected: bool) -> Iterator[str]:
+    """Object if a service or a VM pays for the edit.
+
+    A VM that only now is on a target needs its restart, like the VM whose place it took. Faults
+    that were redirected strike other services anyway, so only the remaining VMs can be compared.
+    """
+    newly_struck = _struck_vms(after) - _struck_vms(before)
+    for new in after.accounts:
+        if new.kind is AccountKind.SERVICE:
+            is_excused = is_redirected
+        else:
+            is_excused = new.name in newly_struck and (is_redirected or not _stays_down(new))
+        if is_excused:
+            continue
+        old = _counterpart(new, before)
+        if _stays_down(new) and not _stays_down(old):
+            yield f"{new.name} stays down instead"
+        elif new.lost_s > (1.0 + MORE_SHARE) * old.lost_s + SLACK_S:
+            times = f"{format_span(new.lost_s)} in place of {format_span(old.lost_s)}"
+            yield f"{new.name} is down for {times}"
+    if after.outcomes.get(_LOST_DATA, 0.0) > before.outcomes.get(_LOST_DATA, 0.0):
+        yield "more data is lost"
+
+
+def weaker_faults(before: Run, after: Run) -> Iterator[str]:
+    """Object if a fault is missing or smaller, as when random ones are drawn for other hosts."""
+    faults = {fault.name: fault for fault in after.faults}
+    for old in before.faults:
+        new = faults.get(old.name)
+        if (
+            new is None
+            or new.kind != old.kind
+            or len(new.targets) < len(old.targets)
+            or abs(new.began_s - old.began_s) > SLACK_S
+        ):
+            yield f"it changes the fault {old.name}"
+
+
+def _counterpart(account: OutageAccount, run: Run) -> OutageAccount:
+    same = (it for it in run.accounts if it.name == account.name and it.kind is account.kind)
+    return next(same, OutageAccount(account.kind, account.name))
+
+
+def _stays_down(account: OutageAccount) -> bool:
+    return any(not wait.has_timer for wait in account.awaited)
+
+
+def _struck_vms(run: Run) -> set[str]:
+    return {vm for fault in run.faults for vm in fault.vms}

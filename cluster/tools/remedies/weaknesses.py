@@ -1,0 +1,117 @@
+"""The weaknesses that the accounts of a failed experiment show, each with its sort."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence, Set
+from dataclasses import replace
+from fnmatch import fnmatchcase
+
+from cluster.tools.remedies.edits import Weakness
+from cluster.tools.remedies.sorts import Reason, Sort, reason_of
+from fusion.availability.services.spec import ServiceGroup, groups_of
+from fusion.chaos.experiment.deciding import account_for, deciding_finding
+from fusion.chaos.experiment.evidence import Evidence, Finding, Judgement, ObservedFault, Run
+from fusion.chaos.experiment.figures import FIGURES, SERVICE_AVAILABILITY, Downtime
+from fusion.chaos.experiment.spec import Hypothesis
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount
+from fusion.health.accounts.words import CauseRow, cause_rows
+from fusion.spec import Datacenter
+
+
+def failed_accounts(evidence: Evidence) -> list[tuple[Finding, OutageAccount]]:
+    """Return the failed findings that have an account; none if something else decided."""
+    verdict = evidence.verdict
+    if verdict.judgement is not Judgement.FAIL or deciding_finding(evidence) is None:
+        return []
+    failed = (each for each in verdict.findings if each.judgement is Judgement.FAIL)
+    return [(each, account) for each in failed if (account := account_for(each, evidence.run))]
+
+
+def weaknesses_of(evidence: Evidence, datacenter: Datacenter) -> Iterator[tuple[Reason, Weakness]]:
+    """Yield a weakness for each cause of each failed finding, the longest cause first."""
+    run = evidence.run
+    failed = failed_accounts(evidence)
+    groups, alone = _asked([finding for finding, _ in failed], datacenter)
+    needed = alone.union(*(group.vms for group in groups))
+    specs = [vm.spec for vm in datacenter.vms]
+    gathered = tuple(group for group in groups if _is_gathered(group, run, datacenter))
+    struck = frozenset(target for fault in run.faults for target in fault.targets)
+    for finding, account in failed:
+        for row in sorted(cause_rows(account), key=lambda row: -row.seconds):
+            phase = row.phase
+            waiting = _waiting_for(phase.cause, run)
+            broken = (group.vms for group in groups if _breaks(waiting, group))
+            vms = {phase.vm} | (waiting & alone.union(*broken))
+            weakness = Weakness(
+                datacenter=datacenter,
+                wait=phase.wait,
+                needed=tuple(spec for spec in specs if spec.name in needed),
+                vms=tuple(spec for spec in specs if spec.name in vms),
+                gathered=gathered,
+                struck=struck,
+                is_of_rack=any(takes_rack(fault, datacenter) for fault in run.faults),
+                allowed_s=_allowed_s(finding, account, row, run),
+            )
+            begun = [FaultKind(it.kind) for it in run.faults if it.began_s <= phase.to_s]
+            reason = reason_of(phase.wait, begun, datacenter)
+            is_gathered = any(str(group) == phase.need for group in gathered)
+            if is_gathered:
+                yield Reason(Sort.TOGETHER, phase.need), weakness
+            if not (is_gathered and phase.cause in (Cause.FENCING, Cause.DETECTION)):
+                yield replace(reason, lost=struck), weakness
+
+
+def takes_rack(fault: ObservedFault, datacenter: Datacenter) -> bool:
+    """Return whether the targets of ``fault`` are all hosts of one rack, and more than one."""
+    racks = {host.rack for host in datacenter.hosts if host.name in fault.targets}
+    hosts = {host.name for host in datacenter.hosts if host.rack in racks}
+    return len(racks) == 1 and len(hosts) > 1 and hosts == set(fault.targets)
+
+
+def _asked(
+    findings: Sequence[Finding], datacenter: Datacenter
+) -> tuple[list[ServiceGroup], set[str]]:
+    """Return the needs of the services that ``findings`` count, and the VMs that they count."""
+    services = [replace(service, wants=()) for service in datacenter.services]
+    groups: list[ServiceGroup] = []
+    vms: set[str] = set()
+    for condition in (finding.condition for finding in findings):
+        pattern = condition.pattern or "*"
+        if FIGURES[condition.figure].downtime is Downtime.SERVICES:
+            names = (each.name for each in services if fnmatchcase(each.name, pattern))
+            groups += (group for name in names for group in groups_of(name, services))
+        else:
+            vms.update(vm.spec.name for vm in datacenter.vms if fnmatchcase(vm.spec.name, pattern))
+    return list(dict.fromkeys(groups)), vms
+
+
+def _waiting_for(cause: Cause, run: Run) -> set[str]:
+    of_vms = (account for account in run.accounts if account.kind is AccountKind.VM)
+    return {phase.vm for account in of_vms for phase in account.phases if phase.cause is cause}
+
+
+def _breaks(vms: Set[str], group: ServiceGroup) -> bool:
+    return len(set(group.vms) - vms) < group.least
+
+
+def _is_gathered(group: ServiceGroup, run: Run, datacenter: Datacenter) -> bool:
+    """Return whether one host or rack has taken more VMs of ``group`` than that can spare."""
+    of_one_part = (it for it in run.faults if len(it.targets) == 1 or takes_rack(it, datacenter))
+    return group.least < len(group.vms) and any(_breaks(set(it.vms), group) for it in of_one_part)
+
+
+def _allowed_s(finding: Finding, account: OutageAccount, row: CauseRow, run: Run) -> float:
+    """Return the time that the limit leaves for one cause; half of it if the limit is no time."""
+    condition = finding.condition
+    if isinstance(finding.of, Hypothesis) and finding.of.tolerance_s:
+        limit_s = finding.of.tolerance_s
+    elif FIGURES[condition.figure].unit == "s":
+        limit_s = condition.bound
+    elif condition.figure == SERVICE_AVAILABILITY:
+        limit_s = (1.0 - condition.bound) * run.lasted_s
+    else:
+        return row.seconds / 2
+    coming_s = max((wait.then_boot_s for wait in account.awaited), default=0.0)
+    return limit_s - (account.lost_s - row.seconds) - coming_s

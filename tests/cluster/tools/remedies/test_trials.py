@@ -1,0 +1,185 @@
+"""Remedies pass, their lines give the tested datacenter, and wrong reasons are rejected."""
+
+from __future__ import annotations
+
+import pytest
+
+from cluster.tools.chaos.file import load
+from cluster.tools.chaos.simulated_experiment import carry_out
+from cluster.tools.remedies.candidates import Candidate, candidates_for
+from cluster.tools.remedies.sorts import Sort
+from cluster.tools.remedies.trial import Outcome, try_candidate
+from cluster.tools.remedies.written_file import Change, WrittenDatacenter
+from fusion.chaos.experiment.evidence import NO_CONTROL, Judgement
+from tests.cluster.tools.remedies.experiments import HOST, fault, hosts, type_in, vm, written
+
+PAIR = {
+    "vms": [vm("web-{}", "h1", count=2)],
+    "services": [{"name": "app", "needs": [{"any": "web-*"}]}],
+}
+RACKS = [hosts(2, rack="r1"), hosts(2, rack="r2", first=3)]
+FULL = [vm("db", "h1", 20), vm("other", "h2", 20)]
+RULE = {"name": "apart", "kind": "vms-to-hosts", "vms": "web-*", "hosts": "h*"}
+NO_STORAGE = {"faults": [fault("partition", planes="storage")]}
+
+
+def cluster(**keys):
+    return {"clusters": [{"name": "c", **keys}]}
+
+
+#: Keys of the datacenter and of the experiment, and a part of the lines that pass.
+REMEDIES = {
+    "no section": (PAIR, {"limit": "3s"}, "vms: web-*}]}]  # at the top level"),
+    "a rule exists": (PAIR | cluster(rules=[RULE]), {"limit": "3s"}, "name: apart-2"),
+    "two hosts": (PAIR | {"hosts": [hosts(2)]}, {"limit": "3s"}, "strength: should"),
+    "rack": (
+        PAIR | {"hosts": RACKS},
+        {"limit": "3s", "faults": [fault(targets={"rack": "r1"})]},
+        "across: racks",
+    ),
+    "two faults": (
+        PAIR | {"hosts": [hosts(4)]},
+        {"limit": "3s", "faults": [fault(), fault(targets="h4", at="4s")]},
+        "keep-apart",
+    ),
+    "group of hosts": ({"hosts": [hosts(2)], "vms": FULL}, {}, "count: 3  # in hosts: h{}"),
+    "single hosts": (
+        {"hosts": [{"name": "h2", **HOST}, {"name": "h1", **HOST}], "vms": FULL},
+        {},
+        "- {name: h3, cores: 8, memory: 32GiB}  # at the end of hosts",
+    ),
+    "replaced": ({}, {"vms": [vm("db", "h1", ha=False)]}, "in vms of the experiment: db"),
+    "two needs without HA": (
+        {
+            "vms": [vm(name, "h1", ha=False) for name in ("db", "web", "test")],
+            "services": [{"name": "app", "needs": [{"all": "db"}, {"all": "web"}]}],
+        },
+        {},
+        "ha: true  # in vms: db, web\n",
+    ),
+    "cluster without HA": (cluster(ha=False), {}, "ha: true  # in clusters: c"),
+    "storage": ({}, NO_STORAGE, "storage_fault: restart"),
+    "delay": (
+        cluster(storage_fault="restart", storage_fault_delay="2m"),
+        NO_STORAGE,
+        "storage_fault_delay: 15s",
+    ),
+    "isolation": (
+        {},
+        {"faults": [fault("partition", planes=["management", "migration", "service"])]},
+        "isolation_response: stop",
+    ),
+    "guest": (
+        {"vms": [vm("db", on_guest_fault="leave")]},
+        {"faults": [fault("guest_crash", "db")]},
+        "on_guest_fault: restart",
+    ),
+    "array": ({}, {"faults": [fault("array_crash", "san-1")]}, "storage: {standby: true}"),
+    "full": ({}, {"faults": [fault("full_datastore", "ds-1")]}, "thin: false"),
+    "quorum": (
+        cluster(quorum={"watchdog": "5s"}) | {"hosts": [hosts(2)]},
+        {},
+        "quorum: {watchdog: 5s, arbiter: true}",
+    ),
+    "VRM": ({}, {"faults": [fault(), fault("vrm_crash", "vrm")]}, "needed_for_ha: false"),
+    "queue": (
+        cluster(restarts_per_host=1)
+        | {"hosts": [hosts(2)], "vms": [vm("first", "h1", boot="15s"), vm("db", "h1", boot="6s")]},
+        {},
+        "restarts_per_host: 8",
+    ),
+    "fencing": ({}, {"limit": "4s"}, "fault_tolerance: true"),
+}
+
+
+def failure_of(loaded):
+    evidence = carry_out(loaded, control=NO_CONTROL)
+    assert evidence.verdict.judgement is Judgement.FAIL, evidence.verdict.why
+    return evidence
+
+
+@pytest.mark.parametrize("name", REMEDIES)
+def test_the_lines_of_a_remedy_give_the_datacenter_that_has_passed(tmp_path, name):
+    datacenter, keys, words = REMEDIES[name]
+    loaded = written(tmp_path, datacenter, **keys)
+    evidence = failure_of(loaded)
+    texts = {"\n".join((*it.lines, "")): it for it in candidates_for(loaded, evidence)}
+    candidate = next((texts[text] for text in texts if words in text), None)
+    assert candidate, list(texts)
+    trial = try_candidate(candidate, loaded, evidence)
+    assert (trial.outcome, trial.why) == (Outcome.PASSED, "")
+    assert len(trial.findings) == (2 if candidate.sort is Sort.TOGETHER else 1)
+    type_in(candidate.lines, tmp_path / "site.yaml", tmp_path / "test.yaml")
+    assert load(loaded.source).datacenter == candidate.loaded.datacenter
+
+
+MOVE = {"initial_host": "h3"}
+DODGES = "it only moves db out of the fault"
+CANNOT_FOLLOW = "it moves db, and the fault cannot follow"
+
+#: Keys of the datacenter and of the experiment, new keys of the first VM, and the objection.
+WRONG_REASONS = {
+    "host": ({}, {"limit": "4s"}, MOVE, DODGES),
+    "rack": (
+        {"hosts": RACKS},
+        {"limit": "4s", "faults": [fault(targets={"rack": "r1"})]},
+        MOVE,
+        DODGES,
+    ),
+    "two targets": ({}, {"limit": "4s", "faults": [fault(targets=["h1", "h2"])]}, MOVE, DODGES),
+    "two faults": (
+        {},
+        {"limit": "4s", "faults": [fault(targets="h2"), fault(at="4s")]},
+        MOVE,
+        DODGES,
+    ),
+    "switch": (
+        {"hosts": RACKS, "networks": {}},
+        {"faults": [fault("switch_down", "r1")]},
+        MOVE,
+        CANNOT_FOLLOW,
+    ),
+    "sides": ({}, {"faults": [fault("partition", peers=["h2", "san-1"])]}, MOVE, CANNOT_FOLLOW),
+    "a VM without a service pays": (
+        {
+            "hosts": [hosts(2)],
+            "vms": [
+                vm("db", "h1", 12, restart_priority="low"),
+                vm("erp", "h1", 12),
+                vm("rds", "h2", 12),
+            ],
+        },
+        {},
+        {"restart_priority": "high"},
+        "erp stays down instead",
+    ),
+    "only the figure": (
+        {"hosts": [hosts(2)], "vms": FULL},
+        {"expectations": ["given_up == 0"]},
+        {"ha": False},
+        "db is still down for 28s",
+    ),
+}
+
+
+@pytest.mark.planted
+@pytest.mark.parametrize("name", WRONG_REASONS)
+def test_a_pass_for_a_wrong_reason_is_rejected(tmp_path, name):
+    datacenter, keys, of_vm, objection = WRONG_REASONS[name]
+    loaded = written(tmp_path, datacenter, **keys)
+    edited = WrittenDatacenter(loaded).load([Change(("vms", 0), *it) for it in of_vm.items()])
+    trial = try_candidate(Candidate(Sort.OTHER, name, (), edited), loaded, failure_of(loaded))
+    assert (trial.outcome, trial.why) == (Outcome.REJECTED, objection)
+
+
+@pytest.mark.parametrize(
+    ("datacenter", "titles"),
+    [
+        ({"platform": "vsphere"}, ["fault tolerance"]),
+        ({"platform": "proxmox"}, []),
+        ({"hosts": [hosts(2)], "vms": FULL}, ["one more host"]),  # no room for a standby
+    ],
+)
+def test_an_impossible_edit_is_no_candidate(tmp_path, datacenter, titles):
+    loaded = written(tmp_path, datacenter, "4s")
+    assert [each.title for each in candidates_for(loaded, failure_of(loaded))] == titles
