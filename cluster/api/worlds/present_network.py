@@ -30,7 +30,10 @@ class PresentNetwork:
 
     def channel(self, peer: str, plane: Plane = Plane.MANAGEMENT) -> grpc.aio.Channel:
         if peer in self._bmcs:
-            return DirectChannel(self._bmcs[peer].fabric.services[BMC].handlers, {})
+            served = self._bmcs[peer].fabric.services.get(BMC)
+            if served is None:
+                raise Unreachable("this simulation takes no requests about faults or power")
+            return DirectChannel(served.handlers, {})
         if peer == GATEWAY:
             return self._gateway()
         return self._vrms[peer]

@@ -121,10 +121,16 @@ class PoolWatch:
             return Wait(vm.name, WaitCause.POOL_STALL, name, due_s - spec.stall_s, due_s=due_s)
         from_s = ONGOING
         if not self.core.waits.find(vm.name, WaitCause.POOL_BLOCKED, name):
-            # A pool misses a host only when its next renewal is overdue.
-            from_s = self.core.clock.now() - 2 * self.core.inventory.datacenter.renewal_s
+            from_s = self._blocked_s(self.status[name])
         detail = self.status[name].reason
         return Wait(vm.name, WaitCause.POOL_BLOCKED, name, from_s, due_s=due_s, detail=detail)
+
+    def _blocked_s(self, status: pb.PoolStatus) -> float:
+        """Return the beginning of a new block. A pool misses a host up to two renewals late."""
+        inventory = self.core.inventory
+        earliest_s = self.core.clock.now() - 2 * inventory.datacenter.renewal_s
+        missing = filter(None, map(inventory.known_host, status.missing))
+        return max([earliest_s, *map(inventory.last_report_s, missing)])
 
     def _note_ends(self, ends: Iterable[pb.ReadPoolsReply.End]) -> None:
         for end in ends:
