@@ -17,7 +17,7 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.health.accounts.causes import Cause, Ending
 from fusion.health.accounts.outage_account import OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
-from fusion.health.accounts.words import cause_rows, format_causes, format_wait, main_phase
+from fusion.health.accounts.words import format_causes, format_wait, main_phase
 from fusion.policy.availability.lost_votes import without_quorum
 from fusion.spec import Datacenter, RestartPriority, VmSpec
 
@@ -343,9 +343,12 @@ class Reasons:
 
 def _avoidable_phase(account: OutageAccount) -> Phase:
     """Return the longest obstacle to a restart, if there was one, and else the main phase."""
-    rows = cause_rows(account)
-    obstacles = [row for row in rows if row.phase.cause in _OBSTACLES and row.seconds >= QUEUED_S]
-    return max(obstacles, key=lambda row: row.seconds).phase if obstacles else main_phase(account)
+    parts = (
+        replace(account, phases=tuple(it for it in account.phases if it.cause is cause))
+        for cause in _OBSTACLES
+    )
+    longest = max(parts, key=lambda part: part.lost_s)
+    return main_phase(longest if longest.lost_s >= QUEUED_S else account)
 
 
 def _joined(*clauses: str) -> str:
