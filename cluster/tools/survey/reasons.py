@@ -342,13 +342,15 @@ class Reasons:
 
 
 def _avoidable_phase(account: OutageAccount) -> Phase:
-    """Return the longest obstacle to a restart, if there was one, and else the main phase."""
+    """Return the longest obstacle to a restart, unless it is short, and else the main phase."""
     parts = (
         replace(account, phases=tuple(it for it in account.phases if it.cause is cause))
         for cause in _OBSTACLES
     )
     longest = max(parts, key=lambda part: part.lost_s)
-    return main_phase(longest if longest.lost_s >= QUEUED_S else account)
+    usual = tuple(phase for phase in account.phases if phase.cause not in _OBSTACLES)
+    is_decisive = longest.lost_s >= QUEUED_S or not usual
+    return main_phase(longest if is_decisive else replace(account, phases=usual))
 
 
 def _joined(*clauses: str) -> str:

@@ -133,11 +133,11 @@ def test_a_service_is_down_for_the_reason_of_the_one_that_it_needs(datacenter: D
     ("queued_s", "sort"), [(QUEUED_S - 0.1, Sort.TOGETHER), (QUEUED_S, Sort.QUEUE)]
 )
 def test_a_long_wait_before_a_restart_decides_the_sort(datacenter, queued_s, sort) -> None:
-    causes = {Cause.QUEUE: queued_s, Cause.GUEST_BOOT: 30.0}
+    causes = {Cause.QUEUE: queued_s, Cause.GUEST_BOOT: 10.0}
     again = [failover("web-1", "h3", lasts_s=40.0)]
     found = reason(datacenter, "web", causes, "rack r1 loses power", recoveries=again)
     assert found.sort is sort
-    assert found.text.endswith("10s other restarts before web-1, 30s boot of web-1")
+    assert found.text.endswith("10s other restarts before web-1, 10s boot of web-1")
 
 
 @pytest.mark.parametrize(
