@@ -101,6 +101,7 @@ class Events:
         """Record an event about a VM or a host, if any, with the names of its cluster, host and VM.
 
         Give a ``host`` where the event is about a VM and another host than its present one.
+        Without a VM or a host, it is about the object of its ``task``, such as a datastore.
         """
         cluster, host_name, vm, vm_name = about.subject if about is not None else Subject()
         if host is not None:
@@ -114,6 +115,7 @@ class Events:
             vm=vm,
             vm_name=vm_name,
             task=task.id if task is not None else "",
+            about=task.entity_name if task is not None and about is None else "",
         )
 
     def emit(

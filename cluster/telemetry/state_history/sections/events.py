@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import re
-
 from cluster.rpc.v1 import vrm_pb2 as pb
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.telemetry.state_history.sections.section import Channel, Patch, word
@@ -27,16 +25,7 @@ class Events:
         async for event in self._vrm.WatchEvents(request):
             self._last = event.number
             severity = word(pb.Severity, event.severity, "SEVERITY_")
-            about = _name(event) or event.host or event.cluster
+            about = event.vm_name or event.vm or event.about or event.host or event.cluster
             at_s = round(event.time_s, 3)
             rows.append([at_s, severity, event.kind, about, event.message, event.host])
         patch.logs["events"] = rows
-
-
-def _name(event: pb.Event) -> str:
-    """Return the name of the VM, datastore or service of ``event``, which only its message has."""
-    if not event.vm:
-        found = re.match(r"(?:datastore|array|service) (\S+) ", event.message)
-        return found[1] if found else ""
-    found = re.search(rf"(\S+) \({event.vm}\)|{event.vm} \(([^)]+)\)", event.message)
-    return (found[1] or found[2]) if found else event.vm
