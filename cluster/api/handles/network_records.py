@@ -58,6 +58,8 @@ class TraceStep(Record):
     #: Place of the step before it.
     after: int | None
     reason: str | None
+    #: VLAN or tag with which the packet passed, if the step names one.
+    vlan: int | None
 
 
 class TraceCopy(Record):

@@ -150,6 +150,7 @@ def trace_row(found: pb.TracePacketResponse) -> Row:
                 "text": step.text,
                 "after": step.after if step.after >= 0 else None,
                 "reason": step.reason or None,
+                "vlan": step.vlan or None,
             }
             for step in found.steps
         ],

@@ -80,7 +80,7 @@ class _Walk:
         """Follow the packet from its guest. Returns its VLAN; ``None`` if the port refused it."""
         network, packet, trace = self._network, self._packet, self.trace
         trace.parts.add(Part("port", port.name))
-        after = trace.step(Stage.VNIC, port.vm, f"sends {packet}", -1)
+        after = trace.step(Stage.VNIC, port.vm, f"sends {packet}", -1, packet.tag or 0)
         closed = network.why_closed(port)
         vlan = None if closed else network.tagging(port).entering(packet.tag)
         if vlan is None:
@@ -89,7 +89,7 @@ class _Walk:
             reason, text = closed or (Reason.TAG, wrong_tag)
             trace.stop(Stage.PORT, port.name, text, after, reason)
             return None
-        after = trace.step(Stage.PORT, port.name, _in(vlan), after)
+        after = trace.step(Stage.PORT, port.name, _in(vlan), after, vlan)
         # As in Open vSwitch, copies show all that the guest sends, even if the port refuses it.
         self._mirror(port, Direction.OUT, vlan, after)
         if refusal := why_not_sent(network, port, packet):
@@ -111,7 +111,8 @@ class _Walk:
             trace.stop(Stage.PORT, name, closed[1], after, closed[0])
             return
         tag = network.tagging(port).leaving(frame.vlan)
-        after = trace.step(Stage.PORT, name, "no tag" if tag is None else f"tag {tag}", after)
+        text = "no tag" if tag is None else f"tag {tag}"
+        after = trace.step(Stage.PORT, name, text, after, tag or 0)
         if frame.mirror:
             after = trace.step(Stage.VNIC, port.vm, f"receives a copy by {frame.mirror}", after)
             trace.copies.append(Copy(frame.mirror, name, tag, after))
@@ -129,7 +130,9 @@ class _Walk:
         name = f"{at.switch} on {at.host}"
         known = self._known(at, frame)
         if known is None:
-            after = self.trace.step(Stage.SWITCH, name, f"floods {_in(frame.vlan)}", after)
+            after = self.trace.step(
+                Stage.SWITCH, name, f"floods {_in(frame.vlan)}", after, frame.vlan
+            )
             self._deliver_to_all(at, frame, port, after)
             if port:
                 self._leave(at, frame, port, after)
@@ -162,7 +165,9 @@ class _Walk:
         """Follow the frame through a physical switch, from the switch ``before`` or a host."""
         fabric, known = self._links.fabric, self._known(name, frame)
         if known is None:
-            after = self.trace.step(Stage.PHYSICAL, name, f"floods {_in(frame.vlan)}", after)
+            after = self.trace.step(
+                Stage.PHYSICAL, name, f"floods {_in(frame.vlan)}", after, frame.vlan
+            )
             if not frame.mirror:
                 self.trace.flooded_by.append(name)
             receivers = self._receivers(frame)
@@ -202,7 +207,9 @@ class _Walk:
             self.trace.stop(Stage.UPLINK, name, text, after, Reason.VLAN_NOT_CARRIED)
             return None
         self.trace.crossings.append(Crossing(at.host, uplink.nic, direction))
-        return self.trace.step(Stage.UPLINK, name, f"{direction}, {_in(frame.vlan)}", after)
+        return self.trace.step(
+            Stage.UPLINK, name, f"{direction}, {_in(frame.vlan)}", after, frame.vlan
+        )
 
     def _turn_back(self, stage: Stage, name: str, after: int) -> None:
         text = "has learned the address where the frame comes from"

@@ -48,7 +48,8 @@ class Reason(StrEnum):
 
 class Step(NamedTuple):
     """Step of a frame at the place ``name``. It followed the step with the index ``after``, -1 for
-    the first one. A frame that got no further has a ``reason``.
+    the first one. A frame that got no further has a ``reason``. ``vlan`` is the VLAN or tag with
+    which it passed, or 0 if the step names none.
     """
 
     stage: Stage
@@ -56,6 +57,7 @@ class Step(NamedTuple):
     text: str
     after: int
     reason: Reason | None = None
+    vlan: int = 0
 
 
 class Arrival(NamedTuple):
@@ -132,9 +134,9 @@ class TraceBuilder:
         self.flooded_by: list[str] = []
         self.parts: set[Part] = set()
 
-    def step(self, stage: Stage, name: str, text: str, after: int) -> int:
+    def step(self, stage: Stage, name: str, text: str, after: int, vlan: int = 0) -> int:
         """Add a step, and return its index."""
-        self.steps.append(Step(stage, name, text, after))
+        self.steps.append(Step(stage, name, text, after, None, vlan))
         return len(self.steps) - 1
 
     def stop(self, stage: Stage, name: str, text: str, after: int, reason: Reason) -> None:

@@ -105,6 +105,7 @@ def _message(legs: Sequence[Trace]) -> pb.TracePacketResponse:
                 text=step.text,
                 after=step.after + first if step.after >= 0 else last,
                 reason=step.reason or "",
+                vlan=step.vlan,
             )
         for copy in way.copies:
             response.copies.add(

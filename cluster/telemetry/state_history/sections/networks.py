@@ -161,7 +161,7 @@ class Networks:
                 "sentence": way.sentence,
                 "steps": [
                     {"stage": each.stage, "place": each.place, "text": each.text,
-                     "after": each.after, "reason": each.reason}
+                     "after": each.after, "reason": each.reason, "vlan": each.vlan or None}
                     for each in way.steps
                 ],
             }  # fmt: skip

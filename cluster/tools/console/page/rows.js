@@ -62,7 +62,7 @@
  * @typedef {[index: number, sent: number, received: number, ports: number, failed: boolean]} UplinkUse
  * @typedef {[at: number, uplinks: UplinkUse[], groups: number[], whole: boolean]} Traffic
  * @typedef {{ source: string, destination: string, protocol: string, port: number }} Question
- * @typedef {{ stage: string, place: string, text: string, after: number, reason: string }} Step
+ * @typedef {{ stage: string, place: string, text: string, after: number, reason: string, vlan?: number | null }} Step
  * @typedef {Question & { began: number, ended?: number | null, reached: boolean, reason: string, sentence: string,
  *   steps: Step[], asked?: boolean }} Way answer to a question; `asked` by this page
  */
