@@ -20,6 +20,7 @@ from cluster.rpc.v1.waits_pb2_grpc import WaitsStub
 from cluster.rpc.waits import wait_from_message
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY
+from fusion.availability.services.history import continued_by
 from fusion.availability.services.states import ServiceState
 from fusion.errors import FusionError, Refused
 from fusion.health.accounts.accounting import all_accounts
@@ -116,7 +117,5 @@ async def _states(
         ask = ServicesStub(connection.channel).ListServiceChanges
         reported = changes_from_message(await connection.call(ask, ListServicesRequest()))
         for name, earlier in reported.changes.items():
-            own = states.get(name, [])
-            first_s = own[0].at_s if own else math.inf
-            states[name] = [*(state for state in earlier if state.at_s < first_s), *own]
+            states[name] = continued_by(earlier, states.get(name, ()))
     return states

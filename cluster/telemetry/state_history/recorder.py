@@ -32,7 +32,7 @@ from cluster.telemetry.state_history.sections.moves import Moves
 from cluster.telemetry.state_history.sections.networks import Networks
 from cluster.telemetry.state_history.sections.parties import Parties, PartySource
 from cluster.telemetry.state_history.sections.section import MakeSection, Patch
-from cluster.telemetry.state_history.sections.services import Services
+from cluster.telemetry.state_history.sections.services import EarlierServiceStates, Services
 from cluster.telemetry.state_history.sections.snapshots import Snapshots
 from cluster.telemetry.state_history.sections.storage import Storage
 from cluster.telemetry.state_history.sections.tasks import Tasks
@@ -104,6 +104,8 @@ class Recorder:
         self._parties = Parties(channel, datacenter, parties) if parties else None
         self._waits = WaitReader(channel)
         services = next((each for each in made if isinstance(each, Services)), None)
+        if services is not None:
+            self._sections.append(EarlierServiceStates(channel, services))
         sources = FactSources(datacenter, services, guests, SiteMoves(datacenter, vrm_of))
         self.accounts = AccountTables(datacenter, sources)
         self._places = _places(datacenter)

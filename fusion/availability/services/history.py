@@ -90,3 +90,12 @@ class ServiceHistory:
 
 def _first_from(states: Sequence[ServiceState], from_s: float) -> int:
     return bisect_left(states, from_s, key=lambda state: state.at_s)
+
+
+def continued_by(
+    earlier: Sequence[ServiceState], later: Sequence[ServiceState]
+) -> list[ServiceState]:
+    """Return the states of one service from two sources; ``later`` counts from its first one on."""
+    if not later:
+        return list(earlier)
+    return [*(state for state in earlier if state.at_s < later[0].at_s), *later]

@@ -8,9 +8,13 @@ from collections.abc import Callable, Sequence
 from typing import Any
 
 from cluster.rpc.service_history import HistoryReader
+from cluster.rpc.service_states import changes_from_message
 from cluster.rpc.v1 import vrm_pb2
+from cluster.rpc.v1.services_pb2 import ListServicesRequest
+from cluster.rpc.v1.services_pb2_grpc import ServicesStub
 from cluster.telemetry.state_history.sections.clients import PATIENCE_S, PAUSE
 from cluster.telemetry.state_history.sections.section import Channel, Patch
+from fusion.availability.services.history import continued_by
 from fusion.availability.services.spec import ServiceSpec
 from fusion.availability.services.states import ServiceState
 
@@ -39,10 +43,13 @@ class Services:
         for name in changed if self._rows else self._services:
             patch.replace_rows("services", self._rows.get(name, {}), self._rows_of(name))
             if recent := self._reader.history.states.get(name):
-                earlier = [it for it in self._states.get(name, ()) if it.at_s < recent[0].at_s]
-                self._states[name] = [*earlier, *recent]
+                self._states[name] = continued_by(self._states.get(name, ()), recent)
                 self._reader.history.forget(name, kept=1)
             self._rows[name] = self._rows_of(name)
+
+    def add_earlier(self, name: str, states: Sequence[ServiceState]) -> None:
+        """Keep ``states`` for the time before the history of the gateway."""
+        self._states[name] = continued_by(states, self._states.get(name, ()))
 
     def keep_states(self, from_s: Callable[[str], float]) -> dict[str, list[ServiceState]]:
         """Return the states of each service from an instant of its own, and forget earlier ones."""
@@ -77,3 +84,20 @@ class Services:
             "unmeasured": round(state.unmeasured_s, 3),
             "launching": state.is_launching,
         }
+
+
+class EarlierServiceStates:
+    """Reads the VRM's changes of services once, since a resumed gateway has no history."""
+
+    def __init__(self, vrm: Channel, services: Services) -> None:
+        self._stub = ServicesStub(vrm)
+        self._services = services
+        self._has_read = False
+
+    async def read(self, states: vrm_pb2.States, patch: Patch) -> None:
+        if self._has_read:
+            return
+        reply = await self._stub.ListServiceChanges(ListServicesRequest(), timeout=PATIENCE_S)
+        self._has_read = True
+        for name, earlier in changes_from_message(reply).changes.items():
+            self._services.add_earlier(name, earlier)

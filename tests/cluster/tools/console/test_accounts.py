@@ -1,10 +1,13 @@
 """A state history has the accounts of ``fusion status`` and of experiments."""
 
 import json
+from collections import Counter
 
 import pytest
 
 from cluster import Datacenter
+from cluster.simulated.runs.run import RunRequest
+from cluster.simulated.runs.state_history import HistoryObserver
 from cluster.telemetry.state_history.accounts import tables as account_tables
 from cluster.telemetry.state_history.health.tables import with_health
 from cluster.tools.chaos.file import load
@@ -72,6 +75,31 @@ def test_open_accounts_are_those_of_status(name, tmp_path, monkeypatch):
     assert (case.service, case.cause) in of_json(accounts)
     returns_s = {row["name"]: row["outlooks"][-1]["returns"] for row in rows}
     assert returns_s == pytest.approx({it["name"]: it["returns_s"] for it in accounts}, abs=1)
+
+
+@pytest.mark.filterwarnings("ignore:.*without an answer:RuntimeWarning")
+@pytest.mark.parametrize(("ha", "saved_after_s"), [(True, 8), (False, 150)])
+def test_an_outage_over_a_resume_has_the_account_of_status(ha, saved_after_s, tmp_path):
+    services = [{"name": "shop", "needs": [{"any": "db"}]}]
+    file = LAB | {"vms": [DB | {"ha": ha}], "services": services}
+    with Datacenter.simulate(file, seed=1) as dc:
+        dc.fault("host_crash", "h1")
+        dc.run(saved_after_s)
+        state = dc.save_state(tmp_path / "state")
+    with Datacenter.simulate(state) as dc:
+        world = dc._driver.world
+        (tmp_path / "run").mkdir()
+        with HistoryObserver(tmp_path / "run", RunRequest(world.datacenter, 10.0)) as observer:
+            for _ in range(10):
+                dc.run(1)
+                observer.observe(world)
+        phases = [(it.name, phase) for it in dc.outages() for phase in it.phases]
+        shown = of_rows(read(tmp_path / "run").document["tables"]["accounts"].values(), dc.now)
+    expected = Counter()
+    for name, phase in phases:
+        expected[name, phase.cause] += phase.lost_s
+    assert sum(phase.lost_s for name, phase in phases if name == "shop") > saved_after_s - 1
+    assert shown == pytest.approx(dict(expected), abs=0.05)
 
 
 def test_a_long_outage_keeps_only_its_own_facts(tmp_path, calculations):
