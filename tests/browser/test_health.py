@@ -48,7 +48,8 @@ def test_an_outage_has_its_fault_and_the_duration_of_the_report(
     opened(page, tmp_path / "run", f"map?{at(run, 9.0)}", tmp_path)
     page.shows(on_map, "aside")
     page.shows("Services 0/1 1 down", "header")
-    page.shows("% of its 30-day error budget", "aside")
+    page.shows("of downtime", "aside")
+    page.lacks("error budget", "aside")  # the file has no objective
     for view in ("map", "failures", "alarms"):
         page.show(f"{view}?{at(run, 9.0)}")
         page.until(view, f"!!document.querySelector('.view-{view}')")

@@ -75,7 +75,8 @@ def test_a_recorded_run_has_the_services_of_each_second(page: Page, tmp_path: Pa
 def test_the_leader_and_unmeasured_time_are_shown(page: Page, tmp_path: Path) -> None:
     halle(tmp_path)
     with (file := tmp_path / "halle.yaml").open("a", encoding="utf-8") as text:
-        text.write('services: [{name: data, needs: [{primary: "web-*", takeover: 3s}]}]\n')
+        needs = '[{primary: "web-*", takeover: 3s}]'
+        text.write(f"services: [{{name: data, objective: 99.9%, needs: {needs}}}]\n")
     datacenter = load(str(file))
     first, second, *_ = datacenter.services[0].vms
     with launched(datacenter, for_s=20) as live:
@@ -85,6 +86,7 @@ def test_the_leader_and_unmeasured_time_are_shown(page: Page, tmp_path: Path) ->
         live.wait(8)
         page.shows(f"leader: {second}", "aside")
         page.shows("of downtime", "aside")
+        page.shows("% of its 30-day error budget", "aside")
         live.fail(FaultKind.GATEWAY_CRASH, "gateway", lasts_s=60.0)
         live.wait(8)
         page.shows("not measured", "aside")

@@ -37,6 +37,7 @@ from cluster.telemetry.state_history.sections.snapshots import Snapshots
 from cluster.telemetry.state_history.sections.storage import Storage
 from cluster.telemetry.state_history.sections.tasks import Tasks
 from cluster.telemetry.state_history.states import NOT_ON_HOST, HostDisplayState
+from fusion.availability.assumed_values import has_objective
 from fusion.availability.platforms import PLATFORMS
 from fusion.spec import Datacenter
 
@@ -229,5 +230,8 @@ def about(datacenter: Datacenter, source: str) -> dict[str, Any]:
         **_host_facts(_places(datacenter)),
         "clusters": [cluster.name for cluster in datacenter.clusters],
         "other_site": datacenter.second_site.datacenter.name if datacenter.second_site else "",
-        "service_specs": [asdict(service) for service in datacenter.services],
+        "service_specs": [
+            asdict(service) | {"has_objective": has_objective(service, datacenter)}
+            for service in datacenter.services
+        ],
     }

@@ -51,12 +51,15 @@ const DAY = 86400, HUNDREDTHS = new Intl.NumberFormat("en-US", { minimumFraction
  * @param {Run} run @param {string} name @param {Totals} totals @param {number} time
  */
 export function againstObjective({ about }, name, { from, lost, unmeasured }, time) {
-  const objective = about.service_specs?.find((/** @type {{ name: string }} */ spec) => spec.name === name)?.objective,
+  const { objective, has_objective } = about.service_specs?.find((/** @type {{ name: string }} */ spec) => spec.name === name) ?? {},
     unknown = `${exact(unmeasured)} not measured`;
   if (unmeasured && !lost) return unknown;
   if (objective == null) return `${exact(lost)} lost`;
+  const remark = unmeasured ? `, ${unknown}` : "";
+  // Older records do not say whether somebody has chosen the objective.
+  if (has_objective === false) return `${exact(lost)} of downtime${remark}`;
   const period = Math.max(30 * DAY, time - from), used = lost / ((1 - objective) * period),
     tiny = unmeasured ? "more than 0" : lost ? "< 0.01" : "0",
     share = used < .00005 ? tiny : `${unmeasured ? "at least " : ""}${HUNDREDTHS.format(100 * used)}`;
-  return `${exact(lost)} of downtime (${share}\u00a0% of its ${Math.round(period / DAY)}-day error budget)${unmeasured ? `, ${unknown}` : ""}`;
+  return `${exact(lost)} of downtime (${share}\u00a0% of its ${Math.round(period / DAY)}-day error budget)${remark}`;
 }
