@@ -38,6 +38,7 @@ def fault_message(fault: Fault) -> pb.FaultSpec:
         targets=fault.targets,
         at_s=fault.at_s,
         lasts_s=fault.lasts_s,
+        to_the_end=fault.to_the_end,
         numbers={key.name: getattr(given, key.field) for key in fault.kind.spec.keys},
     )
     if isinstance(given, LinkFault):
@@ -61,7 +62,9 @@ def fault_from_message(message: pb.FaultSpec) -> Fault:
         "planes": tuple(message.planes) or None,
         "direction": message.direction or None,
     }
-    found = Fault(kind, message.at_s, message.lasts_s, tuple(message.targets))
+    found = Fault(
+        kind, message.at_s, message.lasts_s, tuple(message.targets), to_the_end=message.to_the_end
+    )
     return replace(found, parameters=parameters(kind, given, lambda key: key))
 
 

@@ -12,6 +12,9 @@ from fusion.chaos.faults.parameters import PLANES, SECONDS, Direction, Quantity
 from fusion.chaos.faults.schedule import Fault, Schedule, in_order
 from fusion.errors import InvalidInput
 
+#: Key that only experiments write.
+_TO_THE_END = "to_the_end"
+
 
 def to_records(schedule: Schedule) -> list[dict[str, Any]]:
     """Return one mapping per fault, with its parameters beside the common keys."""
@@ -33,6 +36,8 @@ def _record(fault: Fault) -> dict[str, Any]:
         if isinstance(value, tuple):
             value = list(value)
         record[each.name] = value.value if isinstance(value, Direction) else value
+    if fault.to_the_end:
+        record[_TO_THE_END] = True
     return record
 
 
@@ -43,7 +48,7 @@ def _fault(record: object, place: str) -> Fault:
     spec, (readers, required) = kind.spec, _parameters(kind)
     known = (*_COMMON, *readers)
     for key in record:
-        if key not in known:
+        if key not in (*known, _TO_THE_END):
             raise InvalidInput(f"{place}.{key}: unknown key; possible here: {', '.join(known)}")
     given = {
         name: _value(record, name, place, reader)
@@ -51,6 +56,7 @@ def _fault(record: object, place: str) -> Fault:
         if name in record or name in required
     }
     common = {name: _value(record, name, place, reader) for name, reader in _COMMON.items()}
+    common[_TO_THE_END] = record.get(_TO_THE_END) is True
     return Fault(**common, parameters=None if spec.parameters is None else spec.parameters(**given))
 
 

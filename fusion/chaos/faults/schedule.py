@@ -13,7 +13,8 @@ from fusion.chaos.faults.parameters import Parameters, Turns
 class Fault:
     """``targets`` (parties, VMs or datastores) suffer ``kind`` for ``lasts_s`` from ``at_s``.
 
-    The duration of a guest crash is the boot time of its guest; a reboot has none.
+    The duration of a guest crash is the boot time of its guest; a reboot has none. That of a
+    fault which lasts ``to_the_end`` of an experiment is only an upper limit.
     """
 
     kind: FaultKind
@@ -21,6 +22,7 @@ class Fault:
     lasts_s: float
     targets: tuple[str, ...]
     parameters: Parameters = None
+    to_the_end: bool = False
 
     @property
     def ends_s(self) -> float:

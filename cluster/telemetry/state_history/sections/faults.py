@@ -60,6 +60,7 @@ def row(span: FaultSpan) -> dict[str, Any]:
         "began": round(span.began_s, 3),
         "ends": None if span.ends_s is None else round(span.ends_s, 3),
         "ended": None if span.ended_s is None else round(span.ended_s, 3),
+        **({"to_the_end": True} if fault.to_the_end else {}),
     }
 
 

@@ -8,10 +8,12 @@ const MOST = 3;
 
 /**
  * The planned end of a fault. An experiment heals its faults when it ends, so their ends may only be upper limits.
- * @param {Page} page @param {number | null} ends
+ * @param {Page} page @param {{ ends?: number | null, ended?: number | null, to_the_end?: boolean }} fault
  */
-function endOf({ run, time }, ends) {
-  if (ends == null) return "until it is healed";
+function endOf({ run, time }, fault) {
+  if (fault.to_the_end) return "until the end of the experiment";
+  if (fault.ends == null) return "until it is healed";
+  const ends = fault.ended ?? fault.ends;
   if (ends <= time) return "is being healed";
   if (run.live) return `at most ${seconds(ends - time)} left`;
   return ends > run.last ? "until the end of the run" : `${seconds(ends - time)} left`;
@@ -31,7 +33,7 @@ export function ActiveFaults(page) {
     active.length > 1 && h("button.link.fold", { "aria-expanded": String(Boolean(state.faults)), onclick: () => go({ faults: state.faults ? null : "all" }) },
       plural(active.length, "injected fault")),
     shown.map(([fault, row]) => {
-      const name = whom(row.targets, run.about), details = [row.with, endOf(page, row.ends == null ? null : row.ended ?? row.ends)];
+      const name = whom(row.targets, run.about), details = [row.with, endOf(page, row)];
       return h("div.fault", { key: fault, title: row.targets.join(", ") },
         h("span", h("b", name), ` ${wordsOf(row)[2]} `, h("small", details.filter(Boolean).join(" · "))),
         ends && h("button.button", { onclick: () => order({ do: "fault.end", fault }, `Heal the fault of ${name}`) }, "Heal"));

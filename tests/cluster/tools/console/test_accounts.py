@@ -6,6 +6,7 @@ from collections import Counter
 import pytest
 
 from cluster import Datacenter
+from cluster.rpc.faults import fault_from_message, fault_message
 from cluster.simulated.runs.run import RunRequest
 from cluster.simulated.runs.state_history import HistoryObserver
 from cluster.telemetry.state_history.accounts import tables as account_tables
@@ -14,6 +15,8 @@ from cluster.tools.chaos.file import load
 from cluster.tools.chaos.simulated_experiment import run_in_new_world
 from cluster.tools.console.catalog import read
 from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.records import from_records, to_records
+from fusion.chaos.faults.schedule import Fault
 from fusion.health.accounts.accounting import all_accounts
 from fusion.health.accounts.documents import account_to_json
 from tests.released.interfaces import fusion
@@ -109,6 +112,20 @@ def test_a_long_outage_keeps_only_its_own_facts(tmp_path, calculations):
     compare_with_experiment(tmp_path, {"vms": [DB, left], "services": services}, faults, 280)
     assert len(calculations[-1].guests["db"]) == 1
     assert len(calculations) < 100
+
+
+def test_only_a_fault_without_a_duration_lasts_to_the_end(tmp_path):
+    faults = [fault("host_crash", 2), fault("host_hang", 3, "h2") | {"lasts": "1s"}]
+    compare_with_experiment(tmp_path, LAB, faults, 8)
+    rows = read(tmp_path / "run").document["tables"]["faults"].values()
+    marks = {row["kind"]: row.get("to_the_end", False) for row in rows}
+    assert marks == {"host_crash": True, "host_hang": False}
+
+
+def test_a_live_console_learns_that_a_fault_lasts_to_the_end():
+    lasting = Fault(FaultKind.HOST_CRASH, 2.0, 780.0, ("h1",), to_the_end=True)
+    assert from_records(to_records((lasting,))) == (lasting,)
+    assert fault_from_message(fault_message(lasting)) == lasting
 
 
 def test_many_outages_are_complete_although_seldom_calculated(tmp_path, monkeypatch):
