@@ -39,7 +39,7 @@ def test_failures_begin_with_what_is_down_at_the_second_shown(page):
         page.shows("shop has been down for", ".say")
         page.shows("End: no timer ends this", ".account")
         page.shows("pool tank blocked", ".causes")
-        page.show("failures?at=57")
+        page.show("failures?at=60")
         page.shows("on-h1 has been down for", ".say")
         page.shows("Now: fencing of h1 (storage.lease), about 1m2", ".account")
         page.lacks("blocked", "main")
