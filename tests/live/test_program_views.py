@@ -243,7 +243,7 @@ def test_all_views_show_a_program_that_has_ended(
         page.shows("last exit with signal 9", ".program")
         page.shows("<b>hello</b> \\x1b]0;title", ".log")
         said = " ".join(fusion("status").out.split())
-        assert "outage · Probe port fails; The program of web-1 has ended" in said
+        assert "health: outage Probe port fails The program of web-1 has ended" in said
         assert "web-1 ended 1 SIGKILL" in said
         with pytest.raises(WaitTimeout, match=r"web-1\.program\.state was ended"):
             dc.programs.wait_until_ready(timeout="200ms")

@@ -25,18 +25,19 @@ pytestmark = pytest.mark.skipif(
     reason="no promtool on this machine; Debian: apt-get install prometheus",
 )
 
-#: Alerts by the sentences of health.
+#: Alerts by the sentences of health. A VM is down whether the VRM or only its clients notice it.
 ALERTS = {
-    r"shop is (partly )?down": "FusionServiceDown",
-    r"Clients of .* get no answer": "FusionClientsUnanswered",
-    r"\d+ VMs? (is|are) .*": "FusionVmDown",
-    r"Datastore .*": "FusionVolumesUnserved",
+    r"shop is (partly )?down": ("FusionServiceDown",),
+    r"Clients of .* get no answer": ("FusionClientsUnanswered",),
+    r".* (is|are) down: .*": ("FusionVmDown", "FusionClientsUnanswered"),
+    r"Datastore .*": ("FusionVolumesUnserved",),
 }
+OF_OUTAGES = {alert for alerts in ALERTS.values() for alert in alerts}
 
 
-def alert_of(outage: str) -> str:
-    (alert,) = (name for pattern, name in ALERTS.items() if re.fullmatch(pattern, outage))
-    return alert
+def alerts_of(outage: str) -> tuple[str, ...]:
+    (alerts,) = (names for pattern, names in ALERTS.items() if re.fullmatch(pattern, outage))
+    return alerts
 
 
 def described(source: dict[str, Any], folder: Path) -> Datacenter:
@@ -63,28 +64,30 @@ def test_each_lasting_outage_has_its_alert(kind: FaultKind, tmp_path: Path) -> N
         run.run(4)
 
     firing = run.firing(tmp_path)
-    due = [set(map(alert_of, each)) for each in run.each_second]
+    due = [set(map(alerts_of, each)) for each in run.each_second]
     for scrape in range(2, len(firing)):
         recent = due[(scrape - 1) * SCRAPE_S : (scrape + 1) * SCRAPE_S]
-        assert set.intersection(*recent) <= firing[scrape], run.outages
+        for alerts in set.intersection(*recent):
+            assert firing[scrape].intersection(alerts), run.outages
         if kind is not FaultKind.SITE_LOSS:  # it has no VRM that could state its health
-            assert firing[scrape] & {*ALERTS.values()} <= set.union(*recent), run.outages
+            explained = {alert for alerts in set.union(*recent) for alert in alerts}
+            assert firing[scrape] & OF_OUTAGES <= explained, run.outages
     assert ("FusionSiteDown" in firing[-1]) == (kind is FaultKind.SITE_LOSS)
     assert firing[-1] or not kind.spec.stops_vms
 
 
 @pytest.mark.parametrize(
-    ("state", "vm", "kind", "options"),
+    ("cause", "vm", "kind", "options"),
     [
-        ("frozen", {}, "partition", {"planes": "storage"}),
-        ("silent", {}, "partition", {"planes": "management"}),
-        ("restarting", {"boot": "90s"}, "host_crash", {}),
-        ("off after a failure", {"ha": False}, "host_crash", {}),
-        ("off after a failure", {"ha": False}, "reboot", {}),
+        ("no answer from storage san-1", {}, "partition", {"planes": "storage"}),
+        (None, {}, "partition", {"planes": "management"}),  # only health knows that the VM works
+        ("boot of web-1", {"boot": "90s"}, "host_crash", {}),
+        ("no HA for web-1", {"ha": False}, "host_crash", {}),
+        ("no HA for web-1", {"ha": False}, "reboot", {}),
     ],
 )
 def test_alerts_need_no_clients_and_outlast_a_crash_of_the_vrm(
-    state: str, vm: dict[str, Any], kind: str, options: dict[str, Any], tmp_path: Path
+    cause: str | None, vm: dict[str, Any], kind: str, options: dict[str, Any], tmp_path: Path
 ) -> None:
     with simulate(described(bare(**vm), tmp_path)) as dc:
         run = ScrapedRun(dc)
@@ -93,7 +96,8 @@ def test_alerts_need_no_clients_and_outlast_a_crash_of_the_vrm(
         dc.fault("vrm_crash", duration=13)
         run.run(6)
 
-    assert run.outages[3] == run.outages[-1] == [f"1 VM is {state}"]
+    outages = [f"web-1 is down: {cause}"] if cause else []
+    assert run.outages[3] == run.outages[-1] == outages
     before, *later = run.firing(tmp_path)[3:]
     assert "FusionVmDown" in before
     assert [each - {"FusionVrmDown"} for each in later] == [before] * 6
