@@ -107,10 +107,11 @@ async def _states(
     connection: Connection, *, has_gateway: bool
 ) -> Mapping[str, Sequence[ServiceState]]:
     """Return the history of the gateway, after that of the VRM for the time that it lacks."""
-    reader = HistoryReader(connection.network.channel(GATEWAY, Plane.SERVICE))
+    states: dict[str, list[ServiceState]] = {}
     if has_gateway:
+        reader = HistoryReader(connection.network.channel(GATEWAY, Plane.SERVICE))
         await reader.read(GATEWAY_S)
-    states = reader.history.states
+        states = reader.history.states
     if states and not any(own[0].lost_s for own in states.values()):
         return states
     with suppress(Refused):  # the VRM is of an older version
