@@ -19,7 +19,14 @@ AFTER_INSTANT_S = 35.0
 
 _NETWORK_SORTS = (FaultSort.LINK, FaultSort.PORT, FaultSort.UPLINK)
 _OF_NETWORKS = frozenset(kind.value for kind in FaultKind if kind.spec.sort in _NETWORK_SORTS)
-_OF_LINKS = frozenset(kind.value for kind in FaultKind if kind.spec.sort is FaultSort.LINK)
+_INTERMITTENT = (
+    FaultKind.SLOW_LINK,
+    FaultKind.LOSSY_LINK,
+    FaultKind.BANDWIDTH,
+    FaultKind.FLAPPING,
+    FaultKind.SLOW_UPLINK,
+    FaultKind.UPLINK_FLAPPING,
+)
 _STOP_VMS = frozenset(kind.value for kind in FaultKind if kind.spec.stops_vms)
 
 #: Faults that can cut users off by themselves. Others slow something down.
@@ -56,7 +63,7 @@ class InjectedFault:
     @property
     def is_intermittent(self) -> bool:
         """Whether some requests pass, so that it can lead to many short silences."""
-        return self.kind in _OF_LINKS and self.kind != FaultKind.PARTITION
+        return self.kind in _INTERMITTENT
 
 
 def planes_of(parameters: object) -> tuple[str, ...]:

@@ -26,7 +26,9 @@ from fusion.errors import FusionError, Refused
 from fusion.health.accounts.accounting import all_accounts
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
+from fusion.health.accounts.site_waits import with_site_waits
 from fusion.health.faults import InjectedFault
+from fusion.spec import Datacenter
 
 #: Time limit for the gateway: the rest of a status must not wait for one that hangs.
 GATEWAY_S = 3.0
@@ -60,6 +62,14 @@ async def read_accounts(connection: Connection) -> Accounts:
     return await accounts_with(connection, await clients_with_gaps(connection))
 
 
+def file_of(connection: Connection) -> Datacenter:
+    """Return the datacenter of the launch. If its file is unreadable, VMs still have accounts."""
+    try:
+        return connection.deployment.spec()
+    except FusionError:
+        return Datacenter(connection.name, (), ())
+
+
 async def clients_with_gaps(connection: Connection) -> Clients:
     if not connection.deployment.has_party(GATEWAY):
         return []
@@ -71,7 +81,7 @@ async def clients_with_gaps(connection: Connection) -> Clients:
 
 async def accounts_with(connection: Connection, clients: Clients) -> Accounts:
     """Return the accounts, given the answer of ``clients_with_gaps``."""
-    datacenter = connection.deployment.spec()
+    datacenter = file_of(connection)
     states = await _states(connection, has_gateway=bool(clients)) if datacenter.services else {}
     record = await connection.deployment.guest_record()
     try:
@@ -97,9 +107,9 @@ async def accounts_with(connection: Connection, clients: Clients) -> Accounts:
     has_downtime = any(it.state.is_outage for own in states.values() for it in own)
     if has_failures or has_downtime or any(gaps.values()):  # else no command imports the faults
         with suppress(FusionError):
-            facts = replace(
-                facts, faults=[*map(InjectedFault.of, await connection.faults.recent())]
-            )
+            faults = [InjectedFault.of(span) for span in await connection.faults.recent()]
+            waits = with_site_waits(facts.waits, (), faults, record.outages)
+            facts = replace(facts, waits=waits, faults=faults)
     return Accounts(now_s, all_accounts(facts))
 
 

@@ -19,7 +19,13 @@ from fusion.health.accounts.vm_waits import Explanation, Silence, VmWaits
 from fusion.health.accounts.waits import Wait
 
 #: Causes of waits during which a guest may well work, or that are no failure.
-_NO_FAILURES = (Cause.ISOLATED, Cause.ISOLATION_DELAY, Cause.ORDER, Cause.GUEST_BOOT)
+_NO_FAILURES = (
+    Cause.ISOLATED,
+    Cause.ISOLATION_DELAY,
+    Cause.NO_NETWORK,
+    Cause.ORDER,
+    Cause.GUEST_BOOT,
+)
 
 _Periods = list[tuple[float, float]]
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from fusion.availability.guest_record.entries import OFF_HOST
+from fusion.availability.guest_record.entries import OFF_HOST, DownCause
 from fusion.availability.guest_record.outages import GuestOutage
 from fusion.health.accounts.causes import OF_RESTARTS, Cause
 from fusion.health.accounts.facts import Facts
@@ -19,6 +19,11 @@ from fusion.health.accounts.guest_waits import guest_waits
 from fusion.health.accounts.timeline import Stretch, timeline, without_slivers
 from fusion.health.accounts.waits import Wait
 from fusion.vms.guest_faults.faults import GuestFaultResponse
+
+#: Waits after which the guest of a lost host is not restarted by HA.
+_IN_PLACE_OF_RESTARTS = (Cause.STANDBY_TAKEOVER, Cause.SITE_DOWN, Cause.SITE_RECOVERY, Cause.ORDER)
+
+_WHY_STORAGE_IS_SILENT = (Cause.ARRAY_TAKEOVER, Cause.POOL_BLOCKED)
 
 
 class Silence(NamedTuple):
@@ -66,8 +71,7 @@ class VmWaits:
         decided += self._of_many_vms(silence, decided, of_guest)
         decided += self._unnoticed_losses(decided, of_guest)
         decided = self._in_effect(silence, _with_exact_boots(decided, of_guest), outages)
-        if not any(it.cause in OF_RESTARTS or it.cause in _IN_PLACE_OF_RESTARTS for it in decided):
-            decided += (wait for wait in of_guest if wait.cause is Cause.HOST_DOWN)
+        decided += self._ended_in_place(decided, of_guest, outages)
         unexplained = Wait(silence.vm, Cause.NO_ANSWER, silence.vm, silence.from_s, silence.to_s)
         if facts.guests is not None and silence.vm in self._lasting and not outages:
             unexplained = replace(unexplained, detail="its guest worked")
@@ -134,6 +138,21 @@ class VmWaits:
         last_s = max(needed_until_s, default=-math.inf)
         return [wait for wait in waits if wait.cause not in OF_RESTARTS or wait.from_s < last_s]
 
+    def _ended_in_place(
+        self, decided: Sequence[Wait], of_guest: Sequence[Wait], outages: Sequence[GuestOutage]
+    ) -> list[Wait]:
+        """Return the hangs and the silences of storage that the guest had to wait out."""
+        is_replaced = any(it.cause in (*OF_RESTARTS, *_IN_PLACE_OF_RESTARTS) for it in decided)
+        found = [wait for wait in of_guest if wait.cause is Cause.HOST_DOWN and not is_replaced]
+        answered_s = [it.to_s for it in outages if it.steps[-1].cause is DownCause.STORAGE_WAIT]
+        named_s = [wait.to_s for wait in decided if wait.cause in _WHY_STORAGE_IS_SILENT]
+        late_s = self._facts.slack_s + self._facts.datacenter.renewal_s
+        for wait in of_guest:
+            is_named = any(abs(wait.to_s - at_s) <= late_s for at_s in named_s)
+            if wait.to_s in answered_s and not wait.is_open and not is_named:
+                found.append(wait)
+        return found
+
     def _of_network(self, silence: Silence) -> Iterator[Wait]:
         """Yield the faults of the network that began or ended together with ``silence``."""
         slack_s = self._facts.slack_s
@@ -156,10 +175,6 @@ class VmWaits:
             last = replace(last, then_fencing_s=self._facts.datacenter.lease_s)
         others = {it.cause: it for it in decided if it.is_open and it.cause is not last.cause}
         return (last, *others.values())
-
-
-#: Waits after which the guest of a lost host runs elsewhere, without a restart by HA.
-_IN_PLACE_OF_RESTARTS = (Cause.STANDBY_TAKEOVER, Cause.SITE_DOWN, Cause.SITE_RECOVERY, Cause.ORDER)
 
 
 def _with_exact_boots(decided: Sequence[Wait], of_guest: Sequence[Wait]) -> list[Wait]:

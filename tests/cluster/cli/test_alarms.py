@@ -171,5 +171,5 @@ def test_forwarding_needs_a_receiver(fusion: Fusion) -> None:
 
 
 def test_the_status_counts_the_active_alarms(fusion: Fusion) -> None:
-    assert "alarms: 1 host.dead;" in fusion("status").out
+    assert "alarms: 1 active;" in fusion("status").out
     assert fusion("status", "--json").document["alarms"] == {"host.dead": 1}

@@ -52,7 +52,7 @@ SOURCE = {
 
 #: Commands, each with a result that it has to show.
 RESULTS = {
-    "status": "patient-records-main down",
+    "status": "down: patient-records-main for",
     "failover list": "HA is off for this VM",
     "alarm list": "HA is off for this VM",
     "events": "HA is off for this VM",

@@ -43,7 +43,7 @@ def test_those_that_are_not_up_are_listed_with_their_cause(
     ]
     said = fusion("status")
     assert "services: 1 down, 1 unknown, 1 up" in said.out
-    assert "health: outage · data is down; " in said.out
+    assert "health: outage\n  data is down\n" in said.out
     assert fusion("status", "--json").document["health"]["summary"] == "data is down"
     lines = [line.split() for line in said.out.splitlines()[-3:]]
     assert lines[0] == ["SERVICE", "STATE", "FOR", "MISSING", "NO", "ANSWER", "FROM"]
@@ -77,8 +77,7 @@ def test_leaders_and_totals_are_named(served: ServedVrm, fusion: Fusion, monkeyp
     ]
     assert fusion("status").out.splitlines()[-3:] == [
         "leaders: db-2 (cna-01) of data",
-        "downtime since the launch: web 20s (at least 7.72 % of its 30-day error budget), "
-        "data 15s (0.58 % of its 30-day error budget)",
+        "downtime since the launch: web 20s, data 15s",
         "not measured since the launch: web 4s",
     ]
     rows = fusion("status", "--json").document["services"]

@@ -198,6 +198,7 @@ def test_the_address_of_the_console_fits_the_narrowest_terminal() -> None:
 def test_health_is_shown_until_the_vrm_falls_silent() -> None:
     picture = a_picture(8)
     picture.health = assess(Observations(services={"shop": "down"}))
-    assert " health: outage · shop is down" in lines_of(picture, 80, 24)
+    picture.problem_lines = ["shop is down"]
+    assert {" health: outage", "   shop is down"} <= {*lines_of(picture, 80, 24)}
     picture.updated_at -= 10.0
-    assert " health: unknown · The VRM does not answer" in lines_of(picture, 80, 24)
+    assert {" health: unknown", "   The VRM does not answer"} <= {*lines_of(picture, 80, 24)}

@@ -91,6 +91,12 @@ CASES = {
         {"array-takeover": 3},
     ),
     "pool stall": (POOL, [fault("host_crash", 2, "h2")], 40, {"pool-stall": 25}),
+    "cut from a pool": (
+        POOL | PROXMOX,
+        [fault("partition", 2, peers=["h2", "h3"], lasts=40)],
+        50,
+        {"no-storage": 40},
+    ),
     "blocked pool": (POOL, [fault("host_crash", 2, ["h1", "h2"])], 30, {"pool-blocked": 28}),
     "lost volume": (POOL, [fault("disk_loss", 2, "h*")], 20, {"volume-lost": 18}),
     "local disks": (LOCAL, [CRASH], 20, {"host-down": 18}),

@@ -114,6 +114,14 @@ def test_a_healed_fault_of_the_network_stays_the_cause():
         assert causes(dc.services["shop"].account()) == ["no-network"]
 
 
+def test_a_port_that_an_operator_has_closed_is_the_cause():
+    with Datacenter.simulate(SHOP | {"networks": {}}, seed=1) as dc:
+        dc.net.ports["db"].close()
+        dc.run(8)
+
+        assert causes(dc.services["shop"].account()) == ["no-network"]
+
+
 def test_a_hundred_lost_vms_are_a_few_problems():
     vms = [DB | {"name": "vm-{}", "count": 100, "memory": "256MiB"}]
     with Datacenter.simulate(SHOP | {"vms": vms, "services": []}, seed=1) as dc:

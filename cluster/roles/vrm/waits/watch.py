@@ -16,6 +16,19 @@ _LOOKED_MS = "waits_looked_ms"
 #: Heartbeat intervals without an update after which the VRM itself was suspended.
 _SUSPENDED = 3.0
 
+#: Causes that the VRM does not see, or only afterwards.
+_NEVER_OPEN = (
+    Cause.TAKEOVER,
+    Cause.STANDBY_TAKEOVER,
+    Cause.MEMBER_TAKEOVER,
+    Cause.ARRAY_TAKEOVER,
+    Cause.SITE_RECOVERY,
+    Cause.SITE_DOWN,
+    Cause.VRM_DOWN,
+    Cause.NO_MAJORITY,
+    Cause.NO_ANSWER,
+)
+
 
 class WaitWatch:
     """Updates the log of waits, and records the absences of the VRM itself as waits."""
@@ -26,7 +39,8 @@ class WaitWatch:
         self._is_restarted = core.generation > 1
         self._looked_s = core.clock.now()
         if self._is_restarted:
-            self._looked_s = core.store.counter(_LOOKED_MS) / 1e3
+            ((event_s,),) = core.store.read("SELECT ifnull(max(time_s), 0) FROM events")
+            self._looked_s = max(core.store.counter(_LOOKED_MS) / 1e3, event_s)
         core.hooks.skip.follow(self._skip)
 
     def _skip(self, skip: Skip) -> None:
@@ -54,17 +68,3 @@ class WaitWatch:
         for _, wait in self._core.waits.open():
             counts[wait.cause.value,] += 1
         return counts
-
-
-#: Causes that the VRM does not see, or only afterwards.
-_NEVER_OPEN = (
-    Cause.TAKEOVER,
-    Cause.MEMBER_TAKEOVER,
-    Cause.ARRAY_TAKEOVER,
-    Cause.SITE_RECOVERY,
-    Cause.SITE_DOWN,
-    Cause.VRM_DOWN,
-    Cause.NO_MAJORITY,
-    Cause.NO_NETWORK,
-    Cause.NO_ANSWER,
-)

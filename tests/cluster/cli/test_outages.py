@@ -1,0 +1,57 @@
+"""``status``, ``service`` and ``failover list`` during and after a failover."""
+
+import re
+
+import pytest
+
+from cluster import Datacenter
+from tests.support.lab_experiments import LAB
+
+SERVICES = [
+    {"name": "shop", "needs": [{"all": "db"}], "objective": "99.9%"},
+    {"name": "portal", "needs": [{"service": "shop"}]},
+]
+
+
+@pytest.fixture
+def dc(tmp_path, monkeypatch):
+    monkeypatch.setenv("FUSION_HOME", str(tmp_path))
+    monkeypatch.setenv("COLUMNS", "100")
+    with Datacenter.simulate(LAB | {"services": SERVICES}, seed=1) as dc:
+        dc.time.pause()
+        dc.serve_commands()
+        dc.fault("host_crash", "h1")
+        dc.run(5)
+        yield dc
+
+
+def test_each_command_says_what_is_awaited_and_until_when(dc, fusion):
+    block = (
+        r"down: shop for 5s, portal for 5s(; VM db)?\n"
+        r" +now: fencing of h1 \(storage.lease\), about \ds more\n"
+        r" +then: boot of db, 5s, if a host has room\n"
+    )
+    for command in ("status", "service list", "failover list"):
+        assert re.search(block, fusion(*command.split()).out), command
+    status = fusion("status").out
+    assert "\n  h1 is dead\n" in status
+    assert re.search(r"h1 +faulty \(dead\)", status)
+    assert "VMs: 1 down\n" in status
+    assert status.count("error budget") == 1
+    assert not re.search("PID|ADDRESS|Hidden|unknown", status)
+    assert fusion("status", "--json").document["accounts"] == dc.status().to_dict()["accounts"]
+
+
+def test_a_service_shows_where_its_seconds_went(dc, fusion):
+    dc.run(15)
+
+    shown = fusion("service", "show", "portal").out
+    assert re.search(
+        r"portal needs shop, which needs db\n +\ds  fencing of h1.*\n +\ds  boot of db", shown
+    )
+    assert "Objective" not in shown
+    document = fusion("service", "show", "shop", "--json").document
+    assert document["accounts"] == [dc.services["shop"].account().to_dict()]
+    assert document["accounts"][0]["lost_s"] == pytest.approx(document["lost_s"])
+    assert fusion("status", "--json").document["accounts"] == []
+    assert fusion("service", "show", "shpo").code == 2
