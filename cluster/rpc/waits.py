@@ -13,6 +13,8 @@ from cluster.rpc.v1.waits_pb2_grpc import WaitsStub
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.waits import Wait
 
+_CAUSES = {cause.value: cause for cause in Cause}
+
 
 def wait_to_message(number: int, wait: Wait) -> pb.Wait:
     return pb.Wait(
@@ -23,6 +25,7 @@ def wait_to_message(number: int, wait: Wait) -> pb.Wait:
         from_s=wait.from_s,
         to_s=None if wait.is_open else wait.to_s,
         due_s=wait.due_s if wait.has_timer else None,
+        other_key=wait.other_key,
         detail=wait.detail,
         then_fencing_s=wait.then_fencing_s,
         then_queue_s=wait.then_queue_s,
@@ -33,11 +36,12 @@ def wait_to_message(number: int, wait: Wait) -> pb.Wait:
 def wait_from_message(message: pb.Wait) -> Wait:
     return Wait(
         vm=message.vm,
-        cause=Cause(message.cause),
+        cause=_CAUSES.get(message.cause, Cause.NO_ANSWER),  # a newer VRM may have more
         subject=message.subject,
         from_s=message.from_s,
         to_s=message.to_s if message.HasField("to_s") else math.inf,
         due_s=message.due_s if message.HasField("due_s") else math.inf,
+        other_key=message.other_key,
         detail=message.detail,
         then_fencing_s=message.then_fencing_s,
         then_queue_s=message.then_queue_s,

@@ -83,8 +83,8 @@ SECTIONS = {
     **_on(
         "availability",
         ServiceDown=(
-            "Users of a service get no answers. `fusion status` names the VMs that do not answer, "
-            "and their hosts."
+            "Users of a service get no answers. `fusion status` says what it waits for, "
+            "and until when."
         ),
         ClientsUnanswered="Clients of a VM had answers, and get none now. If the VM runs, check "
         "its guest, its storage, and its network with `fusion net trace`.",

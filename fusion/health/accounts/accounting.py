@@ -130,7 +130,10 @@ def _with_faults(account: OutageAccount, facts: Facts) -> OutageAccount:
             names = {phase.vm, phase.wait.subject}
             likeliest = likeliest_fault(facts.faults, names, phase.from_s, phase.to_s)
             is_new = likeliest is not None and abs(likeliest.from_s - phase.from_s) <= AFTER_S
-            if fault is None or (is_new and phase.cause is not Cause.GUEST_BOOT):
+            is_boot = phase.cause is Cause.GUEST_BOOT
+            if phase.cause is Cause.ORDER:
+                fault = None
+            elif phase is outage.phases[0] or (not is_boot and (is_new or fault is None)):
                 fault = likeliest
             phases.append(replace(phase, fault=fault))
     return replace(account, phases=tuple(phases))

@@ -98,7 +98,7 @@ _SPECS = {
     ),
     Cause.HOST_DOWN: CauseSpec(_REPAIR, "host {} down"),
     Cause.SITE_DOWN: CauseSpec(_REPAIR, "site {} down"),
-    Cause.VRM_DOWN: CauseSpec(_REPAIR, "VRM down, which HA needs"),
+    Cause.VRM_DOWN: CauseSpec(_REPAIR, "HA waits for the VRM"),
     Cause.NO_ROOM: CauseSpec(_REPAIR, "no host with room for {}"),
     Cause.NO_HOST: CauseSpec(_REPAIR, "no host for {}"),
     Cause.NO_QUORUM: CauseSpec(_REPAIR, "{} without quorum"),
@@ -108,7 +108,7 @@ _SPECS = {
     Cause.DATASTORE_FULL: CauseSpec(_REPAIR, "datastore {} full"),
     Cause.POOL_BLOCKED: CauseSpec(_REPAIR, "pool {} blocked"),
     Cause.VOLUME_LOST: CauseSpec(_REPAIR, "lost volume of {}"),
-    Cause.ORDER: CauseSpec(_REPAIR, "{} stopped or paused by order"),
+    Cause.ORDER: CauseSpec(_REPAIR, "{} stopped, paused or deleted by order"),
     Cause.NO_ANSWER: CauseSpec(Ending.UNKNOWN, "unexplained: no answer from {}"),
 }
 

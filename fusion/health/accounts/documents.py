@@ -28,7 +28,7 @@ def wait_to_json(wait: Wait) -> dict[str, Any]:
         "cause": wait.cause.value,
         "subject": wait.subject,
         "vm": wait.vm or None,
-        "key": wait.cause.spec.key or None,
+        "key": wait.key or None,
         "text": format_wait(wait, with_key=False),
         "from_s": wait.from_s,
         "to_s": _instant(wait.to_s),

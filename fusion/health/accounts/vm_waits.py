@@ -72,6 +72,9 @@ class VmWaits:
         decided += self._unnoticed_losses(decided, of_guest)
         decided = self._in_effect(silence, _with_exact_boots(decided, of_guest), outages)
         decided += self._ended_in_place(decided, of_guest, outages)
+        of_network = list(self._of_network(silence, outages))
+        if not isolations:
+            decided += self._outlasting(silence, of_network, [*decided, *of_guest])
         unexplained = Wait(silence.vm, Cause.NO_ANSWER, silence.vm, silence.from_s, silence.to_s)
         if facts.guests is not None and silence.vm in self._lasting and not outages:
             unexplained = replace(unexplained, detail="its guest worked")
@@ -80,7 +83,7 @@ class VmWaits:
             of_guest,
             of_others,
             isolations,
-            [*self._of_network(silence)],
+            of_network,
             [unexplained],
         )
         stretches = timeline(sources, silence.from_s, min(silence.to_s, facts.now_s), facts.slack_s)
@@ -103,19 +106,21 @@ class VmWaits:
         for wait in filter(silence.overlaps, self._recorded.get("", ())):
             if wait.cause is Cause.VRM_DOWN:
                 end_s = min(wait.to_s, self._facts.now_s)
-                is_lost = any(it.from_s - slack_s <= end_s <= it.to_s + slack_s for it in losses)
-                applies = is_lost and self._has_ha(silence.vm)
-            else:
-                applies = spec is not None and wait.subject in spec.arrays
-            if applies:
+                lost = [it for it in losses if it.from_s - slack_s <= end_s <= it.to_s + slack_s]
+                if lost and self._has_ha(silence.vm):
+                    # The VRM dates its absence from its last record, which can be much earlier.
+                    from_s = max(wait.from_s, min(it.from_s for it in lost))
+                    found.append(replace(wait, vm=silence.vm, from_s=min(from_s, end_s)))
+            elif spec is not None and wait.subject in spec.arrays:
                 found.append(replace(wait, vm=silence.vm))
         return found
 
     def _unnoticed_losses(self, decided: Sequence[Wait], of_guest: Sequence[Wait]) -> list[Wait]:
-        """Return the fencing of a host that has just failed, before its report is overdue."""
+        """Return the fencing of a failed host that the VRM has had no time to miss."""
         facts = self._facts
         loss = next((it for it in of_guest if it.is_open and it.cause is Cause.HOST_DOWN), None)
-        if loss is None or facts.now_s - loss.from_s > 2 * facts.slack_s:
+        returns_s = [wait.to_s for wait in decided if wait.cause is Cause.VRM_DOWN]
+        if loss is None or facts.now_s - max([loss.from_s, *returns_s]) > 2 * facts.slack_s:
             return []
         is_noticed = any(wait.is_open and wait.cause is not Cause.GUEST_BOOT for wait in decided)
         spec = self._specs.get(loss.vm)
@@ -124,6 +129,9 @@ class VmWaits:
         if spec.fault_tolerance is not None:
             return [Wait(loss.vm, Cause.STANDBY_TAKEOVER, loss.vm, loss.from_s, due_s=facts.now_s)]
         due_s = loss.from_s + facts.datacenter.lease_s
+        if returns_s and due_s < facts.now_s:
+            wait = Wait(loss.vm, Cause.DETECTION, loss.subject, max(returns_s))
+            return [replace(wait, due_s=facts.now_s + facts.slack_s, then_boot_s=spec.boot_s)]
         return [replace(loss, cause=Cause.FENCING, detail="", due_s=due_s, then_boot_s=spec.boot_s)]
 
     def _in_effect(
@@ -153,17 +161,34 @@ class VmWaits:
                 found.append(wait)
         return found
 
-    def _of_network(self, silence: Silence) -> Iterator[Wait]:
-        """Yield the faults of the network that began or ended together with ``silence``."""
+    def _of_network(self, silence: Silence, outages: Sequence[GuestOutage]) -> Iterator[Wait]:
+        """Yield the faults of the network that fit the time of ``silence``, or strike its host."""
         slack_s = self._facts.slack_s
+        names = {silence.vm, *(outage.steps[-1].host for outage in outages[-1:])}
         for fault in self._facts.faults:
-            wait = Wait(silence.vm, Cause.NO_NETWORK, silence.vm, fault.from_s, fault.to_s)
             began_together = abs(fault.from_s - silence.from_s) <= slack_s
-            ended_together = math.isclose(fault.to_s, silence.to_s, abs_tol=slack_s)
-            is_within = fault.from_s <= silence.from_s and silence.to_s <= fault.to_s
-            recurs = is_within and fault.is_intermittent
-            if fault.disturbs_requests and (began_together or ended_together or recurs):
+            ended_together = not silence.is_open and abs(fault.to_s - silence.to_s) <= slack_s
+            is_direct = not names.isdisjoint(fault.targets)
+            covers = fault.from_s <= silence.from_s and silence.to_s <= fault.to_s
+            fits = (
+                began_together or ended_together or is_direct or (covers and fault.is_intermittent)
+            )
+            wait = Wait(silence.vm, Cause.NO_NETWORK, silence.vm, fault.from_s, fault.to_s)
+            if fault.disturbs_requests and fits and silence.overlaps(wait):
                 yield replace(wait, detail=fault.kind)
+
+    def _outlasting(
+        self, silence: Silence, of_network: Sequence[Wait], others: Sequence[Wait]
+    ) -> list[Wait]:
+        """Return the faults of the network that silenced the VM alone, and outlast ``others``."""
+        slack_s = self._facts.slack_s
+        if not silence.is_open:
+            is_alone = all(wait.to_s < silence.to_s - slack_s for wait in others)
+            return [it for it in of_network if is_alone and abs(it.to_s - silence.to_s) <= slack_s]
+        first_s = silence.from_s + slack_s
+        # A restart may take the VM out of the fault.
+        was_alone = all(it.from_s > first_s and it.cause not in OF_RESTARTS for it in others)
+        return [it for it in of_network if was_alone and it.is_open and it.from_s <= first_s]
 
     def _awaited(self, last: Wait, decided: Sequence[Wait]) -> tuple[Wait, ...]:
         """Return one open wait of each cause. If the ``last`` has just ended, an answer is due."""
@@ -186,6 +211,7 @@ def _with_exact_boots(decided: Sequence[Wait], of_guest: Sequence[Wait]) -> list
         return list(decided)
     waits = [wait for wait in decided if wait.cause is not Cause.GUEST_BOOT]
     expected_s = [it.due_s for it in decided if it.cause is Cause.GUEST_BOOT and it.is_open]
-    for boot in (wait for wait in of_guest if wait.cause is Cause.GUEST_BOOT):
-        waits.append(replace(boot, due_s=max([boot.due_s, *expected_s])) if boot.is_open else boot)
-    return waits
+    boots = [wait for wait in of_guest if wait.cause is Cause.GUEST_BOOT]
+    if len(boots) == 1 and boots[0].is_open:  # after an interruption, the VRM counts a whole boot
+        boots = [replace(boots[0], due_s=max([boots[0].due_s, *expected_s]))]
+    return [*waits, *boots]

@@ -27,6 +27,12 @@ class Wait:
     then_fencing_s: float = 0.0
     then_queue_s: float = 0.0
     then_boot_s: float = 0.0
+    #: Key of the file that governs it, where that is not the usual one of its cause.
+    other_key: str = ""
+
+    @property
+    def key(self) -> str:
+        return self.other_key or self.cause.spec.key
 
     @property
     def is_open(self) -> bool:

@@ -45,7 +45,7 @@ def format_wait(wait: Wait, *, with_key: bool = True) -> str:
 def _format(wait: Wait, subject: str, with_key: bool) -> str:
     spec = wait.cause.spec
     words = spec.words.format(subject)
-    remark = wait.detail or (spec.key if with_key else "")
+    remark = wait.detail or (wait.key if with_key else "")
     return f"{words} ({remark})" if remark else words
 
 

@@ -97,6 +97,22 @@ CASES = {
         50,
         {"no-storage": 40},
     ),
+    "crash behind a cut": (
+        {},
+        [fault("partition", 2, "h*", peers="gateway", lasts=30), fault("host_crash", 8)],
+        38,
+        {"no-network": 30},
+    ),
+    "VRM dies late": (
+        {},
+        [
+            fault("partition", 2, peers="gateway", lasts=20),
+            fault("host_crash", 20),
+            fault("vrm_crash", 20, None, lasts=15),
+        ],
+        50,
+        {"no-network": 18, "vrm-down": 17, "guest-boot": 5},
+    ),
     "blocked pool": (POOL, [fault("host_crash", 2, ["h1", "h2"])], 30, {"pool-blocked": 28}),
     "lost volume": (POOL, [fault("disk_loss", 2, "h*")], 20, {"volume-lost": 18}),
     "local disks": (LOCAL, [CRASH], 20, {"host-down": 18}),

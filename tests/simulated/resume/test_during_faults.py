@@ -88,6 +88,6 @@ def test_the_outage_of_a_stopped_vm_goes_on_after_a_resume(tmp_path: Path) -> No
         after = figures(dc)
 
         problems = [it.text for it in dc.status().health.problems]
-        assert "web-1 is down: web-1 stopped or paused by order" in problems
+        assert "web-1 is down: web-1 stopped, paused or deleted by order" in problems
     assert after["client-web-1.failed"] >= before["client-web-1.failed"] + 9
     assert after["lost_s"] >= before["lost_s"] + 9

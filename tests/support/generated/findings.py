@@ -65,6 +65,7 @@ class Findings:
     #: Downtime of all services in their last accounts, and its part without a known cause.
     lost_s: float = 0.0
     unexplained_s: float = 0.0
+    has_faults: bool = False  # whether those accounts knew the faults
 
     def expect(self, oracle: str, holds: object, message: str) -> None:
         """Note a decision. Call it only where it could fail, since it counts as reached."""

@@ -18,7 +18,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import KIND, Cause, Failover
 from cluster.roles.vrm.inventory.image_orders import image_task
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm, name_of
-from cluster.roles.vrm.inventory.wait_log import ONGOING
+from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.tasks.events import Severity, active_objects
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
@@ -66,10 +66,12 @@ class HighAvailability:
             vm = failover.vm
             if not vm.being_fenced or vm.desired is not Desired.RUNNING:
                 continue
-            if left_off := wait_without_restart(self.core.inventory, vm, ONGOING):
+            if left_off := wait_without_restart(self.core.inventory, vm, FIRST_SEEN):
                 waits.append(left_off)
             else:
-                waits += self.fencing.waits_of(vm, (vm.host or failover.from_host).name)
+                waits += self.fencing.waits_of(
+                    vm, name_of(vm.host) or vm.last_host or failover.from_host.name
+                )
 
     # Start of a failover
 

@@ -9,7 +9,7 @@ from dataclasses import KW_ONLY, dataclass
 from cluster.roles.vrm.agents.array_client import ArrayClient
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
-from cluster.roles.vrm.inventory.wait_log import ONGOING
+from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.tasks.events import Severity
 from fusion.errors import FusionError
 from fusion.health.accounts.causes import Cause
@@ -51,9 +51,9 @@ class Fencing:
             from_s = until_s - self.core.inventory.datacenter.lease_s
             yield Wait(vm.name, Cause.FENCING, host, from_s, due_s=until_s)
         elif silent:
-            yield from (Wait(vm.name, Cause.NO_STORAGE, array, ONGOING) for array in silent)
+            yield from (Wait(vm.name, Cause.NO_STORAGE, array, FIRST_SEEN) for array in silent)
         else:
-            yield Wait(vm.name, Cause.FENCING, host, ONGOING, due_s=self.core.clock.now())
+            yield Wait(vm.name, Cause.FENCING, host, FIRST_SEEN, due_s=self.core.clock.now())
 
     async def fence(self, vm: Vm) -> None:
         """Return once no copy of ``vm`` of an epoch below its present one can act.

@@ -143,7 +143,7 @@ def why_not_restarted(inventory: Inventory, vm: Vm) -> str:
 def wait_without_restart(inventory: Inventory, vm: Vm, from_s: float) -> Wait | None:
     """Return the wait of a lost VM that should run, if HA does not restart it."""
     if not inventory.cluster(vm.spec.cluster).ha:
-        return Wait(vm.name, Cause.HA_OFF, vm.name, from_s, detail="clusters.ha")
+        return Wait(vm.name, Cause.HA_OFF, vm.name, from_s, other_key="clusters.ha")
     if not vm.spec.ha:
         return Wait(vm.name, Cause.HA_OFF, vm.name, from_s)
     if not vm.spec.volumes:

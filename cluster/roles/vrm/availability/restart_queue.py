@@ -14,7 +14,7 @@ from cluster.roles.vrm.availability.pending_losses import PendingLosses, awaits_
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Cause, Failover
 from cluster.roles.vrm.inventory.records import Host, Vm, VmOperation
-from cluster.roles.vrm.inventory.wait_log import ONGOING
+from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
@@ -119,6 +119,8 @@ class RestartQueue:
 
     def _declare_waits(self, waits: list[Wait]) -> None:
         """Declare why each VM is in the queue. Pools declare the waits for their volumes."""
+        now_s = self.core.clock.now()
+        others_boot = bool(self._waiting) and self._booting.any()
         for entry in self._waiting.values():
             vm = entry.vm
             if vm.holds.barred or entry.awaits_storage:
@@ -127,9 +129,12 @@ class RestartQueue:
                 waits += filter(None, [self.core.hooks.management_wait(vm)])
             elif entry.lack is not None and not entry.awaits_turn:
                 waits.append(entry.lack)
+            elif others_boot:
+                waits.append(Wait(vm.name, WaitCause.QUEUE, vm.name, FIRST_SEEN, due_s=now_s))
             else:
-                now_s = self.core.clock.now()
-                waits.append(Wait(vm.name, WaitCause.QUEUE, vm.name, ONGOING, due_s=now_s))
+                lost = entry.failover.from_host.name
+                wait = Wait(vm.name, WaitCause.DETECTION, lost, FIRST_SEEN, due_s=now_s)
+                waits.append(replace(wait, detail="HA waits for hosts that are late or return"))
 
     def _judge_quiet(self, conditions: SkipConditions) -> None:
         """Let time be skipped while VMs wait for a host, once they are tried at equal intervals."""

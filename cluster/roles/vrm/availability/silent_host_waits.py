@@ -9,7 +9,7 @@ from cluster.roles.vrm.availability.failure_detection import FailureDetection
 from cluster.roles.vrm.availability.pending_losses import overdue_before_s, wait_without_restart
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
-from cluster.roles.vrm.inventory.wait_log import ONGOING
+from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from fusion.arrays import places
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.waits import Wait
@@ -26,13 +26,18 @@ class SilentHostWaits:
 
     def __post_init__(self) -> None:
         self._began_s = self.core.clock.now()
+        self._clusters_with_hosts: set[str] = set()  # that take VMs, during ``declare_waits``
 
     def declare_waits(self, waits: list[Wait]) -> None:
         inventory = self.core.inventory
         overdue_s = overdue_before_s(self.core)
         if self._began_s >= overdue_s:
             return  # hosts have had no time to register with this run of the VRM
-        for row in places(inventory.host_figures.last_report_s < overdue_s).tolist():
+        rows = places(inventory.host_figures.last_report_s < overdue_s).tolist()
+        if rows:
+            normal = (host for host in inventory.hosts if host.state is HostState.NORMAL)
+            self._clusters_with_hosts = {host.spec.cluster for host in normal}
+        for row in rows:
             host = inventory.hosts[row]
             for vm in inventory.vms_on(host):
                 if vm.desired is Desired.RUNNING and not (vm.being_fenced or vm.awaits_resume):
@@ -52,13 +57,11 @@ class SilentHostWaits:
         cluster = inventory.cluster(host.spec.cluster)
         reading = self.detection.reading
         if self._renewed_s(host) < self.detection.read_s - 2 * self.detection.renewal_s:
-            left_off = wait_without_restart(inventory, vm, ONGOING)
+            left_off = wait_without_restart(inventory, vm, FIRST_SEEN)
             return left_off or self._of_suspected(vm, host, silent_s)  # it may have died since
         is_stopped = cluster.isolation_response is IsolationResponse.STOP and has_ha
         is_confirmed = reading is not None and reading.reports_isolated[host.row]
-        has_successor = not vm.spec.local_host and any(
-            other.state is HostState.NORMAL for other in inventory.hosts_of(cluster.name)
-        )
+        has_successor = not vm.spec.local_host and cluster.name in self._clusters_with_hosts
         if is_stopped and is_confirmed and has_successor and cluster.isolation_delay_s:
             from_s = self.detection.isolated_since_s(host)
             due_s = from_s + cluster.isolation_delay_s

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, replace
+from functools import cache
 
 from cluster.roles.vrm.availability.failure_detection import FailureDetection
 from cluster.roles.vrm.availability.pending_losses import overdue_before_s, why_not_restarted
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host, Vm
-from cluster.roles.vrm.inventory.wait_log import ONGOING
+from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
@@ -41,14 +42,16 @@ class StorageWaits:
     def declare_waits(self, waits: list[Wait]) -> None:
         self._read_late_renewals()
         inventory = self.core.inventory
+        is_reached = cache(self._is_reached)
         for host in dict.fromkeys((*self._late, *self.detection.storage.doubtful)):
             reports = inventory.last_report_s(host) >= overdue_before_s(self.core)
             if not reports and not (host.state is HostState.ISOLATED and host.missed):
                 continue
             for vm in inventory.vms_on(host):
-                missed = self._missed(host, vm)
+                missed = self._missed(host, vm.spec.arrays)
                 if missed and not vm.being_fenced:
-                    waits.append(self._wait_of(vm, host, missed[0]))
+                    has_other_host = is_reached(host.spec.cluster, vm.spec.arrays)
+                    waits.append(self._wait_of(vm, host, missed[0], has_other_host=has_other_host))
 
     def _read_late_renewals(self) -> None:
         reading = self.detection.reading
@@ -66,19 +69,23 @@ class StorageWaits:
             if has_lived_on or host.missed:
                 self._late.setdefault(host, {})[reading.arrays[place]] = since_s
 
-    def _missed(self, host: Host, vm: Vm) -> list[str]:
-        late = self._late.get(host, ())
-        return [array for array in vm.spec.arrays if array in host.missed or array in late]
+    def _is_reached(self, cluster: str, arrays: tuple[str, ...]) -> bool:
+        """Return whether any host of ``cluster`` that takes VMs reaches all ``arrays``."""
+        hosts = self.core.inventory.hosts_of(cluster)
+        return any(it.state is HostState.NORMAL and not self._missed(it, arrays) for it in hosts)
 
-    def _wait_of(self, vm: Vm, host: Host, array: str) -> Wait:
+    def _missed(self, host: Host, arrays: tuple[str, ...]) -> list[str]:
+        late = self._late.get(host, ())
+        return [array for array in arrays if array in host.missed or array in late]
+
+    def _wait_of(self, vm: Vm, host: Host, array: str, *, has_other_host: bool) -> Wait:
         inventory = self.core.inventory
         cluster = inventory.cluster(host.spec.cluster)
         unanswered = self.detection.heartbeats.unanswered
-        from_s = self._late.get(host, {}).get(array, unanswered.get(array, ONGOING))
+        from_s = self._late.get(host, {}).get(array, unanswered.get(array, FIRST_SEEN))
         from_s = min(from_s, self.detection.storage.reported_since_s(host, array))
         is_covered = cluster.storage_fault is StorageFault.RESTART and not vm.spec.local_host
-        others = (it for it in inventory.hosts_of(cluster.name) if it.state is HostState.NORMAL)
-        runs_elsewhere = array not in unanswered and any(not self._missed(it, vm) for it in others)
+        runs_elsewhere = has_other_host and array not in unanswered
         if not is_covered or not runs_elsewhere or why_not_restarted(inventory, vm):
             known = self.core.waits.find(vm.name, Cause.NO_STORAGE, array)
             return known or Wait(vm.name, Cause.NO_STORAGE, array, from_s)
@@ -88,5 +95,5 @@ class StorageWaits:
             return Wait(vm.name, Cause.FENCING, host.name, from_s, due_s=from_s + lease_s)
         due_s = from_s + cluster.storage_fault_delay_s
         wait = Wait(vm.name, Cause.STORAGE_DELAY, host.name, from_s, due_s=due_s)
-        has_other_leases = len(self._missed(host, vm)) < len(vm.spec.arrays)
+        has_other_leases = len(self._missed(host, vm.spec.arrays)) < len(vm.spec.arrays)
         return replace(wait, then_fencing_s=lease_s) if has_other_leases else wait

@@ -13,7 +13,7 @@ from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.waits import Wait
 
 #: Beginning of a declared wait that counts from the first time that it is declared.
-ONGOING = math.inf
+FIRST_SEEN = math.inf
 
 #: Changes after which an ended wait is deleted.
 KEPT_CHANGES = 50_000
@@ -63,14 +63,14 @@ class WaitLog:
             self._write(wait)
 
     def update(self, declared: Iterable[Wait], now_s: float, known_until_s: float) -> None:
-        """Make ``declared`` the open waits. The others are ``known_until_s`` to have lasted."""
+        """Make ``declared`` the open waits. End the others at ``known_until_s``, or when due."""
         waits = {_key(wait): wait for wait in declared}
         if not waits and not self._open:
             return
         with self._store.transaction():
             for key, (number, old) in list(self._open.items()):
                 # A later beginning means that its timer has started again.
-                if key not in waits or old.from_s + _SAME_S < waits[key].from_s < ONGOING:
+                if key not in waits or old.from_s + _SAME_S < waits[key].from_s < FIRST_SEEN:
                     timer_s = min(old.due_s, now_s) if old.has_timer else -math.inf
                     self._write(old.ended(max(known_until_s, timer_s)), number)
                     del self._open[key]
@@ -106,8 +106,9 @@ def _differ(old: Wait, new: Wait) -> bool:
     times_s = (
         (old.from_s, new.from_s),
         (old.due_s, new.due_s),
+        (old.then_fencing_s, new.then_fencing_s),
         (old.then_queue_s, new.then_queue_s),
         (old.then_boot_s, new.then_boot_s),
     )
     has_same_times = all(math.isclose(*pair, abs_tol=_SAME_S / 2) for pair in times_s)
-    return old.detail != new.detail or not has_same_times
+    return (old.detail, old.key) != (new.detail, new.key) or not has_same_times

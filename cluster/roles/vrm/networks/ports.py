@@ -10,7 +10,7 @@ import numpy as np
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm, name_of
-from cluster.roles.vrm.inventory.wait_log import ONGOING
+from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.networks.configuration import NetworkConfiguration
 from cluster.roles.vrm.networks.port_maker import PortMaker
 from cluster.roles.vrm.networks.refusals import refuse
@@ -83,7 +83,7 @@ class Ports:
         for vm in filter(None, map(self._inventory.vms.get, self._closed)):
             if vm.works:
                 detail = "its port is down"
-                waits.append(Wait(vm.name, Cause.NO_NETWORK, vm.name, ONGOING, detail=detail))
+                waits.append(Wait(vm.name, Cause.NO_NETWORK, vm.name, FIRST_SEEN, detail=detail))
 
     # Queries
 

@@ -12,7 +12,7 @@ from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.failover_log import Cause
 from cluster.roles.vrm.inventory.records import Desired, UnservedVolume, Vm
-from cluster.roles.vrm.inventory.wait_log import ONGOING
+from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.pools.alarms import PoolAlarms
 from cluster.roles.vrm.pools.client import PoolClient
 from cluster.rpc.v1 import pools_pb2 as pb
@@ -112,14 +112,14 @@ class PoolWatch:
         spec = self.client.specs[name]
         due_s = self._due_s.get(volume, math.inf)
         if volume.condition is Condition.LOST:
-            return Wait(vm.name, WaitCause.VOLUME_LOST, vm.name, ONGOING, detail=f"on {name}")
+            return Wait(vm.name, WaitCause.VOLUME_LOST, vm.name, FIRST_SEEN, detail=f"on {name}")
         if spec.kind is PoolKind.LOCAL:
-            return Wait(vm.name, WaitCause.HOST_DOWN, vm.spec.local_host, ONGOING)
+            return Wait(vm.name, WaitCause.HOST_DOWN, vm.spec.local_host, FIRST_SEEN)
         if name not in self.status:
-            return Wait(vm.name, WaitCause.NO_STORAGE, name, ONGOING)
+            return Wait(vm.name, WaitCause.NO_STORAGE, name, FIRST_SEEN)
         if volume.condition is Condition.STALLED:
             return Wait(vm.name, WaitCause.POOL_STALL, name, due_s - spec.stall_s, due_s=due_s)
-        from_s = ONGOING
+        from_s = FIRST_SEEN
         if not self.core.waits.find(vm.name, WaitCause.POOL_BLOCKED, name):
             from_s = self._blocked_s(self.status[name])
         detail = self.status[name].reason

@@ -16,9 +16,9 @@ def build(core: Core, power: Power) -> None:
     boots = HostBoots(core, power)
     watch = WaitWatch(core, RestartOutlook(core, boots))
     core.hooks.declare_waits.follow(VmConditions(core).declare_waits)
-    core.hooks.swept.follow(boots.look)
+    core.hooks.swept.follow(boots.poll_power)
     core.hooks.swept.follow(watch.update)
-    core.hooks.waits_changed.follow(watch.update)
+    core.hooks.waits_changed.follow(watch.update_soon)
     core.published.serve(WaitsService(core))
     text = "VMs that cannot work or be restarted now, by what they wait for"
     core.published.gauge("fusion_vrm_open_waits", text, watch.count_open, "cause")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from contextlib import suppress
 
 import grpc
@@ -17,7 +18,7 @@ from fusion.hosts.states import HostState
 _MAY_BOOT = among(HostState.DISCONNECTED, HostState.ISOLATED, HostState.FAULTY, HostState.BOOTING)
 
 #: Heartbeat intervals that a host may take to register after its boot.
-_REGISTERS = 5
+_REGISTRATION_INTERVALS = 5
 
 
 class HostBoots:
@@ -43,10 +44,12 @@ class HostBoots:
         if from_s is None or host.state is HostState.POWERED_OFF:
             return None
         due_s = from_s + host.spec.boot_s
-        is_overdue = self._core.clock.now() > due_s + _REGISTERS * self._core.interval_s
+        is_overdue = (
+            self._core.clock.now() > due_s + _REGISTRATION_INTERVALS * self._core.interval_s
+        )
         return None if is_overdue else (from_s, due_s)
 
-    def look(self) -> None:
+    def poll_power(self) -> None:
         inventory = self._core.inventory
         rows = places(_MAY_BOOT[inventory.host_figures.state]).tolist()
         hosts = [host for row in rows if (host := inventory.hosts[row]).incarnation]
@@ -55,15 +58,14 @@ class HostBoots:
             self._core.spawn(self._read(hosts))
 
     async def _read(self, hosts: list[Host]) -> None:
-        with suppress(TimeoutError, FusionError, grpc.aio.AioRpcError):  # the next look repeats it
-            async with self._core.clock.timeout(_REGISTERS * self._core.interval_s):
+        with suppress(TimeoutError, FusionError, grpc.aio.AioRpcError):  # the next poll repeats it
+            async with self._core.clock.timeout(_REGISTRATION_INTERVALS * self._core.interval_s):
                 off = set(await self._power.without_power())
                 for host in hosts:
                     if host.name in off:
                         self._powered_s.pop(host, None)
                         self.off.add(host)
-                    else:
-                        await self._note_power(host)
+                await asyncio.gather(*(self._note_power(it) for it in hosts if it.name not in off))
         self._is_reading = False
 
     async def _note_power(self, host: Host) -> None:

@@ -1,16 +1,17 @@
-"""What the restart of a lost VM has to wait for, beside the step that it has reached."""
+"""Further waits before the restart of a lost VM, beside the step that it has reached."""
 
 from __future__ import annotations
 
 import heapq
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import cache
 
 from cluster.roles.vrm.availability.pending_losses import overdue_before_s
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host, Vm, name_of
-from cluster.roles.vrm.inventory.wait_log import ONGOING
+from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.waits.host_boots import HostBoots
 from fusion.base.names import format_names
 from fusion.health.accounts.causes import OF_RESTARTS, Cause
@@ -54,12 +55,17 @@ class RestartOutlook:
         lost = [vm for vm, own in waits.items() if _awaits_restart(vm, own)]
         if lost:
             hosts = self._survey(self.core.inventory.hosts_of(cluster))
+            only = cache(self._survey_one)
             for vm in lost:
-                waits[vm] = self._with_obstacles(vm, waits[vm], hosts)
+                waits[vm] = self._with_obstacles(vm, waits[vm], hosts, only)
             places = max(len(hosts.usable) or len(hosts.booting), 1)
             places *= self.core.inventory.cluster(cluster).restarts_per_host
             self._add_turns(lost, waits, places)
         return (wait for own in waits.values() for wait in own)
+
+    def _survey_one(self, name: str) -> _Hosts:
+        host = self.core.inventory.known_host(name)
+        return self._survey([host] if host is not None else [])
 
     def _survey(self, hosts: Sequence[Host]) -> _Hosts:
         reported_s = {host: self.core.inventory.last_report_s(host) for host in hosts}
@@ -88,12 +94,15 @@ class RestartOutlook:
             return []
         return [host for host in hosts if host.lacks_quorum]
 
-    def _with_obstacles(self, vm: Vm, waits: list[Wait], hosts: _Hosts) -> list[Wait]:
+    def _with_obstacles(
+        self, vm: Vm, waits: list[Wait], hosts: _Hosts, only: Callable[[str], _Hosts]
+    ) -> list[Wait]:
+        """Add management and hosts. ``only`` describes the one host to which a VM is bound."""
         causes = {wait.cause for wait in waits}
         has_ha = Cause.HA_OFF not in causes
         own_name = vm.spec.local_host or name_of(vm.host) or vm.last_host
         if vm.spec.local_host or not has_ha:
-            hosts = self._survey([*filter(None, [self.core.inventory.known_host(own_name)])])
+            hosts = only(own_name)
         lacks_host = not hosts.usable or not causes.isdisjoint(_FOR_HOSTS)
         reason = _why_no_host(vm, own_name, hosts) if lacks_host else None
         if reason is not None and (has_ha or reason.cause is Cause.HOST_BOOT):
@@ -134,13 +143,13 @@ def _awaits_restart(vm: Vm, waits: Sequence[Wait]) -> bool:
 
 def _why_no_host(vm: Vm, own_host: str, hosts: _Hosts) -> Wait | None:
     """Return what a VM without a host waits for, if that is more than room or a rule."""
-    since_s = hosts.last_report_s if hosts.last_report_s >= 0 else ONGOING
+    since_s = hosts.last_report_s if hosts.last_report_s >= 0 else FIRST_SEEN
     if hosts.without_quorum and not hosts.usable:
         names = format_names([host.name for host in hosts.without_quorum], 3)
         return Wait(vm.name, Cause.NO_QUORUM, names, since_s)
     if hosts.usable and all(host.misses(vm.spec.arrays) for host in hosts.usable):
         array = next(it for it in vm.spec.arrays if it in hosts.usable[0].missed)
-        return Wait(vm.name, Cause.NO_STORAGE, array, ONGOING)
+        return Wait(vm.name, Cause.NO_STORAGE, array, FIRST_SEEN)
     if hosts.booting:
         host, from_s, due_s = hosts.booting[0]
         return Wait(vm.name, Cause.HOST_BOOT, host.name, from_s, due_s=due_s)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from cluster.roles.vrm.availability.pending_losses import wait_without_restart
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Desired, Vm
-from cluster.roles.vrm.inventory.wait_log import ONGOING
+from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.guest_waits import thin_datastores
@@ -50,21 +50,21 @@ class VmConditions:
 
     def _wait_of(self, vm: Vm) -> Wait | None:
         if vm.held == HOLD_CAUSE_SPACE and vm.state is not VmState.UNKNOWN and vm.host is not None:
-            return Wait(vm.name, Cause.DATASTORE_FULL, thin_datastores(vm.spec), ONGOING)
+            return Wait(vm.name, Cause.DATASTORE_FULL, thin_datastores(vm.spec), FIRST_SEEN)
         is_of_interest = vm.loss_count or vm.name in self._asked
         if not is_of_interest or vm.holds.barred or vm.awaits_resume:
             return None
         if vm.state in _BOOTING:
             return self._boot_of(vm) if vm.has_booted else None
         if vm.abandoned and not vm.has_lost_volume:
-            return wait_without_restart(self._core.inventory, vm, ONGOING)
+            return wait_without_restart(self._core.inventory, vm, FIRST_SEEN)
         is_new = vm.state is VmState.CREATING
         if vm.paused or (vm.desired is Desired.STOPPED and not is_new):
             # The stop of a failed guest is the work of its setting, and not of an operator.
             failure = self._core.waits.find(vm.name, Cause.GUEST_FAULT, vm.name)
             if failure is not None and vm.spec.on_guest_fault is GuestFaultResponse.STOP:
                 return failure
-            return Wait(vm.name, Cause.ORDER, vm.name, ONGOING)
+            return Wait(vm.name, Cause.ORDER, vm.name, FIRST_SEEN)
         return None
 
     def _boot_of(self, vm: Vm) -> Wait:

@@ -6,9 +6,12 @@ import math
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.waits.restart_outlook import RestartOutlook
+from cluster.runtime.log import Logger
 from cluster.runtime.quiet import Skip
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.waits import Wait
+
+log = Logger(__name__)
 
 #: Durable counter: the last instant at which the VRM worked while a VM waited.
 _LOOKED_MS = "waits_looked_ms"
@@ -41,22 +44,41 @@ class WaitWatch:
         if self._is_restarted:
             ((event_s,),) = core.store.read("SELECT ifnull(max(time_s), 0) FROM events")
             self._looked_s = max(core.store.counter(_LOOKED_MS) / 1e3, event_s)
+        self._is_update_due = False
         core.hooks.skip.follow(self._skip)
 
     def _skip(self, skip: Skip) -> None:
         self._looked_s += skip.lasting_s
 
+    def update_soon(self) -> None:
+        """Update once for all changes of this step."""
+        if not self._is_update_due:
+            self._is_update_due = True
+            self._core.spawn(self._update_later())
+
+    async def _update_later(self) -> None:
+        self._is_update_due = False
+        self.update()
+
+    def _collect(self) -> list[Wait]:
+        declared: list[Wait] = []
+        try:
+            self._core.hooks.declare_waits(declared)
+            return self._outlook.complete(declared)
+        except Exception:  # a defect here must cost explanations, and not the failovers
+            log.exception("the waits of VMs could not be collected")
+            return []
+
     def update(self) -> None:
         core = self._core
         now_s = core.clock.now()
-        declared: list[Wait] = []
-        core.hooks.declare_waits(declared)
+        declared = self._collect()
         was_away = self._is_restarted or now_s - self._looked_s > _SUSPENDED * core.interval_s
         with core.store.transaction():
             if was_away:
                 core.waits.add(Wait("", Cause.VRM_DOWN, "", self._looked_s, now_s))
             known_until_s = self._looked_s if was_away else now_s
-            core.waits.update(self._outlook.complete(declared), now_s, known_until_s)
+            core.waits.update(declared, now_s, known_until_s)
             if was_away or any(wait.cause is not Cause.ORDER for wait in declared):
                 core.store.set_counter(_LOOKED_MS, math.floor(now_s * 1e3))
         self._is_restarted = False

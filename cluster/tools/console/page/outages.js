@@ -94,7 +94,7 @@ function faultOf({ about }, { kind, targets }) {
   return `${capital(words)}${targets.length && targets[0] !== "vrm" ? `: ${who}` : ""}`;
 }
 
-/** Title of a failure: its faults and failed hosts, or else its first wait. @param {Run} run @param {Outage} outage */
+/** Title of a failure: its faults and dead hosts, or else its first wait. @param {Run} run @param {Outage} outage */
 export function titleOf(run, { faults, hosts, accounts }) {
   const parts = faults.map((fault) => faultOf(run, fault));
   if (hosts.length) parts.push(`Failure of ${whom(hosts, run.about)}`);

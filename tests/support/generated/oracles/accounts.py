@@ -51,7 +51,9 @@ def check_accounts(findings: Findings, facts: Facts, accounts: Sequence[OutageAc
                 text = f"{where}: {phase.cause} of {phase.vm} took {lasted_s} s, not {timer_s}"
                 findings.expect("accounts.timers", holds, text)
         _check_open(findings, facts, account, where)
-    if of_services:
+    # Beside an experiment, a status cannot read the faults.
+    if of_services and (facts.faults or not findings.has_faults):
+        findings.has_faults = bool(facts.faults)
         findings.lost_s = sum(it.lost_s for it in of_services.values())
         findings.unexplained_s = sum(it.unexplained_s for it in of_services.values())
 
