@@ -7,14 +7,12 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from fusion.availability.assumed_values import GUESSES, assumed_values
-from fusion.chaos.experiment.deciding import account_for
 from fusion.chaos.experiment.evidence import Finding, Judgement, Run, Verdict
 from fusion.chaos.experiment.figures import FIGURES, Downtime
 from fusion.chaos.experiment.formatting import FigureKey
-from fusion.chaos.experiment.hypotheses import AT_END, failing_period
-from fusion.chaos.experiment.spec import Hypothesis
+from fusion.chaos.experiment.margins import Margin, margins_of
 from fusion.health.accounts.causes import Cause
-from fusion.health.accounts.outage_account import OutageAccount, Phase
+from fusion.health.accounts.outage_account import Phase
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_span
 from fusion.spec import Datacenter
@@ -26,14 +24,30 @@ class _Leeway(NamedTuple):
     setting: str
     less_s: float
     more_s: float
+    users_share: float = 1.0
 
 
 class _Reversal(NamedTuple):
-    """Settings that would reverse a finding if they changed its downtime by ``needs_s``."""
+    """Settings that would reverse a finding if they changed so many ``waits`` by ``needs_s``."""
 
     finding: Finding
     settings: tuple[str, ...]
     needs_s: float
+    waits: int
+
+
+class _AssumedValues:
+    """The assumed values of a site, looked up once for all accounts."""
+
+    def __init__(self, site: Datacenter) -> None:
+        self.site = site
+        self._by_key = {key: assumed_values(site, key) for key in GUESSES}
+        self._cluster_of = {vm.spec.name: vm.spec.cluster for vm in site.vms}
+
+    def value_for(self, wait: Wait) -> float | None:
+        values = self._by_key.get(wait.cause.spec.key, {})
+        owner = self._cluster_of.get(wait.vm, "") if wait.cause is Cause.QUEUE else wait.subject
+        return values.get(owner, values.get(""))
 
 
 def explain_assumptions(verdict: Verdict, run: Run, site: Datacenter) -> str:
@@ -42,50 +56,33 @@ def explain_assumptions(verdict: Verdict, run: Run, site: Datacenter) -> str:
     if not verdict.is_by_findings or not (has_passed or verdict.judgement is Judgement.FAIL):
         return ""
     findings = [each for each in verdict.findings if each.judgement is verdict.judgement]
-    reversals = [found for each in findings if (found := _reversal(each, run, site))]
-    # One finding can end a pass, but a failure stays until all of its findings are reversed.
-    if not reversals or (not has_passed and len(reversals) < len(findings)):
+    of_accounts = [found for each in findings for found in _reversals(each, run, site)]
+    reversals = [found for found in of_accounts if found]
+    # One account can end a pass, but a failure stays until all of its accounts are reversed.
+    if not reversals or (not has_passed and len(reversals) < len(of_accounts)):
         return ""
     reversals.sort(key=lambda reversal: reversal.needs_s, reverse=not has_passed)
     settings = dict.fromkeys(setting for each in reversals for setting in each.settings)
     first = reversals[0]
-    change = "more would fail" if has_passed else "less would pass"
+    times = f" in each of {first.waits} phases" if first.waits > 1 else ""
+    change = f"more{times} would fail" if has_passed else f"less{times} would pass"
     which = f" ({FigureKey.of(first.finding.condition).phrase})" if findings[1:] else ""
     return f"{', '.join(settings)}; {format_span(first.needs_s)} {change}{which}"
 
 
-def margin_s(finding: Finding, account: OutageAccount | None, run: Run) -> float | None:
-    """Return the further downtime that ``finding`` allows, which is negative for a failure.
-
-    None means that it is unknown, or that the condition is no limit on downtime.
-    """
-    condition = finding.condition
-    figure = FIGURES[condition.figure]
-    is_open = account is not None and account.is_open
-    to_come_s = max(account.returns_s - run.lasted_s, 0.0) if account and is_open else 0.0
-    if isinstance(finding.of, Hypothesis):
-        from_s, to_s = failing_period(finding.of, run) or (0.0, 0.0)
-        if finding.of.when in AT_END:
-            return -to_come_s if is_open else None
-        return finding.of.tolerance_s - (to_s - from_s) - to_come_s
-    best = 1.0 if figure.is_availability else 0.0
-    if finding.value is None or not condition.holds(best):
-        return None
-    if figure.downtime is Downtime.UNFINISHED_FAILOVERS:
-        return -to_come_s if finding.judgement is Judgement.FAIL else None
-    harm = abs(finding.value - best)
-    allowed = abs(condition.bound - best)
-    if figure.unit == "s":
-        return allowed - harm - to_come_s
-    # Shares and counts of requests grow in proportion to the downtime.
-    return account.lost_s * (allowed / harm - 1.0) - to_come_s if account and harm else None
+def _reversals(finding: Finding, run: Run, site: Datacenter) -> list[_Reversal | None]:
+    """Return one for each account that could decide ``finding``; None where no value does that."""
+    assumed = _AssumedValues(site)
+    margins = list(margins_of(finding, run, site))
+    if finding.judgement is Judgement.FAIL:
+        margins[1:] = [margin for margin in margins[1:] if margin.spare_s < 0.0]
+    return [_reversal(finding, margin, assumed) for margin in margins] or [None]
 
 
-def _reversal(finding: Finding, run: Run, site: Datacenter) -> _Reversal | None:
-    account = account_for(finding, run)
-    spare_s = margin_s(finding, account, run)
+def _reversal(finding: Finding, margin: Margin, assumed: _AssumedValues) -> _Reversal | None:
+    account, spare_s = margin
     has_passed = finding.judgement is Judgement.PASS
-    if account is None or spare_s is None or (has_passed and account.is_open):
+    if has_passed and account.is_open:
         return None
     is_detection = FIGURES[finding.condition.figure].downtime is Downtime.DETECTIONS
     phases = [
@@ -93,28 +90,28 @@ def _reversal(finding: Finding, run: Run, site: Datacenter) -> _Reversal | None:
         for phase in account.phases
         if not phase.is_overtaken and (phase.cause is Cause.DETECTION or not is_detection)
     ]
-    changes_s: dict[str, float] = {}
-    for leeway in _leeways(phases, site):
+    possible_s = 0.0
+    shares: dict[str, list[float]] = {}
+    for leeway in _leeways(phases, assumed):
         if change_s := leeway.more_s if has_passed else leeway.less_s:
-            changes_s[leeway.setting] = changes_s.get(leeway.setting, 0.0) + change_s
-    if sum(changes_s.values()) <= abs(spare_s):
+            possible_s += change_s
+            shares.setdefault(leeway.setting, []).append(leeway.users_share)
+    if possible_s <= abs(spare_s):
         return None
-    return _Reversal(finding, tuple(changes_s), abs(spare_s))
+    # A value changes every wait that it times.
+    heaviest = max(shares.values(), key=sum)
+    return _Reversal(finding, tuple(shares), abs(spare_s) / sum(heaviest), len(heaviest))
 
 
-def _leeways(phases: list[Phase], site: Datacenter) -> Iterator[_Leeway]:
+def _leeways(phases: list[Phase], assumed: _AssumedValues) -> Iterator[_Leeway]:
     """Yield one for each wait with an assumed value. Changes of the service divide a wait."""
     by_wait: dict[Wait, list[Phase]] = {}
     for phase in phases:
         by_wait.setdefault(phase.wait, []).append(phase)
-    assumed = {key: assumed_values(site, key) for key in {it.cause.spec.key for it in phases}}
-    clusters = {vm.spec.name: vm.spec.cluster for vm in site.vms}
     for wait, own in by_wait.items():
-        values = assumed[wait.cause.spec.key]
-        owner = clusters.get(wait.vm, "") if wait.cause is Cause.QUEUE else wait.subject
-        value = values.get(owner, values.get(""))
+        value = assumed.value_for(wait)
         if value is not None:
-            yield _leeway(wait, own, value, site)
+            yield _leeway(wait, own, value, assumed.site)
 
 
 def _leeway(wait: Wait, phases: list[Phase], value: float, site: Datacenter) -> _Leeway:
@@ -128,4 +125,4 @@ def _leeway(wait: Wait, phases: list[Phase], value: float, site: Datacenter) -> 
     users_share = lost_s / sum(phase.to_s - phase.from_s for phase in phases)
     less_s = max(value - guess.low, 0.0) * unit_s * users_share
     more_s = max(guess.high - value, 0.0) * unit_s * users_share
-    return _Leeway(setting, min(less_s, math.inf if wait.is_open else lost_s), more_s)
+    return _Leeway(setting, min(less_s, math.inf if wait.is_open else lost_s), more_s, users_share)

@@ -19,10 +19,11 @@ from fusion.availability.services.spec import (
 )
 from fusion.availability.timers import timers_and_storage, whose_timers
 from fusion.base.names import some_of
-from fusion.chaos.experiment.assumptions import explain_assumptions, margin_s
+from fusion.chaos.experiment.assumptions import explain_assumptions
 from fusion.chaos.experiment.deciding import account_for
 from fusion.chaos.experiment.evidence import Evidence, Finding, Judgement, Remark, Run
 from fusion.chaos.experiment.figures import FIGURES, Downtime, FigureScope
+from fusion.chaos.experiment.margins import margin_s
 from fusion.chaos.experiment.spec import Condition, Hypothesis, PlannedFault, When
 from fusion.chaos.faults.drawing import GATEWAY
 from fusion.chaos.faults.kinds import FaultKind

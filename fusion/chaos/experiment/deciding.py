@@ -21,6 +21,7 @@ from fusion.chaos.experiment.evidence import (
 )
 from fusion.chaos.experiment.figures import ERROR_BUDGET_USED, FIGURES, Downtime
 from fusion.chaos.experiment.hypotheses import failing_period
+from fusion.chaos.experiment.service_figures import OF_OUTAGES
 from fusion.chaos.experiment.spec import Condition, Hypothesis
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 
@@ -63,12 +64,39 @@ def account_for(finding: Finding | None, run: Run) -> OutageAccount | None:
     outages = _deciding_outages(finding, run)
     if not outages:
         return None
-    is_of_services = FIGURES[finding.condition.figure].downtime is Downtime.SERVICES
+    account = _accounts_by_name(finding.condition, run).get(outages[0].name)
+    return _part_of(account, outages) if account else None
+
+
+def counted_accounts(finding: Finding, run: Run) -> Iterator[tuple[OutageAccount, float | None]]:
+    """Yield all accounts that ``finding`` counts, each with the figure that it would give alone.
+
+    That is None where accounts make the figure together, as in a sum of errors.
+    """
+    figure = finding.condition.figure
+    outages = list(_counted_outages(finding.condition, run))
+    if isinstance(finding.of, Hypothesis):
+        tolerance_s = finding.of.tolerance_s
+        outages = [it for it in outages if it.length_s > tolerance_s or it.to_s >= run.lasted_s]
+    accounts = _accounts_by_name(finding.condition, run)
+    by_name: dict[str, list[_Outage]] = {}
+    for outage in outages:
+        if outage.name in accounts:
+            by_name.setdefault(outage.name, []).append(outage)
+    results = {it.name: it for it in run.services} if figure in OF_OUTAGES else {}
+    for name, own in by_name.items():
+        if FIGURES[figure].is_longest:
+            for outage in own:
+                if part := _part_of(accounts[name], [outage]):
+                    yield part, outage.length_s
+        elif part := _part_of(accounts[name], own):
+            yield part, OF_OUTAGES[figure](results[name], 0.0) if name in results else None
+
+
+def _accounts_by_name(condition: Condition, run: Run) -> dict[str, OutageAccount]:
+    is_of_services = FIGURES[condition.figure].downtime is Downtime.SERVICES
     kind = AccountKind.SERVICE if is_of_services else AccountKind.VM
-    for account in run.accounts:
-        if account.kind is kind and account.name == outages[0].name:
-            return _part_of(account, outages)
-    return None
+    return {account.name: account for account in run.accounts if account.kind is kind}
 
 
 def _deciding_outages(finding: Finding, run: Run) -> list[_Outage]:

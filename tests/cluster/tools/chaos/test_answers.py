@@ -81,6 +81,7 @@ def views(evidence, remedies=()):
             "hosts.boot 2m; 20s less would pass",
         ),
         ({}, UNMANAGED, 61, "vrm.takeover 2m; 59s less would pass"),
+        (STATED_BOOT, RESTART * 2, 60, "storage.lease 9s; 10s more in each of 2 phases would fail"),
         ({}, UNMANAGED, 59, ""),
     ],
 )
@@ -90,6 +91,25 @@ def test_a_value_is_assumed_if_its_range_crosses_the_limit(
     evidence = judged(written(tmp_path, keys), causes, at_most(limit_s))
     assert evidence.caveats == ((Remark("assumed", assumed),) if assumed else ())
     assert all(assumed in view for view in views(evidence))
+
+
+@pytest.mark.parametrize("needs", [{"shop": ["db-1"], "site": ["web"]}, {"shop": ["db-1", "web"]}])
+@pytest.mark.parametrize(
+    ("limit_s", "texts"), [(60, ["vms.boot 10s; 50s more would fail"]), (121, [])]
+)
+def test_a_shorter_outage_can_reverse_a_pass(needs, limit_s, texts, tmp_path):
+    vms = [DB | {"boot": "40s"}, {"name": "web", "vcpus": 1, "memory": "1GiB"}]
+    services = [{"name": name, "needs": [{"all": needs[name]}]} for name in needs]
+    file = written(tmp_path, {"vms": vms, "services": services})
+    evidence = judged(file, [("guest-boot", "db-1", 40)], at_most(limit_s))
+    web = account("web", 20, ("guest-boot", "web", 10))
+    run = replace(evidence.run, accounts=(*evidence.run.accounts, web))
+    if "site" in needs:
+        accounts = (*run.accounts, replace(web, name="site", kind=AccountKind.SERVICE))
+        results = (*run.services, service_result("site", 10, 10, 0))
+        run = replace(run, accounts=accounts, services=results)
+    caveats = with_caveats(replace(evidence, run=run), datacenter.load(file)).caveats
+    assert list(caveats) == [Remark("assumed", text) for text in texts]
 
 
 def test_an_assumption_counts_with_the_share_of_the_users(tmp_path):
