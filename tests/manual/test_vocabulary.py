@@ -11,7 +11,7 @@ ROOT = Path(__file__).parents[2]
 #: The words to write, and patterns of others for the same thing.
 OTHER_WORDS = {
     "a host dies, and is dead": r"\b(?:failed|faulty) hosts?\b"
-    r"|(?<!of )(?<!of a )\bhosts? (?:that )?"
+    r"|(?<!of )(?<!of a )(?<!whichever of their )\bhosts? (?:that )?"
     r"(?:fails?\b(?! over| to)|(?:is|are) (?:down|faulty)|ha(?:s|ve) failed)",
     "a fault is healed": r"\bfaults? (?:ends?|ha(?:s|ve) ended)\b"
     r"|\bend(?:s|ed)? (?:a |the )?faults?\b",

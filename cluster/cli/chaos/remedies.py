@@ -138,7 +138,7 @@ def _tested(trial: Trial) -> str:
     # The worst value of a hypothesis may be one that it tolerates for a time.
     if trial.value is not None and not isinstance(finding.of, Hypothesis):
         words += f": {FigureKey.of(finding.condition).shown_bare(trial.value)}"
-    return f"{words}, whichever of their hosts is hit" if len(trial.findings) > 1 else words
+    return f"{words}, whichever of their hosts fails" if len(trial.findings) > 1 else words
 
 
 def _no_remedy(trial: Trial) -> str:

@@ -135,19 +135,24 @@ def add_host(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
 def _new_host(weakness: Weakness, file: WrittenDatacenter, cluster: str) -> Change:
     """Return another host like the largest one, outside a rack that fails if possible."""
     plans = file.checked.hosts
+    hosts = [host for host in weakness.datacenter.hosts if host.cluster == cluster]
+    spared_racks = [host.rack for host in hosts if host.name not in weakness.struck]
 
-    def merit(index: int) -> tuple[bool, bool, int, int]:
-        plan = plans[index]
-        is_lost = weakness.is_of_rack and weakness.struck.issuperset(plan.names)
-        return plan.group.start, not is_lost, plan.group.memory, index
+    def merit(index: int) -> tuple[bool, int, bool, int]:
+        group = plans[index].group
+        return group.start, group.memory, group.rack in spared_racks, index
 
     index = max((it for it, plan in enumerate(plans) if plan.cluster == cluster), key=merit)
     group = plans[index].group
     taken = {host.name for host in weakness.datacenter.all_hosts}
     larger = Change(("hosts", index), "count", group.count + 1)
-    if group.name.format(group.first + group.count) not in taken and not file.heirs(larger):
+    needs_other_rack = bool(spared_racks) and group.rack not in spared_racks
+    is_name_free = group.name.format(group.first + group.count) not in taken
+    if is_name_free and not needs_other_rack and not file.heirs(larger):
         return larger
     entry = {key: it for key, it in file.at(larger.place).items() if key not in ("count", "first")}
+    if needs_other_rack:
+        entry["rack"] = spared_racks[-1]
     return Change(("hosts",), "", entry | {"name": _unused_name(plans[index].names[-1], taken)})
 
 

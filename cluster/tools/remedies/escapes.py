@@ -22,6 +22,7 @@ class Escapes:
         self._before = loaded.datacenter
         self._observed = {fault.name: fault for fault in run.faults}
         self._decisive = decisive
+        self._edited = edited
         self._host_of = _placement(edited)
         self._rack_of = {host.name: host.rack for host in edited.hosts}
         faults = all_planned_faults(loaded.experiment, loaded.datacenter)
@@ -51,6 +52,27 @@ class Escapes:
         for fault in run.faults:
             if not hosts.isdisjoint(fault.peers) and added - {*fault.targets, *fault.peers}:
                 yield f"the fault {fault.name} spares the links of the new host"
+        if lucky := list(self._with_lucky_standby(run)):
+            yield f"nothing keeps the standby of {some_of(lucky)} off the other targets"
+
+    def _with_lucky_standby(self, run: Run) -> Iterator[str]:
+        """Yield the newly protected VMs whose standby might as well have been on a target."""
+        launch = foreseen_launch(self._edited)
+        unprotected = {it.spec.name for it in self._before.vms if it.spec.fault_tolerance is None}
+        cluster_of = {host.name: host.cluster for host in self._edited.hosts}
+        for vm, row in launch.standbys.row_of.items():
+            if vm not in unprotected or vm not in self._decisive:
+                continue
+            standby = launch.hosts.names[row]
+            hosts = {host for host, cluster in cluster_of.items() if cluster == cluster_of[standby]}
+            faults = [fault for fault in run.faults if not hosts.isdisjoint(fault.targets)]
+            taken = {host for fault in faults for host in fault.targets if host in hosts}
+            racks = {self._rack_of[host] for host in taken}
+            # A standby is never on the host of its VM, and in another rack if possible.
+            take_only_its_host = all(len(it.targets) == 1 and vm in it.vms for it in faults)
+            take_only_its_rack = len(racks) == 1 and self._rack_of[standby] not in racks
+            if len(taken) > 1 and not (take_only_its_host or take_only_its_rack):
+                yield vm
 
     def follow_vms(self) -> Experiment | None:
         """Return the experiment with faults of the same size on escaped VMs; None if impossible."""

@@ -17,12 +17,16 @@ SLACK_S = 2.5
 
 _LOST_DATA = "lost_durable_entries"
 
+_Accounts = dict[tuple[AccountKind, str], OutageAccount]
+
 
 def lasting_downtime(before: Run, after: Run, decisive: Iterable[OutageAccount]) -> Iterator[str]:
     """Object if only the figure has improved, and a ``decisive`` account is not shorter."""
+    old_accounts = _indexed(before)
+    new_accounts = _indexed(after)
     for account in decisive:
-        old_s = _counterpart(account, before).lost_s
-        new_s = _counterpart(account, after).lost_s
+        old_s = _counterpart(account, old_accounts).lost_s
+        new_s = _counterpart(account, new_accounts).lost_s
         if new_s > old_s - min(SLACK_S, old_s / 2):
             yield f"{account.name} is still down for {format_span(new_s)}"
 
@@ -34,6 +38,7 @@ def harm_to_others(before: Run, after: Run, *, is_redirected: bool) -> Iterator[
     that were redirected strike other services anyway, so only the remaining VMs can be compared.
     """
     newly_struck = _struck_vms(after) - _struck_vms(before)
+    old_accounts = _indexed(before)
     for new in after.accounts:
         if new.kind is AccountKind.SERVICE:
             is_excused = is_redirected
@@ -41,7 +46,7 @@ def harm_to_others(before: Run, after: Run, *, is_redirected: bool) -> Iterator[
             is_excused = new.name in newly_struck and (is_redirected or not _stays_down(new))
         if is_excused:
             continue
-        old = _counterpart(new, before)
+        old = _counterpart(new, old_accounts)
         if _stays_down(new) and not _stays_down(old):
             yield f"{new.name} stays down instead"
         elif new.lost_s > (1.0 + MORE_SHARE) * old.lost_s + SLACK_S:
@@ -65,9 +70,13 @@ def weaker_faults(before: Run, after: Run) -> Iterator[str]:
             yield f"it changes the fault {old.name}"
 
 
-def _counterpart(account: OutageAccount, run: Run) -> OutageAccount:
-    same = (it for it in run.accounts if it.name == account.name and it.kind is account.kind)
-    return next(same, OutageAccount(account.kind, account.name))
+def _indexed(run: Run) -> _Accounts:
+    return {(account.kind, account.name): account for account in run.accounts}
+
+
+def _counterpart(account: OutageAccount, accounts: _Accounts) -> OutageAccount:
+    key = (account.kind, account.name)
+    return accounts.get(key, OutageAccount(*key))
 
 
 def _stays_down(account: OutageAccount) -> bool:

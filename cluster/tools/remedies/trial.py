@@ -13,7 +13,7 @@ from cluster.tools.chaos.simulated_experiment import run_in_new_world
 from cluster.tools.remedies.candidates import Candidate
 from cluster.tools.remedies.escapes import Escapes
 from cluster.tools.remedies.objections import harm_to_others, lasting_downtime, weaker_faults
-from cluster.tools.remedies.weaknesses import failed_accounts, weaknesses_of
+from cluster.tools.remedies.weaknesses import decisive_vms, failed_accounts
 from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import Evidence, Finding, Judgement
 from fusion.chaos.experiment.verdict import judge
@@ -61,9 +61,7 @@ def try_candidate(
     before = evidence.run
     failed = failed_accounts(evidence)
     accounts = [account for _, account in failed]
-    decisive = {vm for account in accounts for phase in account.phases for vm in phase.silent}
-    for _, weakness in weaknesses_of(evidence, loaded.datacenter):
-        decisive.update(vm for group in weakness.gathered for vm in group.vms)
+    decisive = decisive_vms(evidence, loaded.datacenter)
     escapes = Escapes(loaded, before, decisive, candidate.loaded.datacenter)
     edited = candidate.loaded
     findings: tuple[Finding, ...] = ()

@@ -9,9 +9,10 @@ from fnmatch import fnmatchcase
 from cluster.tools.remedies.edits import Weakness
 from cluster.tools.remedies.sorts import Reason, Sort, reason_of
 from fusion.availability.services.spec import ServiceGroup, groups_of
-from fusion.chaos.experiment.deciding import account_for, deciding_finding
+from fusion.chaos.experiment.deciding import account_for, counted_accounts, deciding_finding
 from fusion.chaos.experiment.evidence import Evidence, Finding, Judgement, ObservedFault, Run
 from fusion.chaos.experiment.figures import FIGURES, SERVICE_AVAILABILITY, Downtime
+from fusion.chaos.experiment.margins import margins_of
 from fusion.chaos.experiment.spec import Hypothesis
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.health.accounts.causes import Cause
@@ -61,6 +62,22 @@ def weaknesses_of(evidence: Evidence, datacenter: Datacenter) -> Iterator[tuple[
                 yield Reason(Sort.TOGETHER, phase.need), weakness
             if not (is_gathered and phase.cause in (Cause.FENCING, Cause.DETECTION)):
                 yield replace(reason, lost=struck), weakness
+
+
+def decisive_vms(evidence: Evidence, datacenter: Datacenter) -> set[str]:
+    """Return the VMs of every account that breaks a failed condition, alone or with others."""
+    run = evidence.run
+    accounts = []
+    for finding, worst in failed_accounts(evidence):
+        accounts.append(worst)
+        for account, value in counted_accounts(finding, run):
+            if value is None or not finding.condition.holds(value):
+                accounts.append(account)
+        accounts += (it.account for it in margins_of(finding, run, datacenter) if it.spare_s < 0.0)
+    vms = {vm for account in accounts for phase in account.phases for vm in phase.silent}
+    for _, weakness in weaknesses_of(evidence, datacenter):
+        vms.update(vm for group in weakness.gathered for vm in group.vms)
+    return vms
 
 
 def takes_rack(fault: ObservedFault, datacenter: Datacenter) -> bool:

@@ -48,6 +48,19 @@ REMEDIES = {
         {},
         "- {name: h3, cores: 8, memory: 32GiB}  # at the end of hosts",
     ),
+    "the largest host is in the rack that fails": (
+        {
+            "hosts": [hosts(1, rack="r1", memory="64GiB"), hosts(1, rack="r2", first=2)],
+            "vms": [vm("db", "h1", 40)],
+        },
+        {"faults": [fault(targets={"rack": "r1"})]},
+        "memory: 64GiB, rack: r2}",
+    ),
+    "standby in another rack": (
+        {"hosts": RACKS},
+        {"limit": "4s", "faults": [fault(targets={"rack": "r1"})]},
+        "fault_tolerance: true",
+    ),
     "replaced": ({}, {"vms": [vm("db", "h1", ha=False)]}, "in vms of the experiment: db"),
     "two needs without HA": (
         {
@@ -153,6 +166,12 @@ WRONG_REASONS = {
         {"restart_priority": "high"},
         "erp stays down instead",
     ),
+    "lucky standby": (
+        {"vms": [vm("db", "h1"), vm("other", "h2", 20)]},
+        {"limit": "4s", "faults": [fault(targets=["h1", "h2"])]},
+        {"fault_tolerance": True},
+        "nothing keeps the standby of db off the other targets",
+    ),
     "only the figure": (
         {"hosts": [hosts(2)], "vms": FULL},
         {"expectations": ["given_up == 0"]},
@@ -183,3 +202,16 @@ def test_a_pass_for_a_wrong_reason_is_rejected(tmp_path, name):
 def test_an_impossible_edit_is_no_candidate(tmp_path, datacenter, titles):
     loaded = written(tmp_path, datacenter, "4s")
     assert [each.title for each in candidates_for(loaded, failure_of(loaded))] == titles
+
+
+@pytest.mark.parametrize("needs", [{"app": ["db"], "site": ["web"]}, {"app": ["db", "web"]}])
+def test_the_fault_also_follows_the_vm_of_a_shorter_outage(tmp_path, needs):
+    datacenter = {
+        "hosts": [hosts(2)],
+        "vms": [vm("db", "h1", 18), vm("fill", "h2", 22), vm("web", boot="15s")],
+        "services": [{"name": it, "needs": [{"all": name} for name in needs[it]]} for it in needs],
+    }
+    loaded = written(tmp_path, datacenter, expectations=["service_lost_s <= 15s"])
+    evidence = failure_of(loaded)
+    trial = try_candidate(candidates_for(loaded, evidence)[0], loaded, evidence)
+    assert (trial.outcome, trial.why) == (Outcome.REJECTED, "it only moves web out of the fault")
