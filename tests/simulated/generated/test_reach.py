@@ -44,7 +44,7 @@ REACHED = {
     "outage": ("report.lost", "report.rto*", "lost.*", "clients.*", "state.*", "leader"),
     "no outage": ("report.verdict", "report.gauges", "report.leaders", "unmeasured.*"),
     "longer": ("report.longer",),
-    "record": ("record.*", "console.*", "read-back"),
+    "record": ("record.*", "console.*", "read-back", "accounts.*"),
     "export": ("export", "views.*"),
     "skip": ("skip.*", "order"),
     "forecast": ("forecast.*",),

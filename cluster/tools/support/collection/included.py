@@ -49,14 +49,14 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "deployed": "vm_group",
         "tasks": "number kind entity entity_name request_id status progress_percent reason "
         "lacks_room started_s ended_s",
-        "events": "number time_s severity kind message cluster host vm task",
+        "events": "number time_s severity kind message cluster host vm task about vm_name",
         "doomed_volumes": "array vm_number",
         "failovers": "number vm_number vm_name from_host to_host cause task last_seen_s detected_s "
         "fenced_s queued_s placed_s started_s running_s attempts outcome incarnation",
         "migrations": "number vm_number vm_name source destination task settings:MigrationSettings "
         "queued_s evacuates named source_incarnation destination_incarnation epoch epoch_there "
         "epoch_back forecast:MigrationForecast started_s ended_s progress:MigrationProgress "
-        "outcome",
+        "outcome gives_way",
         "evacuated": "vm_number host",
         "rules": "number cluster name rule:PlacementRule",
         "recommendations": "number record:Recommendation",
@@ -98,6 +98,8 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "resume_events": "severity message",
         "host_changes": "number change:HostChange",
         "rolls": "number roll:Roll",
+        "waits": "number changed is_open wait:Wait",
+        "service_changes": "number name at_s state",
     },
     "requests": {"requests": _REQUESTS},
     "array": {
@@ -173,7 +175,7 @@ TEXTS = _words(
     vlans vm vm_name vms volume vrm_address vrm_metrics_url vrm_vm
     wake_on_request why world written_keys
     management_down memory_profile platform unprotected_vms bottleneck step stop_reason warnings
-    for_vm
+    for_vm cause detail other_key subject
     condition living_condition missing rebuild rebuild_host racks monitors departure disks holders
     absent_monitors
     stale seed volumes not_modelled
