@@ -16,6 +16,15 @@ from fusion.units import format_count
 
 _BEFORE_REGISTRATION = HostState.POWERED_OFF, HostState.BOOTING
 
+#: Kind of the events on each condition.
+_KINDS = {
+    Condition.HEALTHY: "datastore.healthy",
+    Condition.DEGRADED: "datastore.degraded",
+    Condition.STALLED: "datastore.stalled",
+    Condition.BLOCKED: "datastore.blocked",
+    Condition.LOST: "datastore.lost",
+}
+
 _ALARMS = {
     Condition.DEGRADED: Severity.WARNING,
     Condition.BLOCKED: Severity.ERROR,
@@ -34,7 +43,7 @@ class PoolAlarms:
         #: Conditions that were reported last, also by an earlier run of the VRM.
         self._reported = {name: set[Condition]() for name in specs}
         for condition in _ALARMS:
-            for name in active_objects(core.store, f"datastore.{condition}"):
+            for name in active_objects(core.store, _KINDS[condition]):
                 self._reported[name].add(condition)
         self._rebuilds: dict[str, tuple[str, str]] = {}  # host and step, by datastore
         #: Number of lost volumes at the last reading, by datastore.
@@ -83,14 +92,14 @@ class PoolAlarms:
         self._lost_volumes[name] = status.lost_volumes
         if status.condition == Condition.HEALTHY:
             but = status.reason and f", but {status.reason}"
-            self._emit(Severity.INFO, Condition.HEALTHY, name, f"is healthy again{but}")
+            self._emit(Severity.INFO, _KINDS[Condition.HEALTHY], name, f"is healthy again{but}")
             return
         for condition in (it for it in Condition if it in before - now):
             if condition in _ALARMS or not now - before:
-                self._emit(Severity.INFO, condition, name, _end_of(condition, status))
+                self._emit(Severity.INFO, _KINDS[condition], name, _end_of(condition, status))
         for condition in (it for it in Condition if it in now - before):
             severity = _ALARMS.get(condition, Severity.INFO)
-            self._emit(severity, condition, name, _beginning_of(condition, status, vms))
+            self._emit(severity, _KINDS[condition], name, _beginning_of(condition, status, vms))
 
     def _report_rebuild(self, status: PoolStatus) -> None:
         name, now = status.datastore, (status.rebuild_host, status.rebuild)
@@ -98,12 +107,12 @@ class PoolAlarms:
         was_promised = before is not None and before[1] in _PROMISING
         is_news = was_promised or status.rebuild in (*_PROMISING, RebuildStep.NO_SPACE)
         if now != before and status.rebuild and is_news:
-            self._emit(Severity.INFO, "rebuild", name, f"is {status.condition}: {status.reason}")
+            self._emit(
+                Severity.INFO, "datastore.rebuild", name, f"is {status.condition}: {status.reason}"
+            )
 
     def _emit(self, severity: Severity, kind: str, name: str, text: str) -> None:
-        self._core.events.emit(
-            severity, f"datastore.{kind}", f"datastore {name} {text}", about=name
-        )
+        self._core.events.emit(severity, kind, f"datastore {name} {text}", about=name)
 
 
 def _beginning_of(condition: Condition, status: PoolStatus, vms: Iterable[Vm]) -> str:

@@ -41,7 +41,10 @@ from fusion.vms.guest.client_sums import ClientSums, RequestSums
 from tests.cluster.tools.support.conftest import PASSWORD, WEBHOOK, change, log
 from tests.support.certificates import certificate
 
-EVENT = "INSERT INTO events VALUES (NULL, ?, 'error', 'host.faulty', ?, '', '', '', '', '', '')"
+EVENT = (
+    "INSERT INTO events (time_s, severity, kind, message, cluster, host, vm, task) "
+    "VALUES (?, 'error', 'host.faulty', ?, '', '', '', '')"
+)
 
 
 @pytest.fixture

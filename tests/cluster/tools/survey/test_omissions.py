@@ -87,7 +87,9 @@ def test_a_replica_that_finds_no_host_is_not_blamed(tmp_path: Path) -> None:
     tree = with_defaults("aab", Service("db", (("h1", "h2", "h3"),) * 2))
     tree["clusters"][0]["rules"] = [{"name": "apart", "kind": "keep-apart", "vms": "db-*"}]
     [spot] = deaths(tmp_path, tree, roles=("rack",), pairs=False).weak_spots
-    assert spot.services[0].why == "all VMs of db-* are in rack a, and have to restart elsewhere"
+    assert (
+        spot.services[0].why == "all VMs of db-* are in rack a; 8s fencing of h2, 2s boot of db-2"
+    )
 
 
 def test_an_import_is_summed_up_by_failure(fusion: Fusion, tmp_path: Path) -> None:
