@@ -105,7 +105,7 @@ async def accounts_with(connection: Connection, clients: Clients) -> Accounts:
     )
     has_failures = any(it.failures for own in record.outages.values() for it in own)
     has_downtime = any(it.state.is_outage for own in states.values() for it in own)
-    if has_failures or has_downtime or any(gaps.values()):  # else no command imports the faults
+    if has_failures or has_downtime or any(gaps.values()):  # a healthy status needs no faults
         with suppress(FusionError):
             faults = [InjectedFault.of(span) for span in await connection.faults.recent()]
             waits = with_site_waits(facts.waits, (), faults, record.outages)

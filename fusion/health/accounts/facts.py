@@ -15,7 +15,7 @@ from fusion.spec import Datacenter
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Facts:
-    """What was observed from ``from_s`` to ``now_s``, by one clock. What lasts ends at infinity."""
+    """Observations from ``from_s`` to ``now_s``, by one clock. Open periods end at infinity."""
 
     datacenter: Datacenter
     from_s: float = 0.0

@@ -94,12 +94,12 @@ def format_causes(account: OutageAccount) -> str:
 class Outlook(NamedTuple):
     """Clauses on an open outage."""
 
-    #: What it waits for. With a timer, this is one wait.
+    #: Its present waits. With a timer, this is one wait.
     now: tuple[str, ...]
     #: ``about 35s more``, or that no timer ends it.
     end: str
     has_timer: bool
-    #: What follows; may be empty.
+    #: The steps that follow; may be empty.
     then: str = ""
 
     def lines(self) -> list[str]:
