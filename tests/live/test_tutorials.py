@@ -67,12 +67,7 @@ def test_a_reader_gets_what_the_page_says(part: str, environment: Path, tmp_path
     variables = variables_of(environment, tmp_path)
     with_grafana = path_with_grafana(tmp_path).partition(os.pathsep)[0]
     variables["PATH"] = f"{with_grafana}{os.pathsep}{variables['PATH']}"
-    reader = Reader(tmp_path, variables)
-    try:
-        for step in steps:
-            reader.take(step)
-    finally:
-        reader.finish()
+    Reader(tmp_path, variables).follow(steps)
 
 
 def skip_without_programs(commands: str) -> None:
@@ -147,5 +142,4 @@ def test_every_tutorial_is_run() -> None:
 def test_an_untrue_page_is_noticed(page: str, problem: str, tmp_path: Path) -> None:
     reader = Reader(tmp_path, os.environ)
     with pytest.raises((AssertionError, ValueError), match=problem):
-        for step in steps_of(page):
-            reader.take(step)
+        reader.follow(steps_of(page))

@@ -6,7 +6,7 @@ import os
 import re
 import signal
 import subprocess
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
 
@@ -14,7 +14,10 @@ from tests.support.launches.live_launch import LAUNCH_S, SHUTDOWN_S, becomes, ev
 from tests.support.manual.page_steps import Command, Edit, Excerpt, Program, Step
 
 #: Commands that only ask a running datacenter. A reader repeats them until it has got that far.
-_QUESTION = re.compile(r"fusion (status|\w+ list|exec)\b")
+_QUESTION = re.compile(
+    r"fusion (exec|events|([\w-]+ ){0,2}(list|show|status|history|recommendations)"
+    r"|host (memory|numa|cpu|gpus)|net (top|traffic|trace))\b"
+)
 
 
 class Reader:
@@ -27,7 +30,16 @@ class Reader:
         self.work = folder / "work"
         self.work.mkdir()
 
-    def take(self, step: Step) -> None:
+    def follow(self, steps: Iterable[Step]) -> None:
+        """Take all steps, and end a datacenter that a failed one has left running."""
+        try:
+            for step in steps:
+                self._take(step)
+        finally:
+            if self._launched:
+                self._problem_of(Command("fusion down --if-running"))
+
+    def _take(self, step: Step) -> None:
         match step:
             case Command():
                 self._type(step)
@@ -42,11 +54,6 @@ class Reader:
                 file = self.work / step.file
                 file.touch()
                 file.write_text(step.applied_to(file.read_text("utf-8")), encoding="utf-8")
-
-    def finish(self) -> None:
-        """End a datacenter that a failed step has left running."""
-        if self._launched:
-            self._problem_of(Command("fusion down --if-running"))
 
     def _type(self, command: Command) -> None:
         self._launched |= command.words.startswith("fusion up")

@@ -1,0 +1,56 @@
+"""The section "Try it" of each page on a feature runs as written, and prints what it shows."""
+
+import os
+import re
+import sys
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from cluster.cli.manual import pages
+from tests.support.manual.installed_wheel import ROOT
+from tests.support.manual.page_reader import Reader
+from tests.support.manual.page_steps import Command, steps_of
+
+#: The page on the model describes no capability, so there is nothing to try.
+PAGES = sorted({file.stem for file in (ROOT / "docs" / "features").glob("*.md")} - {"model"})
+
+
+def steps_to_try(page):
+    return steps_of(pages.read(f"{page}#try-it"))
+
+
+def in_one_process(step):
+    if isinstance(step, Command):
+        return replace(step, line=re.sub("^fusion up", "fusion up --world simulated", step.line))
+    return step
+
+
+def cases():
+    """Yield each page in one process, and at night as written if it launches a datacenter."""
+    for page in PAGES:
+        yield pytest.param(page, False, id=f"{page}-simulated")
+        if "fusion up" in pages.read(f"{page}#try-it"):
+            yield pytest.param(page, True, id=f"{page}-live", marks=pytest.mark.nightly)
+
+
+@pytest.mark.live
+@pytest.mark.parametrize(("page", "is_live"), list(cases()))
+def test_a_reader_sees_the_output_that_the_page_shows(page, is_live, tmp_path):
+    steps = steps_to_try(page)
+    if not is_live:
+        steps = [in_one_process(step) for step in steps]
+    variables = {
+        **os.environ,
+        "PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}",
+        "FUSION_HOME": str(tmp_path / "home"),
+    }
+    Reader(tmp_path, variables).follow(steps)
+
+
+def test_each_page_shows_some_output():
+    def shows_output(page):
+        return any(isinstance(step, Command) and step.quoted for step in steps_to_try(page))
+
+    assert [page for page in PAGES if not shows_output(page)] == []
