@@ -33,7 +33,7 @@ class Prices(Entry):
     kwh: Price = 0.0
     """Price of a kWh. Prices that vary with time are given in a table. See `fusion docs study`."""
     tiers: list[Tier] = []
-    """Service tiers of a hosting provider. See `fusion docs hosting`."""
+    """Service tiers of a hosting provider. See `fusion docs worked-studies`."""
 
 
 class Study(Entry):
@@ -41,7 +41,7 @@ class Study(Entry):
     """Power usage effectiveness: the energy of the building divided by the energy of its hosts."""
     operation: Duration | None = None
     """Processor time of an operation that the user of a virtual desktop waits for. See
-    `fusion docs virtual-desktops`."""
+    `fusion docs worked-studies`."""
     prices: Prices | None = None
     """Prices of energy and of VMs."""
     carbon: Annotated[Number, Limits(0, 10_000)] | None = None

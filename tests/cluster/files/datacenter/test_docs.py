@@ -14,7 +14,7 @@ KEYS = REFERENCE.with_name("file-keys.md").read_text(encoding="utf-8")
 #: Pages whose examples are whole files too.
 PAGES = [
     REFERENCE,
-    *(pages()[name] for name in ("hosting", "virtual-desktops", "scheduling")),
+    *(pages()[name] for name in ("worked-studies", "scheduling")),
 ]
 EXAMPLES = [
     example
