@@ -16,10 +16,9 @@ ROOT = Path(__file__).parents[1]
 SOURCE = ("cluster", "fusion", "fusion_gym")
 PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), ROOT / "tests/support/README.md"])
 
-#: Files that readers create, and names of an environment and a label.
+#: Files that readers create, and the name of an environment.
 NO_PATHS = {
     "agents.md": "trained.py|Placement-v",
-    "kubernetes.md": "^fusion/launch$",
 }
 
 _TOP = "|".join((*SOURCE, "tests", "scripts", "protos", "helm", "docs", "examples", r"\.ci"))
