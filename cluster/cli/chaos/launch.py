@@ -40,6 +40,7 @@ from cluster.tools.chaos.live.separate_hosts import separate_hosts
 from cluster.tools.chaos.live.site_checks import check_sites
 from cluster.tools.chaos.runner import ExperimentProgress
 from fusion.availability.services.client_names import MARK
+from fusion.base.time_status import TimeStatus
 from fusion.chaos.experiment.evidence import Evidence, Run
 from fusion.chaos.faults.kinds import Extent
 from fusion.errors import FusionError, Refused
@@ -179,6 +180,7 @@ def carry_out_live(
     options: LiveOptions,
     *,
     watcher: Callable[[ExperimentProgress], None],
+    show_time: Callable[[TimeStatus], None] = lambda _: None,
     note: Callable[[str], None] = output.note,
     interrupted: Callable[[], bool],
     before_end: Callable[[RunState], None] = lambda _: None,
@@ -187,7 +189,7 @@ def carry_out_live(
 
     A running datacenter of its name is used if it is the same, apart from clients, which are added.
     Otherwise one is launched, with the ``options``, and ends with the experiment. ``before_end`` is
-    called while it still runs.
+    called while it still runs, and ``show_time`` at short intervals of real time.
     """
 
     async def session(control: Run | None = None, *, only_control: bool = False) -> Evidence:
@@ -206,7 +208,7 @@ def carry_out_live(
                 )
                 note(f"{more} added to it until the experiment ends")
             registry = ExperimentRegistry(Path(run.folder))
-            with registry.running(loaded.experiment.name), noting_pauses(run):
+            with registry.running(loaded.experiment.name), noting_pauses(run, show_time):
                 evidence = await carry_out(
                     loaded,
                     run,
@@ -222,14 +224,18 @@ def carry_out_live(
             return evidence
 
     changes = _changes_in_control(loaded)
-    if not changes:
-        return asyncio.run(session())
-    if _place_of(loaded, options).run is not None:
-        note(f"the faults follow the control, in which {changes}")
+    if not launches_twice(loaded, options):
+        if changes:
+            note(f"the faults follow the control, in which {changes}")
         return asyncio.run(session())
     note(f"the control has a launch of its own, since {changes}")
     first = asyncio.run(session(only_control=True))
     return first if first.control.aborted else asyncio.run(session(first.control))
+
+
+def launches_twice(loaded: Loaded, options: LiveOptions) -> bool:
+    """Return whether the control of ``loaded`` has a launch of its own."""
+    return bool(_changes_in_control(loaded)) and _place_of(loaded, options).run is None
 
 
 def _changes_in_control(loaded: Loaded) -> str:

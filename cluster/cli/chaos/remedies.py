@@ -8,6 +8,7 @@ from contextlib import suppress
 from functools import cached_property
 from typing import Any
 
+from cluster.cli.chaos.progress import step_text
 from cluster.cli.terminal import output
 from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.status_line import StatusLine
@@ -120,7 +121,7 @@ class Remedies:
         status = StatusLine()
 
         def show(progress: ExperimentProgress) -> None:
-            status.write(f"{label}: {progress.phase} {progress.at_s:.0f} of {progress.of_s:.0f} s")
+            status.write(f"{label}: {step_text(progress)}")
 
         try:
             return try_candidate(

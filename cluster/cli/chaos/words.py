@@ -1,4 +1,4 @@
-"""Short texts that chaos commands share: verdicts, names, links and progress."""
+"""Short texts that chaos commands share: verdicts and lists of names."""
 
 from __future__ import annotations
 
@@ -7,7 +7,6 @@ from collections import Counter
 from collections.abc import Sequence
 
 from cluster.cli.terminal import output
-from cluster.tools.chaos.runner import ExperimentProgress
 from fusion.base.names import format_names
 from fusion.chaos.experiment.evidence import Judgement
 
@@ -35,17 +34,3 @@ def tally(judgements: Sequence[Judgement]) -> str:
 
 def names(several: Sequence[str]) -> str:
     return format_names(several, MOST_NAMES) or "none"
-
-
-def progress_text(glance: ExperimentProgress) -> str:
-    """Return the phase and the faults of a running experiment in one line."""
-    running = "" if glance.look is None else _running(glance.look.values)
-    faults = "".join(f"; {name}: {health.detail}" for name, health in glance.faults.items())
-    return f"{glance.phase} {glance.at_s:.0f} of {glance.of_s:.0f} s{running}{faults}"
-
-
-def _running(values: dict[str, float]) -> str:
-    if "hosts_normal" not in values:
-        return ", the VRM does not answer"
-    running = f"{values['vms_running']:.0f}" if "vms_running" in values else "an unknown number of"
-    return f", {running} VMs running, {values['hosts_normal']:.0f} hosts up"

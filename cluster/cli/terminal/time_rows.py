@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 from cluster.api.worlds.silence import why_time_waits
@@ -43,17 +43,23 @@ def after_age(status: TimeStatus) -> str:
 
 
 @contextmanager
-def noting_pauses(run: RunState) -> Iterator[None]:
-    """Print a note whenever time comes to stand still during the block, which waits for it."""
+def noting_pauses(
+    run: RunState, show_time: Callable[[TimeStatus], None] = lambda _: None
+) -> Iterator[None]:
+    """Print a note whenever time comes to stand still during the block, which waits for it.
+
+    ``show_time`` receives the state of the time once in each second of real time.
+    """
 
     async def watch() -> None:
         clock, was_held = clock_of(run), False
         while True:
             await asyncio.sleep(_LOOK_S)
-            is_held = status_of(clock).is_held
-            if is_held and not was_held:
+            status = status_of(clock)
+            if status.is_held and not was_held:
                 output.note(why_time_waits(run))
-            was_held = is_held
+            was_held = status.is_held
+            show_time(status)
 
     watching = asyncio.ensure_future(watch())
     try:
