@@ -1,4 +1,4 @@
-"""The pages on traces: the example loads, and the reference has every format and key."""
+"""The pages on traces: the example loads, and the references have every format and key."""
 
 from __future__ import annotations
 
@@ -13,6 +13,8 @@ from tests.cluster.files.traces.files import bitbrains
 DOCS = Path(__file__).parents[4] / "docs"
 PAGE = (DOCS / "guides/traces.md").read_text(encoding="utf-8")
 REFERENCE = (DOCS / "reference/trace-formats.md").read_text(encoding="utf-8")
+KEYS = (DOCS / "reference/file-keys.md").read_text(encoding="utf-8")
+FIRST_CELL = re.compile(r"^\| `([^`]+)` \|", re.MULTILINE)
 
 
 def test_the_example_is_a_whole_file(tmp_path: Path) -> None:
@@ -23,6 +25,7 @@ def test_the_example_is_a_whole_file(tmp_path: Path) -> None:
 
 
 def test_formats_and_keys_are_those_of_the_product() -> None:
-    first_cells = set(re.findall(r"^\| `([^`]+)` \|", REFERENCE, re.MULTILINE))
-    assert set(Format) <= first_cells
-    assert set(TracesLoad.key_names()) - {"kind"} <= first_cells
+    assert set(Format) <= set(FIRST_CELL.findall(REFERENCE))
+    assert "(file-keys.md#vmsworkload-traces)" in REFERENCE
+    section = KEYS.partition("# `vms[].workload` (traces)\n")[2].partition("\n#")[0]
+    assert set(TracesLoad.key_names()) == set(FIRST_CELL.findall(section))
