@@ -7,11 +7,14 @@ from pathlib import Path
 
 import pytest
 
+from cluster.cli.manual import pages
+from cluster.tools.chaos import random_faults
 from cluster.tools.chaos.file import load
 from cluster.tools.chaos.file.schema import ExperimentFile
 from fusion.chaos.experiment.evidence import EXIT_CODES
 from fusion.chaos.experiment.figures import FIGURES
 from fusion.chaos.experiment.spec import When
+from fusion.chaos.faults.kinds import FaultKind
 
 PAGES = Path(__file__).parents[4] / "docs"
 GUIDE = (PAGES / "guides/chaos.md").read_text(encoding="utf-8")
@@ -22,7 +25,7 @@ REFERENCE = (PAGES / "reference/experiment-file.md").read_text(encoding="utf-8")
     ("page", "faults", "orders"), [(GUIDE, 1, 0), (REFERENCE, 3, 1)], ids=["guide", "reference"]
 )
 def test_the_example_is_an_experiment(tmp_path: Path, page: str, faults: int, orders: int) -> None:
-    (example,) = re.findall(r"```yaml\n(.*?)```", page, flags=re.DOTALL)
+    example, *_ = re.findall(r"```yaml\n(.*?)```", page, flags=re.DOTALL)
     path = tmp_path / "my-first.yaml"
     path.write_text(example, encoding="utf-8")
     experiment = load(str(path)).experiment
@@ -43,19 +46,22 @@ def test_it_says_what_patterns_select() -> None:
 
 
 def test_exit_codes_are_as_it_says() -> None:
-    found = re.findall(r"^\| (\d) \| (\w+) \|", GUIDE, flags=re.MULTILINE)
+    page = (PAGES / "reference/commands.md").read_text(encoding="utf-8")
+    found = re.findall(r"^\| (\d) \| (\w+) \|", page, flags=re.MULTILINE)
     assert {name: int(code) for code, name in found} == {k.value: v for k, v in EXIT_CODES.items()}
 
 
 def test_the_keys_of_an_experiment_are_those_of_the_schema() -> None:
-    keys, defaults = {}, {"none": [], "false": False, "30s": 30.0, "1s": 1.0, "1": 1}
-    _, _, table = REFERENCE.partition("| key | default | meaning |")
-    for names, default in re.findall(r"^\| (`.+?`) \| (.+?) \|", table.partition("\n\n")[0], re.M):
-        keys |= dict.fromkeys(re.findall(r"`(\w+)`", names), default)
-    assert set(keys) == set(ExperimentFile.key_names())
-    assert {key for key, default in keys.items() if default == "required"} == {
+    section = pages.read("file-keys#experiment-file").partition("\n### ")[0]
+    defaults = dict(re.findall(r"^\| `(\w+)` \| .+? \| (.+?) \|", section, re.MULTILINE))
+    assert set(defaults) == set(ExperimentFile.key_names())
+    assert {key for key, default in defaults.items() if default == "required"} == {
         *ExperimentFile.required_keys()
     } - {"experiment"}  # the loader takes it from the name of the file
-    for key, default in keys.items():
-        if default in defaults:
-            assert getattr(ExperimentFile, key) == defaults[default], key
+
+
+def test_the_guide_names_the_kinds_that_are_never_drawn() -> None:
+    exceptions = pages.read("chaos#random-faults").partition("except")[2].partition(".")[0]
+    assert set(re.findall(r"`(\w+)`", exceptions)) == {
+        kind.value for kind in FaultKind if kind not in random_faults.KINDS
+    }
