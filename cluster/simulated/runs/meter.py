@@ -39,7 +39,7 @@ MIGRATING, RUNNING = CODE_OF[VmState.MIGRATING], CODE_OF[VmState.RUNNING]
 
 @dataclass(frozen=True, slots=True)
 class ClusterMeasures:
-    """Measures of one cluster; docs/guides/simulation.md defines every figure."""
+    """Measures of one cluster; docs/reference/simulation-results.md defines every figure."""
 
     name: str
     hosts: HostMeasures

@@ -67,7 +67,7 @@ def _interrupted(campaign: ReportedCampaign) -> Markup:
 
 
 def many_json(campaign: ReportedCampaign) -> dict[str, Any]:
-    """Return ``campaign`` as a JSON document (docs/guides/chaos-report.md)."""
+    """Return ``campaign`` as a JSON document (docs/reference/report-files.md)."""
     document: dict[str, Any] = plain({"format": FORMAT, **asdict(campaign)})
     return document
 
