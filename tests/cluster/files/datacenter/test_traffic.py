@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from cluster.cli.manual import pages
 from cluster.files.datacenter import load
 from cluster.files.datacenter.schema.traffic_schema import Traffic
 from cluster.files.datacenter_json import from_json, to_json
@@ -112,19 +113,16 @@ def test_mistakes_have_a_place_and_a_remedy(tmp_path: Path, traffic: str, senten
 
 
 def test_the_manual_has_all_keys_with_their_defaults(tmp_path: Path) -> None:
-    manual = (Path(__file__).parents[4] / "docs" / "features/traffic.md").read_text(
-        encoding="utf-8"
-    )
-    rows = re.findall(r"^\| (`.+?`) \| (.+?) \|", manual, re.MULTILINE)
-    assert {key for keys, _ in rows for key in re.findall(r"\w+", keys)} == {*Traffic.key_names()}
-    (example,) = re.findall(r"```yaml\n(.*?)```", manual, re.DOTALL)
+    keys = pages.read("file-keys#traffic")
+    defaults = dict(re.findall(r"^\| `(\w+)` \| .+? \| `?(.+?)`? \|", keys, re.MULTILINE))
+    assert {*defaults} == {*Traffic.key_names()}
+    (example,) = re.findall(r"```yaml\n(.*?)```", pages.read("traffic"), re.DOTALL)
     path = tmp_path / "manual.yaml"
     path.write_text(f"{MANUAL}\n{example}", encoding="utf-8")
     traffic = load(str(path)).traffic
     assert [len(traffic.requests), len(traffic.transfers)] == [3, 1]
-    defaults = dict(rows)
     usual = RequestSpec("", "", "", 80)
-    assert defaults["`every`"] == f"{usual.every_s:g}s"
-    assert defaults["`time_limit`"] == f"{usual.time_limit_s:g}s"
-    sizes = usual.request_bytes >> 10, usual.response_bytes >> 10
-    assert defaults["`request`, `response`"] == "{}KiB, {}KiB".format(*sizes)
+    assert defaults["every"] == f"{usual.every_s:g}s"
+    assert defaults["time_limit"] == f"{usual.time_limit_s:g}s"
+    assert defaults["request"] == f"{usual.request_bytes >> 10}KiB"
+    assert defaults["response"] == f"{usual.response_bytes >> 10}KiB"
