@@ -177,8 +177,8 @@ class VmGroup(Entry):
     """Response when the guest hangs or crashes. See `fusion docs guest-faults`."""
     disk_timeout: Duration | None = None
     """Longest wait for storage that the guest survives, such as `180s`. After a longer wait it
-    gives no answers until it is rebooted. Default: it survives any wait. See
-    `fusion docs guest-faults`."""
+    gives no answers until it is rebooted. See `fusion docs guest-faults`. Default: it survives
+    any wait."""
     program: Annotated[program_schema.Program | None, Before(given)] = None
     """A real program that runs in each VM of the group, only with `--run-programs`. See
     `fusion docs programs`."""
