@@ -35,7 +35,7 @@ collect = $(BIN)/python -m pytest --collect-only -p no:cacheprovider >/dev/null
 	@touch $@
 
 demo: .venv/running
-	./scripts/demo.sh
+	@./scripts/demo.sh
 
 # docs/internals/test-suites.md says which tests each suite has, and explains PART, SLICE and MINUTES.
 suite = $(BIN)/python -m tests.support.suites $(if $(PART),--part '$(PART)')

@@ -1,14 +1,26 @@
 #!/usr/bin/env bash
-# Demonstration of a failover: 40 VMs lose one of their 8 hosts. The experiment launches the
-# datacenter, measures it without and with the failure, and shuts it down; this script shows its state.
+# make demo: a shop loses the host of its database, first on Ray actors and then in an experiment.
+# It runs the commands that it shows. Of long outputs, it keeps the lines that belong to the story.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 PATH="$PWD/.venv/bin:$PATH"
-if [ -t 1 ]; then bold=$(tput bold 2>/dev/null || true) plain=$(tput sgr0 2>/dev/null || true); else bold= plain=; fi
 
-# It takes two minutes at 2.5 times the speed of real time.
-experiment=(chaos run one-host-of-eight-dies --world live --speed 2.5 --report demo-report)
-output=$(mktemp -d)
+# With a home of its own, the demonstration cannot touch a datacenter or a saved state of the user.
+FUSION_HOME=$(mktemp -d -t fusion-demo-XXXXXX)
+export FUSION_HOME
+
+# The launch places the VMs in the same way each time.
+HOST_OF_DB=cna-b4
+# Seconds between two lines while the shop is down, and until the demonstration gives up.
+PAUSE_S=4
+PATIENCE_S=300
+
+bold=
+plain=
+if [ -t 1 ]; then
+    bold=$(tput bold 2>/dev/null || true)
+    plain=$(tput sgr0 2>/dev/null || true)
+fi
 
 step() { printf '\n%s# %s%s\n' "$bold" "$1" "$plain"; }
 show_command() { printf '%s$ fusion %s%s\n' "$bold" "$*" "$plain"; }
@@ -17,49 +29,68 @@ show() {
     fusion "$@"
 }
 
-# Ends all background processes. The datacenter ends with the experiment that launched it.
 clean_up() {
-    local pids
-    pids=$(jobs -p)
-    # shellcheck disable=SC2086 - one word a process
-    if [ -n "$pids" ]; then kill $pids 2>/dev/null || true; wait; fi
-    rm -rf "$output"
+    local code=$?
+    trap '' INT TERM HUP
+    fusion down --if-running >/dev/null 2>&1 || true
+    if [ "$code" = 0 ] || [ "$code" -gt 128 ]; then
+        rm -rf "$FUSION_HOME"
+    else
+        echo "The demonstration has failed. The logs of its datacenter are in $FUSION_HOME." >&2
+    fi
 }
 trap clean_up EXIT
+trap 'exit 130' INT TERM HUP
 
-step "Experiments that come with the emulator"
-show chaos list
+# Prints what the shop waits for, until it is up again. At first, that is all about the health.
+follow_outage() {
+    local status is_first=yes next_line_s=0 end_s=$((SECONDS + PATIENCE_S))
+    while ((SECONDS < end_s)); do
+        status=$(fusion status)
+        if grep -q '^services: 1 up' <<<"$status" && grep -q '^downtime since' <<<"$status"; then
+            return
+        fi
+        if grep -q '^  down: shop' <<<"$status" && ((SECONDS >= next_line_s)); then
+            if [ -n "$is_first" ]; then
+                grep -E '^health:|^  down:|^    (now|then):' <<<"$status"
+            else
+                grep -m 1 '^    now:' <<<"$status" || true
+            fi
+            is_first=
+            next_line_s=$((SECONDS + PAUSE_S))
+        fi
+        sleep 0.5
+    done
+    echo "The shop has not returned within $PATIENCE_S s." >&2
+    return 1
+}
 
-step "Run one on 8 hosts, each with its own process and gRPC agent"
-show_command "${experiment[@]}"
-fusion "${experiment[@]}" >"$output/verdict" 2>"$output/progress" &
-experiment_pid=$!
-until fusion vm list -d demo --host cna-01 2>/dev/null | grep -q running; do
-    if ! kill -0 "$experiment_pid" 2>/dev/null; then cat "$output/progress" >&2; exit 1; fi
-    sleep 1
-done
+step "1. Launch a shop on 8 hosts, each a Ray actor. Its VMs boot at five times the real speed."
+show up examples/shop/shop.yaml --speed 5 --detach | grep --line-buffered -E 'fusion up|is up|console'
 
-step "Hosts and VMs"
-show host list -d demo
-show vm list -d demo --host cna-01
+step "2. Open the console to watch. A web server moves to another host while it runs."
+show time speed 2
+show vm migrate web-01
 
-step "Events: first a period without faults, then a host loses its power"
-show_command events -d demo --follow
-fusion events -d demo --last 3 --follow 2>/dev/null &
-events_pid=$!
+step "3. The host of the database dies. What does the shop wait for?"
+show host crash $HOST_OF_DB
+show_command status
+follow_outage
 
+step "4. High availability has restarted the database on another host."
+show_command service show shop
+fusion service show shop | sed -n '/^State/p; / to .*: shop needs/,$p'
+show down 2>&1 | sed -n 1p
+
+step "5. The same failure as a simulated experiment: is the shop back within 10 s?"
 code=0
-wait "$experiment_pid" || code=$?
-kill "$events_pid" 2>/dev/null || true
+show chaos run examples/shop/database-host-dies.yaml --remedies --report demo-report || code=$?
+# The exit code of the verdict "fail", which the story expects.
+[ "$code" = 1 ] || exit 1
 
-step "Result"
-cat "$output/verdict"
-if [ -f demo-report/report.html ]; then
-    printf '\nReport: %s\n' "$PWD/demo-report/report.html"
-    if [ -f demo-report/run.html ]; then
-        printf 'The same run, second by second: %s\n' "$PWD/demo-report/run.html"
-    fi
-else
-    cat "$output/progress" >&2
-fi
-exit "$code"
+step "Try next, after 'source .venv/bin/activate':"
+cat <<'TEXT'
+fusion up                                     # a datacenter of your own to break
+fusion chaos survey examples/shop/shop.yaml   # all weak spots of the shop
+fusion docs concepts                          # how it works
+TEXT
