@@ -89,6 +89,11 @@ def test_a_moved_section_is_shown_by_its_old_name(fusion: Fusion) -> None:
     assert (said.code, said.out) == (0, pages.read("migration#maintenance-mode"))
 
 
+def test_a_page_that_became_a_section_is_shown_by_its_old_name(fusion: Fusion) -> None:
+    said = fusion("docs", "hosting")
+    assert (said.code, said.out) == (0, pages.read("worked-studies#hosting-with-service-tiers"))
+
+
 def test_the_right_page_is_among_the_first_three(index: Index) -> None:
     first = {question: [hit.page for hit in index.search(question)[:3]] for question in questions()}
     assert len(first) == 31
