@@ -1,4 +1,4 @@
-"""Take the pictures of ``docs/start/console.md`` while a simulated datacenter loses a rack.
+"""Take the pictures of ``docs/start/console.md`` during failures of simulated datacenters.
 
     PYTHONPATH=. python scripts/console_pictures.py [FOLDER]
 
@@ -28,35 +28,35 @@ RACK = ("cna-05", "cna-06", "cna-07", "cna-08")
 
 def main(folder: Path) -> None:
     folder.mkdir(exist_ok=True)
-    datacenter = load(str(Path(__file__).with_suffix(".yaml")))
-    with (
-        TemporaryDirectory() as data,
-        launched(datacenter, for_s=55) as live,
-        browser.begun(Path(data)) as page,
-    ):
+    with TemporaryDirectory() as data, browser.begun(Path(data)) as page:
 
-        def take(name: str, link: str, text: str = "") -> None:
+        def take(live: LiveDatacenter, name: str, link: str, text: str = "") -> None:
             page.open(live.url, link, WIDTH, HEIGHT)
             page.shows(text)
             page.settle()
             page.driver.save_screenshot(str(folder / f"{name}.png"))
 
         page.prefer("dark")
-        balance(live)
-        live.wait(40)
-        live.fail(FaultKind.FULL_DATASTORE, "bronze", parameters=DatastoreFill(percent=93.0))
-        move(live, "db-03", "cna-04")
-        live.wait(12)
-        take("moves", "moves")
-        live.wait(40)
-        live.fail(FaultKind.HOST_CRASH, *RACK)
-        live.wait(14)
-        take("map", "map")
-        live.wait(30)
-        take("failures", "failures")
-        take("menu", "map?host=cna-02&menu=host:cna-02&form=fault", "This affects")
-        take("balance", "balance?at=90")
-        page.leave()
+        # The map has room for the names of VMs only in a small datacenter.
+        with launched(load("tour"), for_s=45) as live:
+            live.fail(FaultKind.HOST_CRASH, "cna-02")
+            live.wait(13)
+            take(live, "map", "map")
+            page.leave()
+        with launched(load(str(Path(__file__).with_suffix(".yaml"))), for_s=55) as live:
+            balance(live)
+            live.wait(40)
+            live.fail(FaultKind.FULL_DATASTORE, "bronze", parameters=DatastoreFill(percent=93.0))
+            move(live, "db-03", "cna-04")
+            live.wait(12)
+            take(live, "moves", "moves")
+            live.wait(40)
+            live.fail(FaultKind.HOST_CRASH, *RACK)
+            live.wait(44)
+            take(live, "failures", "failures")
+            take(live, "menu", "map?host=cna-02&menu=host:cna-02&form=fault", "This affects")
+            take(live, "balance", "balance?at=90")
+            page.leave()
 
 
 def balance(live: LiveDatacenter) -> None:

@@ -1,4 +1,4 @@
-"""First files, as the README teaches them: each mistake gets its fix."""
+"""The first files that users write: each mistake gets its fix."""
 
 import json
 import re
@@ -12,10 +12,22 @@ from cluster.files.datacenter.reading.totals import excesses
 from cluster.tools.chaos.file import ExperimentFileError, load
 from fusion.base.valid_names import is_name, similar_name
 from fusion.errors import InvalidInput
-from tests.released.interfaces import ROOT, fusion
+from tests.released.interfaces import fusion
 
-README = (ROOT / "README.md").read_text(encoding="utf-8")
-DATACENTER, EXPERIMENT = map(yaml.safe_load, re.findall(r"```yaml\n(.*?)```", README, re.DOTALL))
+DATACENTER = yaml.safe_load("""
+datacenter: clinic
+hosts: [{name: "esx-{}", count: 3, rack: room-a, cores: 16, mhz: 2600, memory: 128GiB}]
+vms: [{name: "db-{}", count: 2, vcpus: 4, mhz: 2000, memory: 16GiB, boot: 20s}]
+clients: [{vms: all, every: 1s}]
+services: [{name: records, needs: [{primary: "db-*", takeover: 15s}], objective: 99.9%}]
+""")
+EXPERIMENT = yaml.safe_load("""
+question: Are the records back within 30 s when the host of the primary dies?
+datacenter: clinic.yaml
+duration: 90s
+faults: [{kind: host_crash, at: 10s, targets: {leader_of: records}}]
+expectations: [service_lost_s of records <= 30s]
+""")
 
 
 def written(folder, datacenter=None, **changes):
@@ -125,7 +137,7 @@ def test_a_suggested_name_is_valid(text):
     assert is_name(similar_name(text))
 
 
-def test_the_files_of_the_readme_pass(tmp_path):
+def test_the_files_without_a_mistake_pass(tmp_path):
     code, output = fusion("chaos", "run", written(tmp_path))
     assert code == 0, output
 
