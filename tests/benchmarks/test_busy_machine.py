@@ -1,4 +1,4 @@
-"""The live experiment of ``make demo``, on idle cores and on a third of a core."""
+"""A live experiment, on idle cores and on a third of a core."""
 
 import os
 import subprocess

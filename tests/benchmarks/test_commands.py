@@ -52,7 +52,7 @@ def test_questions_to_a_datacenter(compare, commands):
         commands.run("fusion down")
 
 
-def test_the_experiment_of_the_readme(compare):
+def test_an_experiment_with_its_report(compare):
     line = "fusion chaos run database-host-dies.yaml --report report"
     compare(line, 0.6, "wall_s", exit_code=1, pairs=3)
 
