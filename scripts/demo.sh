@@ -8,9 +8,8 @@ PATH="$PWD/.venv/bin:$PATH"
 # With a home of its own, the demonstration cannot touch a datacenter or a saved state of the user.
 FUSION_HOME=$(mktemp -d -t fusion-demo-XXXXXX)
 export FUSION_HOME
+unset RAY_ADDRESS
 
-# The launch places the VMs in the same way each time.
-HOST_OF_DB=cna-b4
 # Seconds between two lines while the shop is down, and until the demonstration gives up.
 PAUSE_S=4
 PATIENCE_S=300
@@ -42,21 +41,21 @@ clean_up() {
 trap clean_up EXIT
 trap 'exit 130' INT TERM HUP
 
-# Prints what the shop waits for, until it is up again. At first, that is all about the health.
+# Prints what the shop waits for, until it is up again. The first time, it adds what is down.
 follow_outage() {
-    local status is_first=yes next_line_s=0 end_s=$((SECONDS + PATIENCE_S))
+    local status was_down= next_line_s=0 end_s=$((SECONDS + PATIENCE_S))
     while ((SECONDS < end_s)); do
         status=$(fusion status)
-        if grep -q '^services: 1 up' <<<"$status" && grep -q '^downtime since' <<<"$status"; then
+        if [ -n "$was_down" ] && grep -q '^services: 1 up' <<<"$status"; then
             return
         fi
         if grep -q '^  down: shop' <<<"$status" && ((SECONDS >= next_line_s)); then
-            if [ -n "$is_first" ]; then
+            if [ -z "$was_down" ]; then
                 grep -E '^health:|^  down:|^    (now|then):' <<<"$status"
             else
                 grep -m 1 '^    now:' <<<"$status" || true
             fi
-            is_first=
+            was_down=yes
             next_line_s=$((SECONDS + PAUSE_S))
         fi
         sleep 0.5
@@ -73,7 +72,8 @@ show time speed 2
 show vm migrate web-01
 
 step "3. The host of the database dies. What does the shop wait for?"
-show host crash $HOST_OF_DB
+host_of_db=$(fusion vm show db | awk '$1 == "Host" { print $2 }')
+show host crash "$host_of_db"
 show_command status
 follow_outage
 
@@ -83,10 +83,10 @@ fusion service show shop | sed -n '/^State/p; / to .*: shop needs/,$p'
 show down 2>&1 | sed -n 1p
 
 step "5. The same failure as a simulated experiment: is the shop back within 10 s?"
-code=0
-show chaos run examples/shop/database-host-dies.yaml --remedies --report demo-report || code=$?
-# The exit code of the verdict "fail", which the story expects.
-[ "$code" = 1 ] || exit 1
+rm -f demo-report/report.json
+# The verdict "fail" belongs to the story, but an error has the same exit code.
+show chaos run examples/shop/database-host-dies.yaml --remedies --report demo-report || true
+grep -q '"verdict": "fail"' demo-report/report.json
 
 step "Try next, after 'source .venv/bin/activate':"
 cat <<'TEXT'

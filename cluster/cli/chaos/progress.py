@@ -31,7 +31,7 @@ def progress_text(progress: ExperimentProgress, left_s: float | None = None) -> 
     """Return one line. The time that is left comes early, since a terminal cuts the end."""
     parts = [step_text(progress)]
     if left_s is not None:
-        parts.append(f"about {whole_seconds(left_s)} left in all")
+        parts.append(f"about {whole_seconds(left_s)} of real time left")
     if progress.look is not None:
         parts.append(_what_runs(progress.look.values))
     parts += [f"{name}: {health.detail}" for name, health in progress.faults.items()]
@@ -112,9 +112,10 @@ class LiveProgress:
             self._log(text, progress.phase, left_s or 0.0)
 
     def _left_s(self, progress: ExperimentProgress, now: TimeStatus) -> float | None:
-        """Return the real time until the end of the experiment; None while time stands still."""
+        """Return the real time until the end of the experiment; None if it is unknown."""
         speed = now.reached_speed if now.is_behind else now.speed
-        if now.is_held or speed <= 0:
+        waits_for_boots = SETTLING_PHASE in self._steps_to_come
+        if now.is_held or speed <= 0 or waits_for_boots:
             return None
         rest_of_step_s = max(progress.of_s - progress.at_s, 0.0)
         left_s = (rest_of_step_s + sum(self._steps_to_come.values())) / speed

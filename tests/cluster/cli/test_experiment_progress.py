@@ -38,16 +38,18 @@ class Log:
 def test_each_step_gets_a_line_with_the_time_of_all_that_follow(capsys):
     log = Log(capsys)
     assert log.after(1.0) == ""
-    assert log.step("waiting for the VMs") == "waiting for the VMs; about 1m55s left in all"
-    assert log.step("settling", 0.0, 10.0) == "settling 0 of 10 s; about 1m55s left in all"
-    assert log.step("control", 20.0, 100.0) == "control 20 of 100 s; about 1m40s left in all"
-    assert log.step("reading back") == "reading back; about 1m left in all"
-    assert log.step("faults", 0.0, 100.0) == "faults 0 of 100 s; about 1m left in all"
-    assert log.step("epilogue", 4.0, 30.0) == "epilogue 4 of 30 s; about 13s left in all"
+    assert log.step("waiting for the VMs") == "waiting for the VMs"
+    assert log.step("settling", 0.0, 10.0) == "settling 0 of 10 s; about 1m55s of real time left"
+    assert log.step("control", 20.0, 100.0) == "control 20 of 100 s; about 1m40s of real time left"
+    assert log.step("reading back") == "reading back; about 1m of real time left"
+    assert log.step("faults", 0.0, 100.0) == "faults 0 of 100 s; about 1m of real time left"
+    assert log.step("epilogue", 4.0, 30.0) == "epilogue 4 of 30 s; about 13s of real time left"
 
 
 def test_an_experiment_without_faults_has_no_time_for_a_control(capsys):
-    assert "about 1m5s left" in Log(capsys, has_faults=False).step("settling", 0.0, 10.0)
+    assert "about 1m5s of real time left" in Log(capsys, has_faults=False).step(
+        "settling", 0.0, 10.0
+    )
 
 
 @pytest.mark.parametrize(("duration_s", "pause_s"), [(100.0, 8.0), (580.0, 20.0), (9000.0, 60.0)])
@@ -62,7 +64,7 @@ def test_a_machine_that_is_behind_has_more_time_left(capsys):
     log = Log(capsys)
     log.step("settling", 0.0, 10.0)
     log.progress.update(ExperimentProgress("control", 100.0, 100.0))
-    assert "about 4m left" in log.after(0.0, reached_speed=0.5)
+    assert "about 4m of real time left" in log.after(0.0, reached_speed=0.5)
 
 
 def test_a_pause_fills_no_log(capsys):
@@ -76,6 +78,6 @@ def test_a_second_launch_is_expected_to_take_as_long_as_the_first(capsys):
     log.after(25.0)
     log.step("settling", 0.0, 10.0)
     log.after(5.0)
-    assert "about 1m30s left" in log.step("control", 100.0, 100.0)
-    assert "about 1m30s left" in log.step("reading back")
-    assert "about 1m5s left" in log.step("settling", 0.0, 10.0)
+    assert "about 1m30s of real time left" in log.step("control", 100.0, 100.0)
+    assert "about 1m30s of real time left" in log.step("reading back")
+    assert "about 1m5s of real time left" in log.step("settling", 0.0, 10.0)
