@@ -8,9 +8,10 @@ from enum import StrEnum
 
 from fusion.chaos.faults.kinds import FaultKind, FaultMechanism, PartyRole
 from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.guest_waits import STUN_KEY
 from fusion.health.accounts.waits import Wait
 from fusion.spec import ClusterSpec, Datacenter, IsolationResponse, StorageFault, VmSpec
-from fusion.vms.guest_faults.faults import GuestFaultResponse
+from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFaultResponse
 
 
 class Sort(StrEnum):
@@ -143,6 +144,8 @@ def _by_settings(wait: Wait, vm: VmSpec, cluster: ClusterSpec) -> Reason | None:
             return Reason(Sort.HA, vm.name if cluster.ha else f"cluster {cluster.name}")
         case Cause.NO_STORAGE:  # the cluster would restart it, and that has not helped
             return Reason(Sort.STORAGE_FAULT, cluster.name)
+        case Cause.GUEST_FAULT if _is_shorter_than_a_restart(wait, vm):
+            return Reason(Sort.ALONE, "")
         case Cause.GUEST_FAULT:
             stays_down = vm.on_guest_fault in (GuestFaultResponse.LEAVE, GuestFaultResponse.STOP)
             return Reason(Sort.GUEST if stays_down else Sort.SLOW, vm.name)
@@ -153,6 +156,12 @@ def _by_settings(wait: Wait, vm: VmSpec, cluster: ClusterSpec) -> Reason | None:
         case Cause.VRM_DOWN:
             return Reason(Sort.NO_VRM, "VRM")
     return None
+
+
+def _is_shorter_than_a_restart(wait: Wait, vm: VmSpec) -> bool:
+    """Return whether ``wait`` is a stun that a restart of the guest would only prolong."""
+    restart_s = HANG_DETECTED_S + vm.boot_s
+    return wait.key == STUN_KEY and wait.to_s - wait.from_s <= restart_s
 
 
 def _leaves_running(cluster: ClusterSpec, *, needs_ha: bool) -> bool:

@@ -16,6 +16,9 @@ OF_DISKS = (DownCause.STORAGE_WAIT, DownCause.VOLUME_UNSERVED)
 _INTERRUPTIONS = (*WITHOUT_STORAGE, DownCause.DATASTORE_FULL, DownCause.HOST_HANG)
 _RESTARTING = (GuestFaultResponse.RESTART, GuestFaultResponse.FAILOVER)
 
+#: Key of the wait for a stun that has ended by itself. No setting of the VM gave it its length.
+STUN_KEY = "faults.lasts"
+
 
 def guest_waits(outages: Sequence[GuestOutage], spec: VmSpec | None) -> list[Wait]:
     """Return a wait for each step with a known cause. A VM that is not in the file has no spec."""
@@ -59,7 +62,7 @@ def _wait_of(
         case DownCause.HOST_HANG:
             return replace(wait, cause=Cause.HOST_DOWN, subject=step.host, detail="hung")
         case DownCause.GUEST_STUN if _has_ended_by_itself(outage, step):
-            return replace(wait, cause=Cause.GUEST_FAULT, detail="stunned")
+            return replace(wait, cause=Cause.GUEST_FAULT, detail="stunned", other_key=STUN_KEY)
         case DownCause.GUEST_CRASH | DownCause.GUEST_HANG | DownCause.GUEST_STUN:
             return _of_failed_guest(replace(wait, cause=Cause.GUEST_FAULT), step.cause, spec)
         case DownCause.DISK_TIMEOUT:

@@ -15,7 +15,7 @@ from fusion.availability.guest_record.entries import OFF_HOST, DownCause
 from fusion.availability.guest_record.outages import GuestOutage
 from fusion.health.accounts.causes import OF_RESTARTS, Cause
 from fusion.health.accounts.facts import Facts
-from fusion.health.accounts.guest_waits import guest_waits
+from fusion.health.accounts.guest_waits import STUN_KEY, guest_waits
 from fusion.health.accounts.timeline import Stretch, timeline, without_slivers
 from fusion.health.accounts.waits import Wait
 from fusion.vms.guest_faults.faults import GuestFaultResponse
@@ -68,6 +68,7 @@ class VmWaits:
         recorded = [it for it in self._recorded.get(silence.vm, ()) if silence.overlaps(it)]
         isolations = [wait for wait in recorded if wait.cause is Cause.ISOLATED]
         decided = [wait for wait in recorded if wait.cause is not Cause.ISOLATED]
+        decided = _without_stuns(decided, of_guest)
         decided += self._of_many_vms(silence, decided, of_guest)
         decided += self._unnoticed_losses(decided, of_guest)
         decided = self._in_effect(silence, _with_exact_boots(decided, of_guest), outages)
@@ -200,6 +201,16 @@ class VmWaits:
             last = replace(last, then_fencing_s=self._facts.datacenter.lease_s)
         others = {it.cause: it for it in decided if it.is_open and it.cause is not last.cause}
         return (last, *others.values())
+
+
+def _without_stuns(decided: Sequence[Wait], of_guest: Sequence[Wait]) -> list[Wait]:
+    """Return the VRM's waits without those for stuns, which it cannot tell from lasting hangs."""
+    stuns = [Silence(it.vm, it.from_s, it.to_s) for it in of_guest if it.key == STUN_KEY]
+
+    def is_stun(wait: Wait) -> bool:
+        return wait.cause is Cause.GUEST_FAULT and any(stun.overlaps(wait) for stun in stuns)
+
+    return [wait for wait in decided if not is_stun(wait)]
 
 
 def _with_exact_boots(decided: Sequence[Wait], of_guest: Sequence[Wait]) -> list[Wait]:

@@ -5,6 +5,7 @@ import pytest
 from cluster import Datacenter
 from cluster.files import datacenter as datacenter_file
 from cluster.simulated.runs.run import RunRequest, run
+from cluster.tools.remedies.sorts import Sort, reason_of
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.records import from_records, to_records
 from fusion.chaos.faults.schedule import Fault
@@ -33,6 +34,21 @@ def test_a_hang_ends_after_its_time_or_with_a_reboot(tmp_path, lasts, response, 
     (account,) = (each for each in evidence.run.accounts if each.name == "records")
     assert account.lost_s == pytest.approx(lost_s, abs=1.1)
     assert list(dict.fromkeys(phase.cause for phase in account.phases)) == causes
+
+
+@pytest.mark.parametrize(
+    ("lasts_s", "sort"), [(20, Sort.ALONE), (34, Sort.ALONE), (36, Sort.GUEST)]
+)
+def test_a_restart_is_advised_only_if_it_is_faster_than_the_stun(tmp_path, lasts_s, sort):
+    file = lab(on_guest_fault="leave")
+    faults = [fault("guest_hang", 2, "db", lasts=lasts_s)]
+    evidence = simulate(tmp_path, file, faults, 45, expectations=["service_lost_s <= 5s"])
+    (account,) = (each for each in evidence.run.accounts if each.name == "records")
+    (phase,) = account.phases
+    assert (phase.wait.detail, phase.wait.key) == ("stunned", "faults.lasts")
+    (tmp_path / "dc.yaml").write_text(str(file))
+    datacenter = datacenter_file.load(str(tmp_path / "dc.yaml"))
+    assert reason_of(phase.wait, [FaultKind.GUEST_HANG], datacenter).sort is sort
 
 
 def test_its_end_clears_the_alarm_and_loses_no_entry():
