@@ -6,6 +6,7 @@ import math
 import time
 from collections.abc import Callable
 from dataclasses import replace
+from typing import NamedTuple
 
 from cluster.cli.terminal.run_progress import whole_seconds
 from cluster.cli.terminal.status_line import StatusLine
@@ -27,11 +28,24 @@ _MOST_PAUSE_S = 60.0
 _PAUSE_SHARE = 1 / 30
 
 
-def progress_text(progress: ExperimentProgress, left_s: float | None = None) -> str:
+class TimeLeft(NamedTuple):
+    """Real time until the end of a run that fails, and of one that goes on with its epilogue."""
+
+    least_s: float
+    most_s: float
+
+    def __str__(self) -> str:
+        least = whole_seconds(self.least_s)
+        most = whole_seconds(self.most_s)
+        span = most if least == most else f"{least} to {most}"
+        return f"about {span} of real time left"
+
+
+def progress_text(progress: ExperimentProgress, left: TimeLeft | None = None) -> str:
     """Return one line. The time that is left comes early, since a terminal cuts the end."""
     parts = [step_text(progress)]
-    if left_s is not None:
-        parts.append(f"about {whole_seconds(left_s)} of real time left")
+    if left is not None:
+        parts.append(str(left))
     if progress.look is not None:
         parts.append(_what_runs(progress.look.values))
     parts += [f"{name}: {health.detail}" for name, health in progress.faults.items()]
@@ -56,8 +70,7 @@ class LiveProgress:
     """Shows a live experiment in the status line of a terminal, or in lines of a log.
 
     The experiment calls ``update`` only when it measures or begins a step. So ``show`` is called at
-    intervals of real time, with the time of the datacenter. The estimate is that of a run that
-    passes: a failed one ends without its epilogue.
+    intervals of real time, with the time of the datacenter.
     """
 
     def __init__(
@@ -104,22 +117,25 @@ class LiveProgress:
             self._updated_s = now.now_s
         since_update_s = now.now_s - self._updated_s
         progress = replace(self._progress, at_s=self._progress.at_s + since_update_s)
-        left_s = self._left_s(progress, now)
-        text = progress_text(progress, left_s)
+        left = self._time_left(progress, now)
+        text = progress_text(progress, left)
         if self._status.is_shown:
             self._status.write(text)
         elif not now.is_held:
-            self._log(text, progress.phase, left_s or 0.0)
+            self._log(text, progress.phase, left.most_s if left else 0.0)
 
-    def _left_s(self, progress: ExperimentProgress, now: TimeStatus) -> float | None:
-        """Return the real time until the end of the experiment; None if it is unknown."""
+    def _time_left(self, progress: ExperimentProgress, now: TimeStatus) -> TimeLeft | None:
+        """Return the time until the end of the experiment; None if it is unknown."""
         speed = now.reached_speed if now.is_behind else now.speed
         waits_for_boots = SETTLING_PHASE in self._steps_to_come
         if now.is_held or speed <= 0 or waits_for_boots:
             return None
         rest_of_step_s = max(progress.of_s - progress.at_s, 0.0)
-        left_s = (rest_of_step_s + sum(self._steps_to_come.values())) / speed
-        return left_s + self._launch_s if self._will_launch_again else left_s
+        most_s = (rest_of_step_s + sum(self._steps_to_come.values())) / speed
+        if self._will_launch_again:
+            most_s += self._launch_s
+        epilogue_s = self._steps_to_come.get(EPILOGUE_PHASE, 0.0) / speed
+        return TimeLeft(most_s - epilogue_s, most_s)
 
     def _log(self, text: str, phase: str, left_s: float) -> None:
         now_s = self._clock()

@@ -39,15 +39,21 @@ def test_each_step_gets_a_line_with_the_time_of_all_that_follow(capsys):
     log = Log(capsys)
     assert log.after(1.0) == ""
     assert log.step("waiting for the VMs") == "waiting for the VMs"
-    assert log.step("settling", 0.0, 10.0) == "settling 0 of 10 s; about 1m55s of real time left"
-    assert log.step("control", 20.0, 100.0) == "control 20 of 100 s; about 1m40s of real time left"
-    assert log.step("reading back") == "reading back; about 1m of real time left"
-    assert log.step("faults", 0.0, 100.0) == "faults 0 of 100 s; about 1m of real time left"
+    assert (
+        log.step("settling", 0.0, 10.0)
+        == "settling 0 of 10 s; about 1m45s to 1m55s of real time left"
+    )
+    assert (
+        log.step("control", 20.0, 100.0)
+        == "control 20 of 100 s; about 1m30s to 1m40s of real time left"
+    )
+    assert log.step("reading back") == "reading back; about 50s to 1m of real time left"
+    assert log.step("faults", 0.0, 100.0) == "faults 0 of 100 s; about 50s to 1m of real time left"
     assert log.step("epilogue", 4.0, 30.0) == "epilogue 4 of 30 s; about 13s of real time left"
 
 
 def test_an_experiment_without_faults_has_no_time_for_a_control(capsys):
-    assert "about 1m5s of real time left" in Log(capsys, has_faults=False).step(
+    assert "about 55s to 1m5s of real time left" in Log(capsys, has_faults=False).step(
         "settling", 0.0, 10.0
     )
 
@@ -64,7 +70,7 @@ def test_a_machine_that_is_behind_has_more_time_left(capsys):
     log = Log(capsys)
     log.step("settling", 0.0, 10.0)
     log.progress.update(ExperimentProgress("control", 100.0, 100.0))
-    assert "about 4m of real time left" in log.after(0.0, reached_speed=0.5)
+    assert "about 3m20s to 4m of real time left" in log.after(0.0, reached_speed=0.5)
 
 
 def test_a_pause_fills_no_log(capsys):
@@ -78,6 +84,6 @@ def test_a_second_launch_is_expected_to_take_as_long_as_the_first(capsys):
     log.after(25.0)
     log.step("settling", 0.0, 10.0)
     log.after(5.0)
-    assert "about 1m30s of real time left" in log.step("control", 100.0, 100.0)
-    assert "about 1m30s of real time left" in log.step("reading back")
-    assert "about 1m5s of real time left" in log.step("settling", 0.0, 10.0)
+    assert "about 1m20s to 1m30s of real time left" in log.step("control", 100.0, 100.0)
+    assert "about 1m20s to 1m30s of real time left" in log.step("reading back")
+    assert "about 55s to 1m5s of real time left" in log.step("settling", 0.0, 10.0)
