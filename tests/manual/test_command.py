@@ -96,7 +96,7 @@ def test_a_page_that_became_a_section_is_shown_by_its_old_name(fusion: Fusion) -
 
 def test_the_right_page_is_among_the_first_three(index: Index) -> None:
     first = {question: [hit.page for hit in index.search(question)[:3]] for question in questions()}
-    assert len(first) == 31
+    assert len(first) == 32
     assert {
         question: found for question, found in first.items() if not questions()[question] & {*found}
     } == {}
