@@ -84,6 +84,8 @@ PACKAGED = (
     "a-pool-loses-two-monitors",
     "the-keepalived-backup-is-cut-off",
     "the-keepalived-master-dies",
+    "two-rooms",
+    "the-link-between-rooms-is-cut",
 )
 
 
