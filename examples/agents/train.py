@@ -1,6 +1,6 @@
 """Training of `consolidator.py` with Stable-Baselines3, as an example for agents of your own.
 
-pip install "fusion-datacenter[train]"
+pip install ".[train]"    # in a clone
 python examples/agents/train.py --out examples/agents/consolidator.npz
 """
 
