@@ -42,7 +42,7 @@ def remains(dc: Datacenter, truth: Truth, plan: Plan) -> dict[str, list[str]]:
     return {
         "healed.tasks": [str(it) for it in tasks if it["status"] not in ENDED],
         "healed.vms": [
-            f"{it['name']} is {it['state']}" for it in vms if not _is_right(it, truth, plan)
+            f"{it['name']} is {it['state']}" for it in vms if not _is_right(it, dc, truth, plan)
         ],
         "healed.alarms": [
             f"{it['name']}: {it['message']}" for it in alarms if not _has_cause(it, dc, truth, plan)
@@ -56,10 +56,12 @@ def lacks_memory(reason: str, plan: Plan) -> bool:
     return are_small and ("lack memory" in reason or "(memory: " in reason)
 
 
-def _is_right(vm: Row, truth: Truth, plan: Plan) -> bool:
+def _is_right(vm: Row, dc: Datacenter, truth: Truth, plan: Plan) -> bool:
     name = vm["name"]
     if vm["state"] == "running":
-        return name in truth.now.working or (name in truth.now.running and _is_left(name, plan))
+        if name in truth.now.working:
+            return True
+        return name in truth.now.running and (_is_left(name, plan) or _has_timed_out(name, dc))
     if name in truth.now.running:
         return name in truth.now.elsewhere
     # A VM that was off at a failover stays off at the other site, and this one has its copy.
@@ -70,6 +72,11 @@ def _is_right(vm: Row, truth: Truth, plan: Plan) -> bool:
 def _is_left(vm: str, plan: Plan) -> bool:
     written = next((it for it in plan.file["vms"] if it["name"] == vm), {})
     return written.get("on_guest_fault", "leave" if "platform" in plan.file else "") == "leave"
+
+
+def _has_timed_out(vm: str, dc: Datacenter) -> bool:
+    """No response ends a disk timeout, since the host does not notice it."""
+    return dc.vms[vm].show().guest_fault == "disk_timeout"
 
 
 def _may_rest(vm: str, plan: Plan) -> bool:
