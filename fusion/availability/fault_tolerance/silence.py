@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+#: Number of messages in a timeout, so that single late ones are no silence.
+CHECKS = 8
+
 
 class Silence:
     """Silence of a peer, as of regular checks.

@@ -138,7 +138,10 @@ class VmWaits:
     def _in_effect(
         self, silence: Silence, waits: Sequence[Wait], outages: Sequence[GuestOutage]
     ) -> list[Wait]:
-        """Return ``waits`` without those for a restart that never came, as after a short hang."""
+        """Return ``waits`` without those for a restart or a takeover that never came, as after a
+        short hang.
+        """
+        waits = [wait for wait in waits if not _is_spared_takeover(wait)]
         needed_until_s = [wait.from_s for wait in waits if wait.cause is Cause.GUEST_BOOT]
         for outage in outages:
             needed_until_s += (to_s for step, to_s in outage.periods() if step.cause in OFF_HOST)
@@ -201,6 +204,10 @@ class VmWaits:
             last = replace(last, then_fencing_s=self._facts.datacenter.lease_s)
         others = {it.cause: it for it in decided if it.is_open and it.cause is not last.cause}
         return (last, *others.values())
+
+
+def _is_spared_takeover(wait: Wait) -> bool:
+    return wait.cause is Cause.STANDBY_TAKEOVER and wait.to_s < wait.due_s
 
 
 def _without_stuns(decided: Sequence[Wait], of_guest: Sequence[Wait]) -> list[Wait]:

@@ -48,6 +48,10 @@ class Detector(Protocol):
         """Have this number of rows; the new ones are not watched."""
         ...
 
+    def limit_s(self, row: int) -> float:
+        """Return the silence after which ``row`` is suspected."""
+        ...
+
     def why(self, row: int, now_s: float) -> str:
         """Return the silence of ``row``, and the limit that applies to it."""
         ...
@@ -88,6 +92,9 @@ class FixedCount:
     def suspicion(self, now_s: float) -> Bools:
         silent: Bools = now_s - self._last_s > self._misses * self._interval_s
         return silent
+
+    def limit_s(self, row: int) -> float:
+        return self._misses * self._interval_s
 
     def why(self, row: int, now_s: float) -> str:
         return (
@@ -180,6 +187,9 @@ class PhiAccrual:
         self._counted_s = grown(self._counted_s, rows, np.inf)
         self._late_s, self._gaps = grown(self._late_s, rows), grown(self._gaps, rows)
         self._update_limits()
+
+    def limit_s(self, row: int) -> float:
+        return float(self._limit_s[row])
 
     def phi(self, row: int, now_s: float) -> float:
         """Return the suspicion level of ``row``, with the limits of the last ``suspicion``."""

@@ -65,6 +65,24 @@ CASES = {
         40,
         {"detection": 26, "guest-boot": 5},
     ),
+    "slow accrual detector": (
+        {"heartbeat": {"detector": "phi", "phi": 100}} | cluster(storage_fault="wait"),
+        [CRASH],
+        25,
+        {"detection": 10, "guest-boot": 5},
+    ),
+    "hang beyond the timeout of a standby": (
+        db_with(fault_tolerance={"interval": "500ms", "timeout": "20s"}),
+        [fault("host_hang", 2, lasts=30)],
+        35,
+        {"standby-takeover": 20},
+    ),
+    "hang within the timeout of a standby": (
+        db_with(fault_tolerance={"interval": "500ms", "timeout": "20s"}),
+        [fault("host_hang", 2, lasts=6)],
+        20,
+        {"host-down": 6},
+    ),
     "isolated": ({}, [fault("partition", 2, lasts=20, **CUT)], 30, {"isolated": 20}),
     "isolation delay": (
         cluster(isolation_response="stop", isolation_delay="20s"),

@@ -19,6 +19,16 @@ FAILOVERS = {
     "pool": (POOL, CRASH, 6),
     "reboot of all": (SLOW_HOSTS, ("reboot", "h*", {}), 6),
     "hung guest": (db_with(on_guest_fault="failover"), ("guest_hang", "db", {}), 2),
+    "slow standby": (
+        db_with(fault_tolerance={"interval": "500ms", "timeout": "20s"}),
+        ("host_hang", "h1", {}),
+        4,
+    ),
+    "slow accrual detector": (
+        {"heartbeat": {"detector": "phi", "phi": 100, "interval": "2s"}},
+        CRASH,
+        6,
+    ),
     "storage": (
         VSPHERE | cluster(storage_fault="restart", storage_fault_delay="50s"),
         ("partition", "h1", {"planes": ["storage"]}),

@@ -17,9 +17,6 @@ from fusion.spec import VmSpec
 #: Time to resume a standby, whose devices are ready; nominal.
 ACTIVATION_S = 0.02
 
-#: Number of messages in a timeout, so that single late ones are no silence.
-CHECKS = 8
-
 PHASES = {phase: pb.PairPhase.Value(f"PAIR_PHASE_{phase.name}") for phase in Phase}
 
 

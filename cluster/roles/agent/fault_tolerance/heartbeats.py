@@ -7,12 +7,12 @@ from typing import TYPE_CHECKING
 
 import grpc
 
-from cluster.roles.agent.fault_tolerance.context import CHECKS
 from cluster.roles.agent.migration.context import MigrationContext
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import pairs_pb2 as pb
 from cluster.rpc.v1 import pairs_pb2_grpc
 from cluster.runtime.network import Network, Plane, Stubs
+from fusion.availability.fault_tolerance.silence import CHECKS
 
 if TYPE_CHECKING:
     from cluster.roles.agent.fault_tolerance.primary import Primary

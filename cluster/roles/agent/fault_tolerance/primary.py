@@ -6,7 +6,7 @@ import asyncio
 import math
 from contextlib import suppress
 
-from cluster.roles.agent.fault_tolerance.context import CHECKS, PairEnded, PairState, reaches_arrays
+from cluster.roles.agent.fault_tolerance.context import PairEnded, PairState, reaches_arrays
 from cluster.roles.agent.fault_tolerance.figures import Figures
 from cluster.roles.agent.fault_tolerance.pauses import GuestPauses
 from cluster.roles.agent.fault_tolerance.request import ProtectionRequest
@@ -37,7 +37,7 @@ from cluster.runtime.interruption import Interruption
 from cluster.runtime.log import Logger
 from fusion.availability.fault_tolerance.overhead import PRESENT
 from fusion.availability.fault_tolerance.primary import Change, Phase, PrimaryStateMachine
-from fusion.availability.fault_tolerance.silence import Silence
+from fusion.availability.fault_tolerance.silence import CHECKS, Silence
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.hosts.memory.ram import GuestRam
 from fusion.hosts.memory.spec import PAGE_BYTES

@@ -11,7 +11,6 @@ import grpc
 
 from cluster.roles.agent.fault_tolerance.context import (
     ACTIVATION_S,
-    CHECKS,
     PairState,
     reaches_arrays,
 )
@@ -29,7 +28,7 @@ from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.runtime.interruption import Interruption
 from cluster.runtime.log import Logger
 from fusion.availability.fault_tolerance.primary import Phase
-from fusion.availability.fault_tolerance.silence import Silence
+from fusion.availability.fault_tolerance.silence import CHECKS, Silence
 from fusion.availability.fault_tolerance.standby import StandbyStateMachine
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.hosts.memory.ram import ReceivedRam

@@ -10,11 +10,16 @@ from cluster.roles.vrm.availability.pending_losses import overdue_before_s, wait
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
+from cluster.rpc.v1.agent_pb2 import PAIR_PHASE_CHANGING, PAIR_PHASE_PROTECTED
 from fusion.arrays import places
+from fusion.availability.fault_tolerance.silence import CHECKS
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
 from fusion.spec import IsolationResponse
+
+#: A protected pair counts as changing from the instant at which its primary is silent.
+_WITH_READY_STANDBY = (PAIR_PHASE_PROTECTED, PAIR_PHASE_CHANGING)
 
 
 @dataclass(eq=False)
@@ -54,7 +59,24 @@ class SilentHostWaits:
         for array in vm.spec.arrays:
             if standby is not None and array in standby.missed:  # so it cannot take over
                 return Wait(vm.name, Cause.NO_STORAGE, array, silent_s)
-        return left_off or self._of_suspected(vm, host, silent_s)
+        takeover = self._of_late_standby(vm, silent_s)
+        return takeover or left_off or self._of_suspected(vm, host, silent_s)
+
+    def _of_late_standby(self, vm: Vm, silent_s: float) -> Wait | None:
+        """Return the wait for a standby whose timeout outlasts the lease. HA leaves the VM to that
+        standby, so the end of the lease does not end the outage.
+        """
+        settings = vm.spec.fault_tolerance
+        is_protected = vm.pair is not None and vm.pair.phase in _WITH_READY_STANDBY
+        if settings is None or not is_protected:
+            return None
+        # The host may have worked until its next report, and the standby checks at intervals.
+        check_s = settings.timeout_s / CHECKS
+        due_s = silent_s + self.core.interval_s + settings.timeout_s + check_s
+        is_late = settings.timeout_s > self.core.inventory.datacenter.lease_s
+        if not is_late or due_s < self.core.clock.now():
+            return None
+        return Wait(vm.name, Cause.STANDBY_TAKEOVER, vm.name, silent_s, due_s=due_s)
 
     def _of_isolated(self, vm: Vm, host: Host, silent_s: float, *, has_ha: bool) -> Wait:
         inventory = self.core.inventory
@@ -84,10 +106,14 @@ class SilentHostWaits:
         starts_s = (heartbeats.up_since_s.get(array, -math.inf) for array in vm.spec.arrays)
         renewed_s = max([self._last_renewal_s(host), *starts_s])
         leased_s = renewed_s + self.core.inventory.datacenter.lease_s
-        judged_s = silent_s + detection.isolation_s + detection.renewal_s / 2
+        limit_s = detection.detector.limit_s(host.row)
+        judged_s = silent_s + max(limit_s, detection.isolation_s) + detection.renewal_s / 2
         still_renews = self._renewed_s(host) > silent_s + self.core.interval_s
         if judged_s > leased_s or (still_renews and self.core.clock.now() < judged_s):
-            return Wait(vm.name, Cause.DETECTION, host.name, silent_s, due_s=judged_s)
+            # Only the accrual detector can wait for longer than the missed heartbeats.
+            key = "heartbeat.phi" if limit_s > detection.isolation_s else ""
+            wait = Wait(vm.name, Cause.DETECTION, host.name, silent_s, due_s=judged_s)
+            return replace(wait, other_key=key)
         return Wait(vm.name, Cause.FENCING, host.name, renewed_s, due_s=leased_s)
 
     def _last_renewal_s(self, host: Host) -> float:

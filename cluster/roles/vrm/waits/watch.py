@@ -23,7 +23,6 @@ _SUSPENDED = 3.0
 #: Causes that the VRM does not see, or only afterwards.
 _NEVER_OPEN = (
     Cause.TAKEOVER,
-    Cause.STANDBY_TAKEOVER,
     Cause.MEMBER_TAKEOVER,
     Cause.ARRAY_TAKEOVER,
     Cause.SITE_RECOVERY,

@@ -18,6 +18,7 @@ from fusion.health.accounts.causes import Cause, Ending
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.history import History
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
+from fusion.policy.availability.failover_times import timeout_s
 from fusion.spec import Datacenter
 from tests.support.generated.findings import Findings
 
@@ -111,7 +112,7 @@ def _timer_s(phase: Phase, facts: Facts) -> float | None:
     values_s = {
         Cause.TAKEOVER: [need.takeover_s for need in needs if str(need) == phase.need],
         Cause.MEMBER_TAKEOVER: [it.silence_s for it in site.guest_clusters],
-        Cause.DETECTION: [site.heartbeat_misses * site.heartbeat_interval_s],
+        Cause.DETECTION: [_detection_s(phase, site)],
         Cause.FENCING: [site.lease_s],
         Cause.ISOLATION_DELAY: [it.isolation_delay_s or 0.0 for it in site.clusters],
         Cause.STORAGE_DELAY: [it.storage_fault_delay_s for it in site.clusters],
@@ -121,3 +122,10 @@ def _timer_s(phase: Phase, facts: Facts) -> float | None:
         Cause.POOL_STALL: [it.stall_s for it in site.pools.values()],
     }
     return max(values_s.get(phase.cause, ()), default=None)
+
+
+def _detection_s(phase: Phase, site: Datacenter) -> float:
+    interval_s = site.heartbeat_interval_s
+    if phase.wait.key == "heartbeat.phi":
+        return timeout_s(site.detector, interval_s=interval_s, misses=site.heartbeat_misses)
+    return site.heartbeat_misses * interval_s
