@@ -25,9 +25,12 @@ FAILOVERS = {
         4,
     ),
     "slow accrual detector": (
-        {"heartbeat": {"detector": "phi", "phi": 100, "interval": "2s"}},
+        {
+            "heartbeat": {"detector": "phi", "phi": 100, "interval": "3s"},
+            "storage": {"renewal": "3s", "lease": "9s"},
+        },
         CRASH,
-        6,
+        11,
     ),
     "storage": (
         VSPHERE | cluster(storage_fault="restart", storage_fault_delay="50s"),
@@ -50,6 +53,8 @@ def causes(account):
 def test_status_predicts_the_return_within_five_seconds(case):
     datacenter, (kind, target, options), known_after_s = FAILOVERS[case]
     with Datacenter.simulate(SHOP | datacenter, seed=1) as dc:
+        if "fault_tolerance" in datacenter.get("vms", [{}])[0]:
+            dc.run(5)  # until its standby is ready
         dc.fault(kind, target, **options)
         dc.run(known_after_s)
         predicted_s = []
