@@ -88,7 +88,8 @@ step "1. Launch a shop on 8 hosts, each a Ray actor. Its VMs boot at five times 
 show up examples/shop/shop.yaml --speed 5 --detach | grep --line-buffered -E 'fusion up|is up|console'
 
 step "2. Open the console to watch. A web server moves to another host while it runs."
-show time speed 2 | sed -n 1,2p
+show_command time speed 2
+fusion time speed 2 >/dev/null
 show vm migrate web-01
 
 step "3. The host of the database dies. What does the shop wait for?"
@@ -105,7 +106,7 @@ step "4. High availability has restarted the database on another host."
 show_command service show shop
 fusion service show shop | sed -n '/^State/p; / to .*: shop needs/,$p'
 show_command down
-fusion down 2>&1 | tail -n 1
+fusion down 2>/dev/null
 
 step "5. The same failure was simulated meanwhile, as an experiment. Is the shop back within 10 s?"
 show_command "${EXPERIMENT[@]}"
