@@ -19,6 +19,7 @@ PAGES = sorted([*ROOT.glob("*.md"), *ROOT.glob("docs/**/*.md"), ROOT / "tests/su
 #: Files that readers create, and the name of an environment.
 NO_PATHS = {
     "agents.md": "trained.py|Placement-v",
+    "policies.md": "mine.py",
 }
 
 _TOP = "|".join((*SOURCE, "tests", "scripts", "protos", "helm", "docs", "examples", r"\.ci"))
