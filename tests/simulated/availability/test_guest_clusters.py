@@ -6,6 +6,7 @@ from dataclasses import replace
 import grpc
 import pytest
 
+from cluster.roles.gateway.member_calls import AGAIN_S
 from cluster.roles.vrm.alarms.alarm_log import AlarmLog
 from cluster.roles.vrm.volumes.sharing import SharedVolumes
 from cluster.rpc.v1 import guest_clusters_pb2 as pb
@@ -264,6 +265,13 @@ def test_a_guest_that_hangs_is_replaced():
         there.check_recovered()
 
 
+def clusters_with_the_turn_beside(there, host):
+    """Return the guest clusters in which a member on another host has the turn to write."""
+    others = (it.name for it in there.world.datacenter.hosts if it.name != host)
+    members = (member for name in others for member in there.world.agent(name).members.working())
+    return {it.guest.cluster.name for it in members if it._turns.granted_by is not None}
+
+
 @pytest.mark.parametrize("count", [4, 20])
 def test_many_guest_clusters_lose_a_host(count):
     datacenter = datacenter_of(
@@ -276,14 +284,19 @@ def test_many_guest_clusters_lose_a_host(count):
     )
     with formed(datacenter) as there:
         host = there.host("db0-1")
-        struck = [
-            any(member.host == host and member.role == "active" for member in cluster.members)
-            for cluster in there.clusters()
-        ]
+        with_turn = clusters_with_the_turn_beside(there, host)
+        clusters = there.clusters()
         there.strike(FaultKind.HOST_CRASH, 60.0, host)
         there.site.wait(9.0)
-        for hit, (from_s, to_s) in zip(struck, there.waits(), strict=True):
-            assert to_s - from_s == (TAKEOVER if hit else pytest.approx(0.5, abs=0.1))
+        for cluster, (from_s, to_s) in zip(clusters, there.waits(), strict=True):
+            is_struck = any(it.host == host and it.role == "active" for it in cluster.members)
+            if not is_struck:
+                assert to_s - from_s == pytest.approx(0.5, abs=0.1)
+            elif len(cluster.members) == 2 and cluster.name in with_turn:
+                # The survivor keeps its turn, so the client only has to call it too.
+                assert to_s - from_s <= 0.5 + AGAIN_S + 0.1
+            else:
+                assert to_s - from_s == TAKEOVER
         there.check_recovered()
 
 
