@@ -58,6 +58,12 @@ def test_the_keys_of_an_experiment_are_those_of_the_schema() -> None:
     assert {key for key, default in defaults.items() if default == "required"} == {
         *ExperimentFile.required_keys()
     } - {"experiment"}  # the loader takes it from the name of the file
+    values = {"none": [], "false": False, "30s": 30.0, "1s": 1.0, "1": 1}
+    written = {key: default.strip("`") for key, default in defaults.items()}
+    plain = {key: values[default] for key, default in written.items() if default in values}
+    assert {"settle", "seed", "faults", "scenario", "datacenter"} <= set(plain)
+    plain |= {"scenario": None, "datacenter": None}  # single names, where the others are lists
+    assert {key: getattr(ExperimentFile, key) for key in plain} == plain
 
 
 def test_the_guide_names_the_kinds_that_are_never_drawn() -> None:
