@@ -72,6 +72,7 @@ class FixedCount:
     def __init__(self, rows: int, *, interval_s: float, misses: int) -> None:
         self._interval_s = interval_s
         self._misses = misses
+        self._limit_s = misses * interval_s
         self._last_s: Floats = np.full(rows, np.inf)  # in the future: not watched
 
     def watch(self, rows: int | Ints, now_s: float) -> None:
@@ -90,11 +91,11 @@ class FixedCount:
         self._last_s = grown(self._last_s, rows, np.inf)
 
     def suspicion(self, now_s: float) -> Bools:
-        silent: Bools = now_s - self._last_s > self._misses * self._interval_s
+        silent: Bools = now_s - self._last_s > self._limit_s
         return silent
 
     def limit_s(self, row: int) -> float:
-        return self._misses * self._interval_s
+        return self._limit_s
 
     def why(self, row: int, now_s: float) -> str:
         return (
