@@ -68,7 +68,7 @@ class VmWaits:
         recorded = [it for it in self._recorded.get(silence.vm, ()) if silence.overlaps(it)]
         isolations = [wait for wait in recorded if wait.cause is Cause.ISOLATED]
         decided = [wait for wait in recorded if wait.cause is not Cause.ISOLATED]
-        decided = _without_stuns(decided, of_guest)
+        decided = [wait for wait in decided if not _is_mistaken(wait, of_guest)]
         decided += self._of_many_vms(silence, decided, of_guest)
         decided += self._unnoticed_losses(decided, of_guest)
         decided = self._in_effect(silence, _with_exact_boots(decided, of_guest), outages)
@@ -128,7 +128,8 @@ class VmWaits:
         if is_noticed or spec is None or spec.local_host or not self._has_ha(loss.vm):
             return []
         if spec.fault_tolerance is not None:
-            return [Wait(loss.vm, Cause.STANDBY_TAKEOVER, loss.vm, loss.from_s, due_s=facts.now_s)]
+            due_s = max(loss.from_s + spec.fault_tolerance.timeout_s, facts.now_s)
+            return [Wait(loss.vm, Cause.STANDBY_TAKEOVER, loss.vm, loss.from_s, due_s=due_s)]
         due_s = loss.from_s + facts.datacenter.lease_s
         if returns_s and due_s < facts.now_s:
             wait = Wait(loss.vm, Cause.DETECTION, loss.subject, max(returns_s))
@@ -138,13 +139,19 @@ class VmWaits:
     def _in_effect(
         self, silence: Silence, waits: Sequence[Wait], outages: Sequence[GuestOutage]
     ) -> list[Wait]:
-        """Return ``waits`` without those for a restart or a takeover that never came, as after a
-        short hang.
+        """Return ``waits`` without those for a restart that never came, as after a short hang or
+        the takeover by a standby.
         """
-        waits = [wait for wait in waits if not _is_spared_takeover(wait)]
+        slack_s = self._facts.slack_s
+        takeovers_s = [wait.to_s for wait in waits if wait.cause is Cause.STANDBY_TAKEOVER]
+
+        def is_takeover(at_s: float) -> bool:
+            return any(abs(at_s - takeover_s) <= slack_s for takeover_s in takeovers_s)
+
         needed_until_s = [wait.from_s for wait in waits if wait.cause is Cause.GUEST_BOOT]
         for outage in outages:
-            needed_until_s += (to_s for step, to_s in outage.periods() if step.cause in OFF_HOST)
+            starts_s = (to_s for step, to_s in outage.periods() if step.cause in OFF_HOST)
+            needed_until_s += (at_s for at_s in starts_s if not is_takeover(at_s))
         if silence.is_open and any(wait.is_open and wait.cause in OF_RESTARTS for wait in waits):
             needed_until_s.append(math.inf)
         last_s = max(needed_until_s, default=-math.inf)
@@ -206,18 +213,14 @@ class VmWaits:
         return (last, *others.values())
 
 
-def _is_spared_takeover(wait: Wait) -> bool:
-    return wait.cause is Cause.STANDBY_TAKEOVER and wait.to_s < wait.due_s
-
-
-def _without_stuns(decided: Sequence[Wait], of_guest: Sequence[Wait]) -> list[Wait]:
-    """Return the VRM's waits without those for stuns, which it cannot tell from lasting hangs."""
-    stuns = [Silence(it.vm, it.from_s, it.to_s) for it in of_guest if it.key == STUN_KEY]
-
-    def is_stun(wait: Wait) -> bool:
-        return wait.cause is Cause.GUEST_FAULT and any(stun.overlaps(wait) for stun in stuns)
-
-    return [wait for wait in decided if not is_stun(wait)]
+def _is_mistaken(wait: Wait, of_guest: Sequence[Wait]) -> bool:
+    """Return whether the VRM waited for something that did not end the outage."""
+    if wait.cause is Cause.STANDBY_TAKEOVER:
+        return wait.to_s < wait.due_s  # a takeover that took place has a wait of its own
+    if wait.cause is Cause.GUEST_FAULT:  # the VRM cannot tell a stun from a lasting hang
+        period = Silence(wait.vm, wait.from_s, wait.to_s)
+        return any(it.key == STUN_KEY and period.overlaps(it) for it in of_guest)
+    return False
 
 
 def _with_exact_boots(decided: Sequence[Wait], of_guest: Sequence[Wait]) -> list[Wait]:

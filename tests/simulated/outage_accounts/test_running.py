@@ -7,6 +7,7 @@ from tests.simulated.outage_accounts.labs import FULL, MANAGED, QUEUED, SHOP, SL
 from tests.support.experiments.lab_experiments import DB, HOSTS, POOL, PROXMOX, VSPHERE, db_with
 
 CRASH = "host_crash", "h1", {}
+SLOW_STANDBY = db_with(fault_tolerance={"interval": "500ms", "timeout": "20s"})
 
 #: Part of the file, a fault, and the seconds after it from which the VRM can know its kind.
 FAILOVERS = {
@@ -19,11 +20,8 @@ FAILOVERS = {
     "pool": (POOL, CRASH, 6),
     "reboot of all": (SLOW_HOSTS, ("reboot", "h*", {}), 6),
     "hung guest": (db_with(on_guest_fault="failover"), ("guest_hang", "db", {}), 2),
-    "slow standby": (
-        db_with(fault_tolerance={"interval": "500ms", "timeout": "20s"}),
-        ("host_hang", "h1", {}),
-        4,
-    ),
+    "standby slower than the lease": (SLOW_STANDBY, ("host_hang", "h1", {}), 4),
+    "standby faster than the lease": (PROXMOX | SLOW_STANDBY, CRASH, 1),
     "slow accrual detector": (
         {
             "heartbeat": {"detector": "phi", "phi": 100, "interval": "3s"},
@@ -65,6 +63,34 @@ def test_status_predicts_the_return_within_five_seconds(case):
 
     assert predicted_s
     assert predicted_s == pytest.approx([returned_s] * len(predicted_s), abs=5)
+
+
+@pytest.mark.parametrize("isolated_s", [0, 30])
+def test_a_takeover_is_not_blamed_on_the_fencing_beside_it(isolated_s):
+    with Datacenter.simulate(SHOP | VSPHERE | SLOW_STANDBY, seed=1) as dc:
+        dc.run(5)
+        if isolated_s:
+            dc.fault("partition", "h1", planes=["management"])
+            dc.run(isolated_s)
+        dc.fault("host_crash", "h1")
+        dc.run(15)
+        awaited = dc.services["shop"].account().awaited
+        dc.run(15)
+
+        assert [wait.cause for wait in awaited] == ["standby-takeover"]
+        assert causes(dc.services["shop"].account()) == ["standby-takeover"]
+
+
+def test_no_takeover_is_awaited_from_a_standby_that_has_failed_too():
+    with Datacenter.simulate(SHOP | VSPHERE | SLOW_STANDBY, seed=1) as dc:
+        dc.run(5)
+        dc.fault("host_crash", "h1", dc.vms["db"].ft_pair.standby)
+        dc.run(8)
+        awaited = dc.services["shop"].account().awaited
+        dc.run(80)
+
+        assert [wait.cause for wait in awaited] == ["fencing"]
+        assert set(causes(dc.services["shop"].account())) == {"fencing", "guest-boot"}
 
 
 def test_a_rebuild_that_unblocks_a_pool_is_a_timer():

@@ -59,22 +59,25 @@ class SilentHostWaits:
         for array in vm.spec.arrays:
             if standby is not None and array in standby.missed:  # so it cannot take over
                 return Wait(vm.name, Cause.NO_STORAGE, array, silent_s)
-        takeover = self._of_late_standby(vm, silent_s)
+        # The host may have worked until its next report.
+        takeover = self._of_standby(vm, silent_s, silent_s + self.core.interval_s)
         return takeover or left_off or self._of_suspected(vm, host, silent_s)
 
-    def _of_late_standby(self, vm: Vm, silent_s: float) -> Wait | None:
-        """Return the wait for a standby whose timeout outlasts the lease. HA leaves the VM to that
-        standby, so the end of the lease does not end the outage.
+    def _of_standby(self, vm: Vm, silent_s: float, failed_s: float) -> Wait | None:
+        """Return the wait for a standby that can take over. Its timeout ends the outage, whether
+        the lease is shorter or longer.
         """
+        pair = vm.pair
         settings = vm.spec.fault_tolerance
-        is_protected = vm.pair is not None and vm.pair.phase in _WITH_READY_STANDBY
-        if settings is None or not is_protected:
+        if settings is None or pair is None or pair.phase not in _WITH_READY_STANDBY:
             return None
-        # The host may have worked until its next report, and the standby checks at intervals.
+        inventory = self.core.inventory
+        overdue_s = overdue_before_s(self.core)
+        if pair.standby is None or inventory.last_report_s(pair.standby) < overdue_s:
+            return None
         check_s = settings.timeout_s / CHECKS
-        due_s = silent_s + self.core.interval_s + settings.timeout_s + check_s
-        is_late = settings.timeout_s > self.core.inventory.datacenter.lease_s
-        if not is_late or due_s < self.core.clock.now():
+        due_s = failed_s + settings.timeout_s + check_s
+        if due_s < self.core.clock.now():
             return None
         return Wait(vm.name, Cause.STANDBY_TAKEOVER, vm.name, silent_s, due_s=due_s)
 
@@ -82,9 +85,12 @@ class SilentHostWaits:
         inventory = self.core.inventory
         cluster = inventory.cluster(host.spec.cluster)
         reading = self.detection.reading
-        if self._renewed_s(host) < self.detection.read_s - 2 * self.detection.renewal_s:
+        renewed_s = self._renewed_s(host)
+        may_have_died = renewed_s < self.detection.read_s - 2 * self.detection.renewal_s
+        if may_have_died:
+            takeover = self._of_standby(vm, renewed_s, renewed_s + self.detection.renewal_s)
             left_off = wait_without_restart(inventory, vm, FIRST_SEEN)
-            return left_off or self._of_suspected(vm, host, silent_s)  # it may have died since
+            return takeover or left_off or self._of_suspected(vm, host, silent_s)
         is_stopped = cluster.isolation_response is IsolationResponse.STOP and has_ha
         is_confirmed = reading is not None and reading.reports_isolated[host.row]
         has_successor = not vm.spec.local_host and cluster.name in self._clusters_with_hosts
