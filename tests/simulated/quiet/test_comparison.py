@@ -129,14 +129,21 @@ def test_balancing_moves_vms_to_a_host_that_returns():
     assert outcome.skipped_s >= 300
 
 
+#: Faults whose effect depends on each latency. An array sends its standby all changes that have
+#: collected at once, so a skip cannot know how many latencies of that link to use up.
+OF_CHANCE = (FaultKind.SLOW_LINK, FaultKind.LOSSY_LINK)
+
+
 def rare_faults(per_hour, datacenter):
     """Return the usual kinds of faults, some of them long, about ``per_hour`` in all."""
     kinds = random_plan().kinds
+    has_pair = any(array.standby for array in datacenter.arrays)
     after = Exponential(3600.0 * len(kinds) * len(datacenter.hosts) / 1.5 / per_hour)
     return FaultPlan(
         {
             kind: replace(its, after=after, lasts=its.lasts and LogNormal(60.0, 1.2))
             for kind, its in kinds.items()
+            if not (has_pair and kind in OF_CHANCE)
         },
         heal_s=180.0,
     )
