@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from cluster import Datacenter
 from tests.browser import browser
 from tests.browser.browser import Page, needs_chromium
 from tests.support.launches.live_launch import Launched, brought_up, eventually
@@ -41,7 +42,7 @@ def page(tmp_path_factory: pytest.TempPathFactory, up: Launched) -> Iterator[Pag
         yield page
 
 
-def test_every_vm_is_followed_to_its_new_host(up: Launched, page: Page) -> None:
+def test_every_vm_is_followed_to_its_new_host(up: Launched, page: Page, monkeypatch) -> None:
     page.open(up.state.console_url)
     page.shows("Hosts 3/3 VMs 6/6", "header")
     assert up.fusion("host", "crash", "cna-02").returncode == 0
@@ -55,6 +56,9 @@ def test_every_vm_is_followed_to_its_new_host(up: Launched, page: Page) -> None:
     assert {(vm, old, new) for vm, _, old, new in rows} == {
         (each["vm_name"], each["from_host"], each["to_host"]) for each in failovers
     }
-    gaps = {each["vm_name"]: each["running_s"] - each["last_seen_s"] for each in failovers}
+    # The times of a failover begin at the last heartbeat, those of an account at the crash.
+    monkeypatch.setenv("FUSION_HOME", str(up.home))
+    with Datacenter.connect("seen") as dc:
+        gaps = {account.name: account.lost_s for account in dc.outages()}
     assert {vm: float(gap) for vm, gap, *_ in rows} == pytest.approx(gaps, abs=0.1)
     assert page.messages() == []
