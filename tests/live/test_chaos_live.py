@@ -305,6 +305,7 @@ def test_a_host_is_cut_off_by_hand_and_found_again(up: Launched) -> None:
 
 
 def test_a_guest_that_crashes_by_hand_boots_again(up: Launched) -> None:
+    becomes(up.vm_states, ["running"] * 3)  # HA may still be restarting them after another test
     told = up.told("chaos", "inject", "guest_crash", "web-01")
     host = up.told("vm", "show", "web-01")["host"]
     assert (told["acting"], told["detail"]) == (True, f"guest_crash of web-01 on {host}")
