@@ -132,9 +132,10 @@ def test_figures_grow(site: Site) -> None:
         text = site.done(host, "domstats web-02 --cpu-total --block")
         return {name: int(value) for name, value in re.findall(r"(\S+)=(\d+)$", text, re.MULTILINE)}
 
-    before = figures()
     counters = ["cpu.time", "block.0.rd.bytes", "block.0.wr.reqs"]
-    becomes(lambda: [name for name in counters if figures()[name] > before[name] > 0], counters)
+    becomes(lambda: [name for name in counters if figures()[name] > 0], counters)
+    before = figures()
+    becomes(lambda: [name for name in counters if figures()[name] > before[name]], counters)
 
 
 def test_defined_vms_are_those_of_the_vrm(site: Site, tmp_path: Path) -> None:

@@ -37,6 +37,14 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Machine]]
         yield machines
 
 
+@pytest.fixture(scope="module")
+def launch_output(cluster: list[Machine]) -> str:
+    """Launch the datacenter of the tests that keep it running."""
+    launched = cluster[0].fusion(*UP)
+    assert launched.returncode == 0, launched.stderr
+    return launched.stderr
+
+
 def return_of(head: Machine) -> None:
     head.switch_on()
     head.start_ray(head)
@@ -58,11 +66,11 @@ def test_a_launch_that_loses_the_head_is_shut_down_at_its_return(cluster):
         becomes(lambda machine=machine: actors_on(machine), "", PATIENCE_S)
 
 
-def test_the_datacenter_goes_on_without_the_head_and_is_whole_after_its_return(cluster):
+def test_the_datacenter_goes_on_without_the_head_and_is_whole_after_its_return(
+    cluster, launch_output
+):
     head, other = cluster[0], cluster[1]
-    launched = head.fusion(*UP)
-    assert launched.returncode == 0, launched.stderr
-    assert "cannot survive the loss of Ray's head" not in launched.stderr
+    assert "cannot survive the loss of Ray's head" not in launch_output
     wait_until_whole(other)
     wait_until_clients_are_answered(head)
     run = state_on(head)["folder"]
@@ -80,6 +88,7 @@ def test_the_datacenter_goes_on_without_the_head_and_is_whole_after_its_return(c
     assert switched.returncode == 0, switched.stderr
 
 
+@pytest.mark.usefixtures("launch_output")
 def test_nodes_of_pairs_leave_the_witness_when_a_third_machine_is_there(cluster):
     head, lost = cluster[0], cluster[2]
 
