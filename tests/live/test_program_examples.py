@@ -100,7 +100,9 @@ def test_patroni_keeps_its_primary_through_a_short_hang() -> None:
 @pytest.mark.parametrize("name", ["the-keepalived-master-dies", "the-keepalived-backup-is-cut-off"])
 def test_the_backup_of_keepalived_takes_the_address(name: str) -> None:
     evidence = run_once(shortened(name, fault_s=7.0, lasts_s=8.0))
-    taken = [it for it in evidence.run.programs.lines if "Entering MASTER STATE" in it.text]
+    # In the epilogue, a master that HA has restarted takes the address back.
+    during_fault = [it for it in evidence.run.programs.lines if it.at_s < 8.0]
+    taken = [it for it in during_fault if "Entering MASTER STATE" in it.text]
     assert [line.vm for line in taken] == ["lb-2"]
     [page] = evidence.run.clients
     assert any(taken[0].at_s + 0.5 < at_s < 8.0 for at_s, _ in page.latencies)

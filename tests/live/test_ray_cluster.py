@@ -125,6 +125,11 @@ def test_the_node_of_the_vrm_is_none_to_lose(spread: Launched) -> None:
 
 
 def test_shutting_down_leaves_the_cluster_running(spread: Launched, ray_cluster: Any) -> None:
+    def living_nodes() -> list[Any]:
+        return [node for node in ray_cluster.list_all_nodes() if node.any_processes_alive()]
+
+    nodes = living_nodes()
+    assert len(nodes) >= 2  # an earlier test may have killed the third
     last = spread.state
     ours = list(last.processes)
     assert {process.what for process in ours} >= {"vrm"}
@@ -132,4 +137,4 @@ def test_shutting_down_leaves_the_cluster_running(spread: Launched, ray_cluster:
     assert_nothing_is_left(spread, last)
     assert [process for process in ours if alive(process)] == []
     assert processes_of(last) == []
-    assert len([node for node in ray_cluster.list_all_nodes() if node.any_processes_alive()]) == 2
+    assert living_nodes() == nodes
