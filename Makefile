@@ -5,7 +5,7 @@ BIN := .venv/bin
 # Tests start hundreds of processes; without stored bytecode, each compiles all modules again.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: demo test test-long test-nightly test-kubernetes test-times coverage check lint benchmark protos references docs clean
+.PHONY: demo test test-long test-nightly test-windows test-kubernetes test-times coverage check lint benchmark protos references docs clean
 
 define install
 	@echo "Preparing .venv. This happens once, and again when the dependencies change."
@@ -35,7 +35,8 @@ collect = $(BIN)/python -m pytest --collect-only -p no:cacheprovider >/dev/null
 	@touch $@
 
 demo: .venv/running
-	@./scripts/demo.sh
+	@$(BIN)/fusion demo
+	@echo "In a clone, run 'source .venv/bin/activate' first."
 
 # docs/internals/test-suites.md says which tests each suite has, and explains PART, SLICE and MINUTES.
 suite = $(BIN)/python -m tests.support.suites $(if $(PART),--part '$(PART)')
@@ -48,6 +49,10 @@ test-long: .venv/installed
 
 test-nightly: .venv/installed
 	@$(suite) nightly $(if $(MINUTES),--minutes '$(MINUTES)')
+
+# The tests of tests/systems in a Windows build of Python, under Wine. TESTS=PATH runs only these.
+test-windows: .venv/installed
+	@./scripts/wine/test.sh $(if $(filter command line,$(origin TESTS)),$(TESTS))
 
 # A Kubernetes of its own, as root; or CONTEXT=NAME IMAGE=REPOSITORY:TAG.
 # See docs/internals/launched-runs.md.
@@ -70,6 +75,7 @@ lint: .venv/installed
 	./scripts/check-protos.sh
 	./scripts/check-page.sh
 	$(BIN)/mypy
+	$(BIN)/python scripts/check_systems.py
 	$(BIN)/lint-imports
 
 check: lint test test-long

@@ -15,10 +15,12 @@ pytest_plugins = [
     "tests.support.suites.default_run",
     "tests.support.suites.notes",
     "tests.support.suites.night",
-    "tests.support.suites.recording",
     "tests.support.suites.selection",
-    "tests.support.plugins.time_limits",
 ]
+if sys.platform == "linux":
+    pytest_plugins += ["tests.support.suites.recording", "tests.support.plugins.time_limits"]
+else:
+    pytest_plugins += ["tests.support.systems.portable"]
 
 # What is compiled is kept, wherever that is switched off: else each worker, and each of the many
 # processes that tests start, would compile everything anew.

@@ -32,6 +32,9 @@ class Deployment(ABC):
     def spec(self) -> PresentDatacenter:
         """Return its description, with the hosts that it has now."""
 
+    def check_new_host(self, name: str) -> None:  # noqa: B027 - only some deployments have files
+        """Raise ``Refused`` if a further host of that name cannot have files of its own."""
+
     def shared_pools(self) -> list[str]:
         """Return the names of its pools, without local datastores."""
         return list(self.spec().shared_pools)

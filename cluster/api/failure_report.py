@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Iterator
 from contextlib import suppress
 from pathlib import Path
 
 from cluster.api.datacenter import Datacenter
 from cluster.programs.tail import printable
+from cluster.system import shell
 from fusion.errors import FusionError
 
 _EVENTS = 20
@@ -33,7 +33,7 @@ def failure_report(datacenter: Datacenter, folder: Path) -> str:
         lines.append(f"no record: {error}")
     else:
         lines += [
-            f"fusion {command} {shlex.quote(str(folder))}" for command in ("console", "replay")
+            f"fusion {command} {shell.quote(str(folder))}" for command in ("console", "replay")
         ]
     return "\n".join(lines)
 

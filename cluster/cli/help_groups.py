@@ -13,7 +13,7 @@ Groups = Mapping[str, Mapping[str, str]]
 
 COMMAND_GROUPS: Groups = {
     "fusion": {
-        "Commands to run a datacenter": "up status console observe events time state down",
+        "Commands to run a datacenter": "demo up status console observe events time state down",
         "Commands to experiment and plan": "chaos sim study replay",
         "Commands to operate hosts and VMs": "vm host cluster template drs migration task alarm",
         "Commands for storage and network": "volume datastore array net",

@@ -7,6 +7,8 @@ from typing import Annotated, Literal
 
 import typer
 
+from cluster.cli.terminal import output
+
 FileKind = Literal["datacenter", "experiment"]
 
 
@@ -20,7 +22,7 @@ def schema(
 
     Example: fusion schema > datacenter.schema.json
     """
-    print(schema_text(kind), end="")
+    output.file_content(schema_text(kind))
 
 
 def schema_text(kind: FileKind) -> str:

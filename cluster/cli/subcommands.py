@@ -21,6 +21,7 @@ Subcommand = Callable[..., Any]
 
 #: Modules and names of the parts of each subcommand. The first part of a group has its help.
 COMMANDS: Mapping[str, Sequence[str]] = {
+    "demo": ("demo.story:demo",),
     "up": ("launch.up:up",),
     "down": ("launch.down:down",),
     "state": ("launch.states:states",),

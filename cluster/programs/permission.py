@@ -6,12 +6,12 @@ import os
 import shlex
 import shutil
 import subprocess
-import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from cluster.programs.tools import find_tool
 from cluster.runtime.children import python_command
+from cluster.system.features import Feature
 from fusion.errors import Refused
 from fusion.programs import words
 from fusion.programs.published import Published, parse_published
@@ -36,6 +36,7 @@ def check_programs(datacenter: Datacenter, *, allowed: bool, option: str = OPTIO
     programs = datacenter.programs
     if programs is None:
         return
+    Feature.REAL_PROGRAMS.require()  # before the consent, which would not help
     if not allowed:
         lines = "".join(f"\n  {line}" for line in command_lines(programs))
         raise Refused(
@@ -119,8 +120,7 @@ def _check_installed(programs: Programs) -> None:
 
 def check_machine() -> None:
     """Raise ``Refused`` if this machine cannot run programs in namespaces."""
-    if sys.platform != "linux":
-        raise Refused("real programs need the namespaces of Linux; run them in a VM with Linux")
+    Feature.REAL_PROGRAMS.require()
     for tool, package in (("ip", "iproute2"), ("tc", "iproute2"), ("nft", "nftables")):
         if find_tool(tool) is None:
             raise Refused(

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from cluster.live.run.process_table import listed
+from cluster.system.processes import listed
 from tests.support.launches.live_launch import Launched, becomes, brought_up, eventually
 
 pytestmark = pytest.mark.live

@@ -18,10 +18,11 @@ from urllib.request import HTTPCookieProcessor
 import pytest
 
 from cluster.live.run import ports
-from cluster.live.run.process_table import identify, listed
+from cluster.live.run.process_table import identify
 from cluster.live.run.processes import alive, processes_of
 from cluster.live.run.progress import LaunchStep
 from cluster.live.servers import login
+from cluster.system.processes import listed
 from tests.support.launches.live_launch import (
     Launched,
     assert_nothing_is_left,

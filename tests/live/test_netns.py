@@ -18,11 +18,11 @@ import pytest
 
 from cluster.files.datacenter import load
 from cluster.live.run import netns
-from cluster.live.run.process_table import listed
 from cluster.live.run.processes import shut_down
 from cluster.live.run.run_state import RunState
 from cluster.rpc.v1 import agent_pb2, agent_pb2_grpc
 from cluster.simulated.runs.availability import bound_s
+from cluster.system.processes import listed
 from fusion.errors import Refused
 from tests.support.launches.live_launch import (
     Launched,

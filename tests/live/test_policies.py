@@ -18,7 +18,7 @@ import pytest
 from cluster.files.datacenter import load
 from cluster.live.policies import decider, process
 from cluster.live.policies.policies import LivePolicies, check
-from cluster.live.run.process_table import listed
+from cluster.system.processes import listed
 from fusion.errors import FusionError, InvalidInput
 from fusion.policy.balancing.settings import Automation, BalancingSettings
 from fusion.policy.balancing.state import Plan

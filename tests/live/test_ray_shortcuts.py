@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 
 from cluster.live.launch.fork_server.process import SERVER
-from cluster.live.run.process_table import look_up
 from cluster.live.run.processes import processes_of, shut_down
+from cluster.system.processes import look_up
 from tests.support.launches.live_launch import (
     Launched,
     assert_nothing_is_left,
@@ -35,7 +35,7 @@ START = """
 import asyncio, os, shutil, sys
 from cluster.live.launch import ray_shortcuts
 from cluster.live.launch.ray_connection import RayConnection, new_folder
-from cluster.live.run.process_table import listed
+from cluster.system.processes import listed
 
 async def main():
     exec(sys.argv[1])

@@ -16,8 +16,8 @@ from typing import Any
 import pytest
 
 from cluster.live.run import processes, run_state
-from cluster.live.run.machine import boot_identity
 from cluster.live.run.process_table import gone
+from cluster.system.machine import boot_identity
 from tests.support.launches.live_launch import LAUNCH_S, SHUTDOWN_S, becomes, eventually
 
 pytestmark = pytest.mark.live

@@ -12,6 +12,7 @@ from cluster.api.handles.records import Record
 from cluster.api.worlds.driver import Driver
 from cluster.live.servers import login
 from cluster.runtime.parties import VRM
+from cluster.system.features import Feature
 from fusion.errors import Refused
 
 if TYPE_CHECKING:
@@ -118,6 +119,7 @@ class WithServing(Driven):
         From now on, time in a simulation also passes by itself.
         """
         values.switch(tcp, "tcp")
+        Feature.LIBVIRT.require()
         if (run := self._run_state()) is None:
             embedded = embedded_of(self._driver)
             places = embedded.serve_libvirt(tcp=tcp)

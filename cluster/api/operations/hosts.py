@@ -126,6 +126,7 @@ async def add(
         cpu_generation=text(cpu_generation, "cpu_generation"),
         boot_s=None if boot is None else values.duration(boot, "boot"),
     )
+    connection.deployment.check_new_host(host.name)
     order = vrm.AddHostOrder(request_id=connection.request_id(), host=host)
     return await connection.call(VrmStub(connection.channel).AddHost, order)
 

@@ -9,12 +9,12 @@ from typing import TYPE_CHECKING
 
 from cluster.api.served.ports import free_port
 from cluster.api.served.serving import Serving
-from cluster.api.worlds.scratch_folder import scratch_folder
 from cluster.api.worlds.simulation import Simulation
 from cluster.files.output_files import reported
 from cluster.live.run.libvirt_places import LibvirtPlaces, places_in
 from cluster.live.servers.login import Login, new_login
 from cluster.programs.data.saved import resume_state
+from cluster.system.scratch_folder import scratch_folder
 from fusion.errors import Refused
 from fusion.programs.published import Published
 

@@ -12,11 +12,12 @@ from sqlite3 import Error
 from cluster.api.worlds.simulation import Simulation
 from cluster.files.saved_states.folder import store_file
 from cluster.live.actors.stores import WAL_BYTES, LiveStores
-from cluster.live.run.machine import boot_identity
 from cluster.live.run.permissions import create_private
 from cluster.simulated.world.saved_states import store_power
 from cluster.simulated.world.stores import MemoryDisk, SimulatedStore
 from cluster.simulated.world.world import SimulatedWorld
+from cluster.system import files
+from cluster.system.machine import boot_identity
 from fusion.chaos.splits.ends import pairs_of
 from fusion.errors import FusionError
 
@@ -51,18 +52,15 @@ class FolderDisk(MemoryDisk):
 
     def replace(self, name: str, image: bytes) -> None:
         file = store_file(self._folder, name)
-        draft = file.with_suffix(".copy")
         self._created(name)
-        create_private(draft)
-        draft.write_bytes(image)
         _remove_journals(file)
-        draft.replace(file)
+        files.write_atomically(file, image)
 
     def wipe(self) -> None:
         super().wipe()
         for name in self._names:
             _remove_journals(store_file(self._folder, name))
-            store_file(self._folder, name).unlink(missing_ok=True)
+            files.remove(store_file(self._folder, name))
 
     def _created(self, name: str) -> Path:
         file = store_file(self._folder, name)
@@ -74,7 +72,7 @@ class FolderDisk(MemoryDisk):
 
 def _remove_journals(file: Path) -> None:
     for ending in ("-wal", "-shm"):
-        Path(f"{file}{ending}").unlink(missing_ok=True)
+        files.remove(Path(f"{file}{ending}"))
 
 
 def use_folder(site: SimulatedWorld, folder: Path) -> None:

@@ -13,10 +13,11 @@ from cluster.api.sources import Beginning
 from cluster.api.worlds.launcher_process import launcher_arguments, program_arguments
 from cluster.api.worlds.loop_thread import LoopThread
 from cluster.api.worlds.remote_driver import RemoteDriver
-from cluster.api.worlds.scratch_folder import scratch_folder
 from cluster.api.worlds.site_launcher import SiteLaunchers
 from cluster.files.datacenter.resolved import resolved_text
 from cluster.live.run.progress import UP_AFTER
+from cluster.system.features import Feature
+from cluster.system.scratch_folder import scratch_folder
 from fusion.errors import FusionError
 
 
@@ -38,7 +39,7 @@ def launched(
             netns=False,
             detach=False,
             api=True,
-            libvirt=True,
+            libvirt=Feature.LIBVIRT.is_available,
         )
         arguments += program_arguments(beginning.run_programs, beginning.publish)
         launcher = SiteLaunchers([*arguments, *further], detached=False, warn=notes.append)

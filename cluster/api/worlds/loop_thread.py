@@ -11,6 +11,7 @@ from typing import Any, TypeVar
 from cluster.runtime import wall_clock
 from cluster.runtime.embedding import embedded
 from cluster.runtime.log import drop
+from cluster.system.signals import result_of
 
 T = TypeVar("T")
 
@@ -35,7 +36,7 @@ class LoopThread:
         """Return the result of ``work``. Ctrl-C cancels it."""
         future = asyncio.run_coroutine_threadsafe(work, self.loop)
         try:
-            return future.result()
+            return result_of(future)
         finally:
             future.cancel()
 

@@ -74,6 +74,11 @@ class RunDeployment(Deployment):
                 return super().shared_pools()
         return []
 
+    def check_new_host(self, name: str) -> None:
+        from cluster.live.run.file_names import check_names  # most commands do without the model
+
+        check_names(self.spec(), [name])
+
     def written_keys(self) -> list[str]:
         return self._saved_field("written_keys")
 

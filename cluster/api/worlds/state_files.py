@@ -12,6 +12,7 @@ from cluster.api.worlds.driver import Driver
 from cluster.files.output_files import reported
 from cluster.files.saved_states.folder import MANIFEST, read_manifest
 from cluster.live.resume import places
+from cluster.system.file_names import has_separator
 from fusion.errors import Refused
 
 if TYPE_CHECKING:
@@ -72,8 +73,8 @@ def state_row(folder: Path) -> Row:
 
 
 def _folder_of(datacenter: str, name: str | PathLike[str]) -> Path:
-    if isinstance(name, str) and "/" not in name:
-        return places.state_folder(datacenter, name)
+    if isinstance(name, str) and not has_separator(name):
+        return places.folder_to_save(datacenter, name)
     folder = values.path(name, "name").absolute()
     is_free = not folder.exists() or (folder.is_dir() and not any(folder.iterdir()))
     if not (is_free or _is_state(folder)):

@@ -120,7 +120,8 @@ def exit_code(results: Sequence[SurveyResult], stopped: bool) -> int:
     if any(each.verdict is Verdict.MISSED for result in results for each in result.services):
         return 1
     unverified = any(each.verification and not each.verification.years for each in results)
-    return 0 if all(result.complete for result in results) and not unverified else 3
+    incomplete = any(not each.complete or each.failed_repetitions for each in results)
+    return 3 if incomplete or unverified else 0
 
 
 def _surveyed(

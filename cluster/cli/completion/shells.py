@@ -9,6 +9,7 @@ from enum import StrEnum
 from pathlib import Path
 
 from cluster.files.output_files import reported, write_text
+from cluster.system.processes import look_up
 
 
 class Shell(StrEnum):
@@ -93,8 +94,9 @@ def script(shell: Shell) -> str:
 
 def current_shell() -> str:
     """Return the name of the shell that runs this command, or else that of the login shell."""
-    with suppress(OSError, ValueError):
-        return Shell(Path(f"/proc/{os.getppid()}/comm").read_text(encoding="utf-8").strip())
+    if (parent := look_up(os.getppid())) is not None:
+        with suppress(ValueError):
+            return Shell(parent.program.removeprefix("-"))  # which marks a login shell
     return Path(os.environ.get("SHELL", "")).name or "sh"
 
 

@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
-import shlex
 import time
 from collections.abc import Sequence
 from contextvars import ContextVar
 
 from cluster.files.junit import Suite, junit_text
+from cluster.system import shell
 
 _command: ContextVar[str] = ContextVar("command")
 _began_s: ContextVar[float] = ContextVar("began_s")
 
 
 def note_invocation(arguments: Sequence[str]) -> None:
-    _command.set(shlex.join(["fusion", *arguments]))
+    _command.set(shell.join(["fusion", *arguments]))
     _began_s.set(time.monotonic())
 
 

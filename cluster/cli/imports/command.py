@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from shlex import quote
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
@@ -14,6 +13,7 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.notation import DateOrder, DecimalMark
 from cluster.cli.terminal.options import Json, PlatformName
 from cluster.files.output_files import STANDARD_OUTPUT, title_of, whole_file
+from cluster.system.shell import quote
 from fusion.availability.platforms import NO_PLATFORM
 from fusion.errors import InvalidInput
 from fusion.units import format_count, format_size

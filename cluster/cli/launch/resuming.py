@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from pathlib import Path
 from typing import Any
 
@@ -12,6 +11,7 @@ from cluster.live.run.launch_record import launch_record
 from cluster.live.run.run_folder import last_launched
 from cluster.live.run.run_state import RunState
 from cluster.live.run.site_record import other_site
+from cluster.system import shell
 from fusion.errors import InvalidInput
 from fusion.units import format_duration
 
@@ -48,7 +48,7 @@ def _name_crashed_run(run: RunState) -> None:
         or end_of(former) is not None
     ):
         return
-    command = shlex.join(["fusion", "up", run.datacenter, "--resume", "--state", str(former)])
+    command = shell.join(["fusion", "up", run.datacenter, "--resume", "--state", str(former)])
     output.warning(
         f"the last run of {run.datacenter} was not shut down, and this launch starts from the "
         f"file; to resume that run instead: fusion down -d {run.datacenter}; {command}"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
@@ -24,6 +23,7 @@ from cluster.cli.terminal.options import (
     SkipQuiet,
 )
 from cluster.cli.terminal.seeds import SEEDS_HELP, SEEDS_METAVAR, parse_seeds
+from cluster.system import shell
 from fusion.errors import InvalidInput
 from fusion.units import format_duration
 
@@ -239,7 +239,7 @@ class RunArguments:
             words += ["--policy", self.policy]
         if self.datasets is not None:
             words += ["--datasets", str(self.datasets)]
-        return shlex.join([*words, "--log"])
+        return shell.join([*words, "--log"])
 
 
 def _warn_of_short_time(request: RunRequest) -> None:

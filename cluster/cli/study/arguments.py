@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import shlex
 from pathlib import Path
 from typing import NamedTuple
 
+from cluster.system import shell
 from fusion.errors import InvalidInput
 from fusion.units import parse_duration
 
@@ -118,4 +118,4 @@ class StudyArguments(NamedTuple):
         words += [f"--tariff={path}" for path in self.tariff]
         if self.datasets is not None:
             words += ["--datasets", str(self.datasets)]
-        return shlex.join(words)
+        return shell.join(words)

@@ -29,6 +29,15 @@ def line(value: object) -> None:
     print(json.dumps(value, ensure_ascii=_lacks_signs()), flush=True)
 
 
+def file_content(text: str) -> None:
+    """Print the content of a file. Unless a terminal shows it, it is in UTF-8, as files are."""
+    if _lacks_signs() and not sys.stdout.isatty():
+        sys.stdout.flush()
+        sys.stdout.buffer.write(text.encode())
+    else:
+        print(text, end="")
+
+
 def sentence(text: str, label: str = "") -> None:
     """Print a result after ``label``; on a terminal, its lines are broken between words."""
     width = terminal_width() if sys.stdout.isatty() else None

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
@@ -43,6 +42,8 @@ from cluster.files.datacenter.schema.mistakes import (
 )
 from cluster.files.datacenter.schema.readers import Unreadable
 from cluster.files.datacenter.schema.schema import DatacenterFile
+from cluster.system import shell
+from cluster.system.file_names import has_separator
 from fusion.errors import InvalidInput
 from fusion.hosts.chassis import with_separable_hosts
 from fusion.spec import Datacenter
@@ -297,7 +298,7 @@ def _with_first_names(tree: dict[Any, Any]) -> dict[str, str]:
 
 def is_path(source: str) -> bool:
     """Return whether ``source`` is meant as a file, and not as the name of a scenario."""
-    return Path(source).is_file() or "/" in source or Path(source).suffix in SUFFIXES
+    return Path(source).is_file() or has_separator(source) or Path(source).suffix in SUFFIXES
 
 
 def _read(source: str) -> tuple[str, Path | None]:
@@ -321,7 +322,7 @@ def _remedy(path: Path, mistake: InvalidInput) -> str:
     with path.open("rb") as file:
         if not file.read(4).startswith(_WORKBOOKS):
             return str(mistake)
-    command = shlex.join(["fusion", "import", str(path), path.with_suffix(".yaml").name])
+    command = shell.join(["fusion", "import", str(path), path.with_suffix(".yaml").name])
     return f"is a workbook; make a datacenter file of it first: {command}"
 
 

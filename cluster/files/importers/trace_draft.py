@@ -68,7 +68,7 @@ def is_trace_set(path: Path) -> bool:
             return True
         files = trace_files(path)
     except InvalidInput:  # no text, or several folders
-        folders = sorted(each for each in path.iterdir() if each.is_dir()) if path.is_dir() else ()
+        folders = sorted(filter(Path.is_dir, path.iterdir()), key=str) if path.is_dir() else ()
         return any(map(is_trace_set, folders))
     return path.is_dir() and bool(files) and has_one_column(files[0])
 

@@ -120,7 +120,7 @@ def trace_files(path: Path) -> list[Path]:
     entries = [each for each in path.iterdir() if not OTHERS.fullmatch(each.name)]
     if files := [each for each in entries if each.is_file()]:
         return sorted(files, key=lambda file: _natural(file.name))
-    folders = sorted(each for each in entries if each.is_dir())
+    folders = sorted((each for each in entries if each.is_dir()), key=str)
     if len(folders) > 1:
         names = ", ".join(folder.name for folder in folders[:3])
         raise InvalidInput(f"the folder {path} has several folders ({names}); name one of them")

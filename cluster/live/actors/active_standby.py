@@ -19,7 +19,6 @@ from cluster.live.network.fault_watch import FaultWatch
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.fault_registry import WrittenFault
 from cluster.live.run.layout import NodeLayout
-from cluster.live.run.machine import boot_identity
 from cluster.live.run.ports import LOOPBACK
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.live.timing.shared_clock import changeable_speed
@@ -29,6 +28,7 @@ from cluster.roles.active_standby.node import ActiveRole, NodeNames, PairNode, P
 from cluster.runtime.hooks import Question
 from cluster.runtime.logged_stores import LoggedStore
 from cluster.runtime.network import Network
+from cluster.system.machine import boot_identity
 from cluster.telemetry.metrics.discovery import Target
 from cluster.telemetry.metrics.failures import collect_all
 from fusion.base import seeds

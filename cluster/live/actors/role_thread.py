@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future
@@ -15,6 +14,7 @@ import structlog
 from cluster.live.actors import logs
 from cluster.live.actors.allocator import keep_freed_memory
 from cluster.runtime.role import Role
+from cluster.system.lifetime import exit_at_once
 
 R = TypeVar("R", bound=Role)
 
@@ -47,7 +47,7 @@ def start_role(
         else:
             structlog.get_logger().critical("the role ended unexpectedly", role=name)
         logs.flush()
-        os._exit(1)  # as in a real crash, no finally block may run
+        exit_at_once(1)  # as in a real crash, no finally block may run
 
     threading.Thread(target=run_thread, name=f"role-{name}", daemon=True).start()
     return serving.result()

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import BinaryIO
 
 from cluster.live.run.permissions import create_private, make_private
+from cluster.system import files
 from fusion.errors import FusionError
 
 #: Pages that are copied at once.
@@ -51,15 +52,13 @@ class LiveStores:
 
     @staticmethod
     def _write_copy(reader: sqlite3.Connection, file: Path) -> BinaryIO:
-        file.unlink(missing_ok=True)
+        files.remove(file)
         create_private(file)
         with closing(reader), closing(sqlite3.connect(file)) as copy:
             copy.execute("PRAGMA journal_mode=OFF")
             copy.execute("PRAGMA synchronous=OFF")
             reader.backup(copy, pages=PAGES)
-        found = file.open("rb")
-        file.unlink()  # it exists until it is closed
-        return found
+        return files.open_for_last_time(file)
 
     def collect(self, name: str, part: bytes, *, first: bool) -> None:
         copy = self._file(name, ".copy")
@@ -71,8 +70,8 @@ class LiveStores:
 
     def replace(self, name: str) -> None:
         for ending in ("-wal", "-shm"):  # empty, since the database is closed
-            self._file(name, ending).unlink(missing_ok=True)
-        self._file(name, ".copy").replace(self._file(name))
+            files.remove(self._file(name, ending))
+        files.replace(self._file(name, ".copy"), self._file(name))
 
     def _file(self, name: str, ending: str = "") -> Path:
         return self._folder / f"{name}.sqlite{ending}"

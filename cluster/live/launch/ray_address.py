@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import socket
-import sys
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -13,6 +12,7 @@ import grpc
 
 from cluster.live.launch import ray_token
 from cluster.live.run.machine import is_here
+from cluster.system.features import Feature, require_ray
 from fusion.errors import InvalidInput, Refused
 
 #: Time limits for a connection, and for the answer of the program that listens there: Ray may be
@@ -59,6 +59,8 @@ def resolve(option: str | None) -> RayAddress | None:
     given, origin = (option, "--ray-address") if option else (variable, "RAY_ADDRESS")
     if not given or given == "local":
         return None
+    Feature.RAY_CLUSTERS.require(origin)
+    require_ray()
     found = given == "auto"
     if found:
         file = address_file()
@@ -96,7 +98,7 @@ def is_same(one: str, other: str) -> bool:
 def address_file() -> Path:
     """Return the file in which Ray records the cluster last started on this machine."""
     base = os.environ.get("RAY_TMPDIR")
-    if base is None and sys.platform.startswith("linux"):
+    if base is None:
         base = os.environ.get("TMPDIR")
     return Path(base or "/tmp") / "ray" / "ray_current_cluster"
 

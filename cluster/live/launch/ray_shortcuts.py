@@ -20,6 +20,8 @@ from cluster.live.launch.fork_server.process import ForkServer
 from cluster.live.run import process_table
 from cluster.live.run.run_state import RecordedProcess
 from cluster.runtime.log import Logger
+from cluster.system.features import Feature
+from cluster.system.processes import listed
 
 log = Logger(__name__)
 
@@ -78,7 +80,7 @@ class RayShortcuts:
         import ray
 
         def remains() -> list[RecordedProcess]:
-            found = (each for each in process_table.listed() if f"{self._folder}/" in each.command)
+            found = (each for each in listed() if f"{self._folder}/" in each.command)
             return [RecordedProcess(each.pid, each.started, "a process of Ray") for each in found]
 
         ray.shutdown()
@@ -89,7 +91,7 @@ def are_wanted() -> bool:
     """Return whether to try the shortcuts; only on Linux are copies of a process safe."""
     is_plain = os.environ.get(PLAIN_RAY, "") not in ("", "0")
     has_environment = any(name in os.environ for name in _OF_RUNTIME_ENVIRONMENTS)
-    return sys.platform == "linux" and not is_plain and not has_environment
+    return Feature.FORKS.is_available and not is_plain and not has_environment
 
 
 def with_shortcuts(command: Sequence[str], worker: str, client: Sequence[str]) -> list[str]:

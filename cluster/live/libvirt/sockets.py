@@ -10,6 +10,7 @@ from pathlib import Path
 from cluster.frontends.libvirt.machines import Host
 from cluster.live.libvirt.connection import Connection
 from cluster.live.run.ports import LOOPBACK
+from cluster.system.sockets import unix_socket
 
 #: Connections to one host; further ones end at once.
 MOST_CLIENTS = 100
@@ -23,7 +24,7 @@ def read_only_path(path: Path) -> Path:
 def _bound(path: Path, mode: int) -> socket.socket:
     """Return a socket that nobody else can use before it has its mode."""
     path.unlink(missing_ok=True)
-    made = socket.socket(socket.AF_UNIX)
+    made = unix_socket()
     made.bind(str(path))
     path.chmod(mode)  # connections are refused until it listens
     return made

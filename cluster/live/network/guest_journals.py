@@ -13,6 +13,7 @@ from cluster.live.guest_record.journal import ENDING, FOLDER, JOURNALS, read_jou
 from cluster.live.network.run_files import GUEST_RECORD, gather
 from cluster.live.run.machines import machines_of
 from cluster.live.run.run_state import RunState
+from cluster.system.files import write_atomically
 from fusion.availability.guest_record.entries import DownCause, Entry, ProcessChange, RecordGap
 from fusion.availability.guest_record.record import GuestRecord
 
@@ -67,8 +68,5 @@ def _write_gap(run: Path, machine: str, until_s: float) -> None:
 
 
 def _write_journal(run: Path, name: str, entries: list[Entry]) -> None:
-    draft = run / FOLDER / f"{name}.new"
-    draft.parent.mkdir(mode=0o700, exist_ok=True)
-    draft.touch(0o600)
-    draft.write_bytes(sealed(entries))
-    draft.replace(draft.with_suffix(ENDING))
+    (run / FOLDER).mkdir(mode=0o700, exist_ok=True)
+    write_atomically(run / FOLDER / f"{name}{ENDING}", sealed(entries))

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
+from pathlib import Path
 from typing import TypeVar
 
 from cluster.live.policies.messages import Answer, Balance, Loaded, Place, Start
@@ -149,5 +150,5 @@ class Decider:
 
 def sentence(problem: str, named: Sequence[str]) -> str:
     """Return ``problem`` as a sentence about the policies that are ``named``."""
-    names = " and ".join(each.rpartition("/")[2] for each in named)
+    names = " and ".join(Path(each).name for each in named)
     return problem if problem.startswith("policy ") else f"policy {names} {problem}"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import pickle
 import signal
 import subprocess
@@ -11,7 +10,6 @@ import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from contextlib import contextmanager, nullcontext, suppress
-from multiprocessing.connection import Connection
 from pathlib import Path
 
 import structlog
@@ -19,6 +17,9 @@ import structlog
 from cluster.live import child_process
 from cluster.live.policies.messages import Answer, Loaded, Question, Setup
 from cluster.live.timing.stopwatch import ProcessStopwatch
+from cluster.system.children import kill_with_descendants
+from cluster.system.pipes import Connection
+from cluster.system.resources import has_exceeded_processor_time
 from fusion.errors import FusionError
 from fusion.units import format_duration
 
@@ -207,9 +208,9 @@ class PolicyProcess:
         assert process is not None
         assert pipe is not None
         pipe.close()
-        _kill(process)
+        kill_with_descendants(process)
         code = process.wait()
-        if code == -signal.SIGPROF or late:
+        if has_exceeded_processor_time(code) or late:
             return _too_slow(limit_s)
         if code < 0:
             return f"was ended by signal {-code} ({signal.Signals(-code).name})"
@@ -233,13 +234,7 @@ class PolicyProcess:
     def _end_late(self) -> None:
         self._late = True
         if self._process is not None:
-            _kill(self._process)
-
-
-def _kill(process: subprocess.Popen[bytes]) -> None:
-    """End ``process`` and those that it has started, which share its session."""
-    with suppress(ProcessLookupError, PermissionError):
-        os.killpg(process.pid, signal.SIGKILL)
+            kill_with_descendants(self._process)
 
 
 def _too_slow(limit_s: float) -> str:

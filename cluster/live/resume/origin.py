@@ -20,6 +20,7 @@ from cluster.live.run.run_folder import is_run, last_launched
 from cluster.live.run.run_state import home
 from cluster.live.run.saved_datacenter import file_of
 from cluster.roles.resume import preparation
+from cluster.system.file_names import has_separator
 from fusion.base.names import suggestion
 from fusion.base.time_status import check_new_speed
 from fusion.errors import FusionError, NotFound, Refused
@@ -85,7 +86,7 @@ def find_origin(source: str, state: str, datasets: Path | None = None) -> Resume
 
 def _is_folder(state: str) -> bool:
     """Return whether the value of ``--state`` is a path, and not the name of a state."""
-    return "/" in state or state in (".", "..")
+    return has_separator(state) or state in (".", "..")
 
 
 def _only(names: list[str]) -> str:

@@ -11,9 +11,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from cluster.files.folder_copies import remove_folder
 from cluster.files.guest_record import read_record_text, record_from_text
-from cluster.files.saved_states.folder import damaged, flush, newer, read_state, store_file
+from cluster.files.saved_states.folder import damaged, newer, read_state, store_file
 from cluster.files.saved_states.manifest import LaunchInputs, LaunchOptions, Moment
 from cluster.live.actors.stores import LiveStores
 from cluster.live.guest_record.folder import read_record, write_record
@@ -22,12 +21,13 @@ from cluster.live.resume.inputs import changes_since, digests_of, policy_files
 from cluster.live.resume.origin import ResumeOrigin
 from cluster.live.resume.places import locked
 from cluster.live.run.launch_record import LaunchRecord
-from cluster.live.run.machine import boot_identity
 from cluster.live.run.machines import machines_of
 from cluster.live.run.run_state import home
 from cluster.programs.data.saved import resume_run, resume_state
 from cluster.roles.resume.catalog import stores_of
 from cluster.roles.resume.preparation import DamagedStore, NewerStore, prepare_resume
+from cluster.system.files import flush, remove_folder
+from cluster.system.machine import boot_identity
 from fusion.availability.guest_record.entries import RecordGap
 from fusion.availability.guest_record.record import GuestRecord
 from fusion.errors import Refused

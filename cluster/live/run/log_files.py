@@ -13,7 +13,8 @@ from contextlib import suppress
 from logging.handlers import RotatingFileHandler
 from pathlib import Path
 
-from cluster.live.run import process_table
+from cluster.system.files import replace
+from cluster.system.processes import listed
 
 #: Size at which a log is full.
 MOST_BYTES = 8 << 20
@@ -35,6 +36,10 @@ class RotatedLog(RotatingFileHandler):
 
     def __init__(self, file: Path) -> None:
         super().__init__(file, backupCount=1, encoding="utf-8")
+
+    def rotate(self, source: str, dest: str) -> None:
+        if Path(source).exists():
+            replace(Path(source), Path(dest))
 
     def shouldRollover(self, record: logging.LogRecord) -> bool:
         # The usual way formats each line twice.
@@ -64,7 +69,7 @@ def shorten_outputs(logs: Path, ray_logs: Path | None) -> None:
 
 
 def _remove_oldest_of_ended(files: list[Path]) -> None:
-    running = {process.pid for process in process_table.listed()}
+    running = {process.pid for process in listed()}
     ended = [
         file
         for file in files

@@ -10,10 +10,10 @@ import ctypes
 import os
 import shutil
 import subprocess
-import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
+from cluster.system.features import Feature
 from fusion.errors import FusionError, Refused
 
 _CLONE_NEWNET = 0x40000000
@@ -25,8 +25,7 @@ OF_THE_MACHINE = "/proc/self/ns/net"
 
 def check(option: str) -> None:
     """Raise ``Refused``, naming ``option``, where this process cannot create namespaces."""
-    if not sys.platform.startswith("linux"):
-        raise Refused(f"{option}: network namespaces need Linux; leave it out")
+    Feature.NETWORK_NAMESPACES.require(option)
     if os.geteuid() != 0:
         raise Refused(f"{option}: network namespaces need root; run it as root, or leave it out")
     if shutil.which("ip") is None:

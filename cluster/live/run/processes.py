@@ -7,7 +7,6 @@ launcher, and those with the folder of its Ray in their command line. No others 
 from __future__ import annotations
 
 import shutil
-import signal
 import subprocess
 from contextlib import suppress
 from dataclasses import replace
@@ -16,12 +15,15 @@ from pathlib import Path
 
 from cluster.live.run.credentials import remove_credentials
 from cluster.live.run.ending import request_end
-from cluster.live.run.process_table import alive, gone, identify, listed, look_up, myself, stop
+from cluster.live.run.process_table import alive, gone, identify, myself, stop
 from cluster.live.run.process_table import send as _send
 from cluster.live.run.process_table import stop_all as _stop_all
 from cluster.live.run.role_records import recorded_roles
 from cluster.live.run.run_state import LAST_STATE, RecordedProcess, RunState, read
 from cluster.runtime.children import python_command
+from cluster.system import signals
+from cluster.system.processes import ListedProcess, listed, program_name, status_of
+from cluster.system.sessions import pids_in_session
 from fusion.errors import FusionError, Refused
 
 __all__ = [
@@ -58,35 +60,34 @@ def processes_of(state: RunState) -> list[RecordedProcess]:
     me = myself("this process").pid
     known = (*recorded_roles(Path(state.folder)), *state.processes)
     recorded = {(process.pid, process.started): process.what for process in known}
-    session = _session_of(state)
+    table = listed()
+    in_session = _session_of(state, table)
     found = []
-    for process in listed():
+    for process in table:
         what = recorded.get((process.pid, process.started))
-        if what is None and (
-            (session and process.session == session)
-            or (state.ray_folder and state.ray_folder in process.command)
-        ):
-            what = _described(process.command)
+        is_of_ray = bool(state.ray_folder) and state.ray_folder in process.command
+        if what is None and (process.pid in in_session or is_of_ray):
+            what = _described(process)
         if what is not None and process.pid not in (me, state.launcher.pid):
             found.append(RecordedProcess(process.pid, process.started, what))
     return found
 
 
-def _described(command: str) -> str:
+def _described(process: ListedProcess) -> str:
     """Return the program in a command line: ``raylet``, ``dashboard.py``, ``ray::IDLE``."""
-    names = [word.rpartition("/")[2] for word in command.split() if not word.startswith("-")]
-    programs = [name for name in names if not name.startswith("python")]
-    return next(iter(programs), command)
+    names = [program_name(word) for word in process.arguments if not word.startswith("-")]
+    programs = [name for name in names if name and not name.lower().startswith("python")]
+    return next(iter(programs), process.command)
 
 
-def _session_of(state: RunState) -> int:
-    """Return the session of the launcher if only its children can be in it, otherwise 0."""
+def _session_of(state: RunState, table: list[ListedProcess]) -> set[int]:
+    """Return the pids in the session of the launcher, if only its children can be in that."""
     if not state.own_session:
-        return 0
-    leader = look_up(state.launcher.pid)
+        return set()
+    leader = status_of(state.launcher.pid)
     if leader is not None and leader.started != state.launcher.started:
-        return 0  # another process has the number now
-    return state.launcher.pid
+        return set()  # another process has the number now
+    return pids_in_session(state.launcher.pid, table)
 
 
 def remove_leftovers(state: RunState) -> None:
@@ -127,7 +128,7 @@ def shut_down(state: RunState, grace_s: float = 30.0) -> None:
     if state.supervisor:
         _shut_down_everywhere(state, grace_s)
     else:
-        _send(state.launcher, signal.SIGTERM)
+        _send(state.launcher, signals.TERMINATE)
     if not gone([state.launcher], 0.0 if state.supervisor else grace_s):
         stop(state.launcher, 0.0)
         gone([state.launcher], 5.0)

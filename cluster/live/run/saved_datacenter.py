@@ -9,18 +9,15 @@ from pathlib import Path
 from cluster.files.datacenter_json import from_json, to_text
 from cluster.live.run.other_version import launched_by_other_version
 from cluster.live.run.run_folder import DATACENTER_FILE
+from cluster.system.files import write_atomically
 from fusion.errors import InvalidInput
 from fusion.spec import Datacenter, PresentDatacenter
 
 
 def save_datacenter(datacenter: Datacenter, folder: Path) -> None:
     """Write ``datacenter`` to the ``folder`` of its run."""
-    draft = folder / f".{DATACENTER_FILE}"
-    with draft.open("w", encoding="utf-8") as file:
-        file.write(to_text(datacenter))
-        file.flush()
-        os.fsync(file.fileno())  # with this file, the run is the one to resume
-    draft.replace(file_of(folder))
+    # With this file, the run is the one to resume.
+    write_atomically(file_of(folder), to_text(datacenter), is_durable=True)
 
 
 def update_datacenter(datacenter: Datacenter, folder: Path) -> None:

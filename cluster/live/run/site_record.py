@@ -6,12 +6,11 @@ The VRM decides on the pair. This file is for those that need the name while the
 from __future__ import annotations
 
 import json
-import os
 from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from cluster.live.run.permissions import write_private
+from cluster.system.files import read_bytes, write_atomically
 
 _FILE = "site.json"
 
@@ -33,7 +32,7 @@ class SiteRecord:
 def site_record(folder: str | Path) -> SiteRecord:
     """Return the record of the run in ``folder``."""
     try:
-        return SiteRecord(**json.loads((Path(folder) / _FILE).read_text(encoding="utf-8")))
+        return SiteRecord(**json.loads(read_bytes(Path(folder) / _FILE)))
     except (OSError, ValueError, TypeError):
         return SiteRecord()
 
@@ -46,9 +45,7 @@ def other_site(folder: str | Path) -> str:
 def update_site_record(folder: str | Path, **changes: Any) -> None:
     """Change fields of the record atomically."""
     record = replace(site_record(folder), **changes)
-    fresh = Path(folder) / f"{_FILE}.{os.getpid()}"
-    write_private(fresh, json.dumps(asdict(record)) + "\n")
-    fresh.replace(Path(folder) / _FILE)
+    write_atomically(Path(folder) / _FILE, json.dumps(asdict(record)) + "\n")
 
 
 class SharedSiteRecord:

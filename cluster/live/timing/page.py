@@ -16,6 +16,7 @@ from typing import NamedTuple
 
 from cluster.live.timing.members import TABLE_BYTES, MemberTable
 from cluster.runtime import wall_clock
+from cluster.system.files import write_atomically
 
 _FOLDER = "time"
 _PAGE, _MARKS, _ORIGIN = "page", "marks", "origin"
@@ -276,7 +277,5 @@ class TimePage:
 
 def _with_origin(run: Path, origin_s: float) -> TimePage:
     """Write the origin, which completes the time of a run, and return its page."""
-    draft = run / _FOLDER / f".{_ORIGIN}"
-    draft.write_text(f"{origin_s!r}\n", encoding="ascii")
-    draft.replace(run / _FOLDER / _ORIGIN)
+    write_atomically(run / _FOLDER / _ORIGIN, f"{origin_s!r}\n")
     return TimePage(run)

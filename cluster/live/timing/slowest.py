@@ -6,10 +6,10 @@ import math
 from dataclasses import dataclass
 from operator import attrgetter
 
-from cluster.live.run.process_table import look_up
 from cluster.live.timing.members import Member, MemberKind, MemberTable
 from cluster.live.timing.stopwatch import ProcessStopwatch
 from cluster.runtime.log import Logger
+from cluster.system.processes import status_of
 
 log = Logger(__name__)
 
@@ -62,7 +62,7 @@ class MemberWatch:
         for member in sorted(members, key=attrgetter("promise_s")):
             if member.promise_s >= now_s:
                 return slowest or Slowest(member, False, silence_s)
-            process = look_up(int(member.pid))
+            process = status_of(int(member.pid))
             if process is None:
                 self._members.remove(member.slot)  # a crash is real
                 continue

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from cluster.live.run.process_table import thread_activity
 from cluster.runtime import wall_clock
+from cluster.system.processes import thread_activity
 
 #: A longer time between two readings was a stall of the machine.
 _LONGEST_STEP_S = 0.3

@@ -11,14 +11,15 @@ from functools import partial
 from pathlib import Path
 
 from cluster.files.datacenter_json import record_from_json
-from cluster.files.folder_copies import copy_folder, pack, remove_folder
 from cluster.files.output_files import reported
+from cluster.programs.data.folder_copies import copy_folder, pack
 from cluster.programs.data.owners import Owners
 from cluster.programs.data.saved import kept_names
 from cluster.programs.guest import Guest
 from cluster.programs.logs import Entry
 from cluster.programs.server import Request
 from cluster.programs.supervisor import Supervisor
+from cluster.system.files import remove_folder
 from fusion.errors import Refused
 from fusion.programs.data import DataOrder, DataStep
 from fusion.programs.spec import MOST_VMS

@@ -9,9 +9,9 @@ from __future__ import annotations
 import shutil
 from pathlib import Path
 
-from cluster.files.folder_copies import copy_folder, pack, unpack
 from cluster.files.saved_states.folder import PROGRAMS
 from cluster.programs.client import SupervisorClient, SupervisorGone
+from cluster.programs.data.folder_copies import copy_folder, pack, unpack
 from cluster.programs.places import ProgramPlaces
 
 

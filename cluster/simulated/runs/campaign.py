@@ -7,12 +7,14 @@ from contextlib import AbstractContextManager, ExitStack, nullcontext
 from dataclasses import dataclass, field
 from functools import partial
 from pathlib import Path
-from typing import Any, Generic, Protocol
+from typing import TYPE_CHECKING, Any, Generic, Protocol
 
 from cluster.simulated.runs.failure import RunFailure
-from cluster.simulated.runs.outcome import RunOutcome
-from cluster.simulated.runs.run import never, run
 from cluster.simulated.runs.workers import Outcome, Request, Workers
+
+if TYPE_CHECKING:
+    from cluster.simulated.runs.outcome import RunOutcome
+    from cluster.simulated.runs.run import RunRequest
 
 #: Time between two checks for an interruption.
 POLL_S = 0.2
@@ -31,8 +33,17 @@ class Nodes(Protocol):
         """Yield the outcome of every seed, as they end, until ``interrupted`` is true."""
 
 
+def simulate(request: RunRequest) -> RunOutcome:
+    """Return the outcome of a simulated run, which is the usual work of a campaign."""
+    from cluster.simulated.runs.run import run  # studies do without the simulated world
+
+    return run(request)
+
+
 def lost_run(seed: int, failure: RunFailure) -> RunOutcome:
     """Return the outcome of a run of which only the failure is known."""
+    from cluster.simulated.runs.outcome import RunOutcome
+
     return RunOutcome(
         seed=seed, digest="", simulated_s=0.0, wall_s=0.0, events=0, rpcs=0, failure=failure
     )
@@ -43,8 +54,8 @@ class Campaign(Generic[Request, Outcome]):
     """Runs ``request_of`` every seed; ``work`` is the function that a worker applies to it.
 
     Workers receive both functions once, and then only seeds, so that the data that all seeds have
-    in common crosses no pipe. Both must be picklable. If a worker dies, only its seed is affected,
-    and counts as ``lost``.
+    in common crosses no pipe. Both must be picklable. A seed that has no outcome, since its worker
+    has died twice or ``work`` has raised an error, counts as ``lost``.
 
     ``prepare`` makes ``work`` ready in the process of which workers are copies. Where ``work`` uses
     up what was prepared, set ``copies``: every worker that is a copy then runs a single seed.
@@ -59,7 +70,7 @@ class Campaign(Generic[Request, Outcome]):
     request_of: Callable[[int], Request]
     seeds: Sequence[int]
     jobs: int
-    work: Callable[..., Outcome] = run  # type: ignore[assignment]
+    work: Callable[..., Outcome] = simulate  # type: ignore[assignment]
     lost: Callable[[int, RunFailure], Outcome] = lost_run  # type: ignore[assignment]
     copies: bool = False
     prepare: Callable[[Any], AbstractContextManager[Any]] = nullcontext
@@ -83,7 +94,7 @@ class Campaign(Generic[Request, Outcome]):
             self._workers = Workers(self.request_of, work, self.jobs, self.copies)
             self._workers.start(len(self.seeds))
 
-    def outcomes(self, interrupted: Callable[[], bool] = never) -> Iterator[Outcome]:
+    def outcomes(self, interrupted: Callable[[], bool] = lambda: False) -> Iterator[Outcome]:
         """Yield the outcome of every seed, as they end, until ``interrupted`` is true."""
         if self.nodes is not None:
             yield from self.nodes.outcomes(self, interrupted)

@@ -19,6 +19,7 @@ from cluster.runtime.parties import GATEWAY
 from cluster.runtime.stores import Stores
 from cluster.simulated.world.stores import MemoryDisk, SimulatedStores
 from cluster.simulated.world.world import SimulatedWorld
+from cluster.system.file_names import check_file_names
 from fusion.hosts.automatic_packing import unpacked
 from fusion.spec import Datacenter
 
@@ -55,7 +56,10 @@ class WorldState:
         return WorldState(state.datacenter, state.manifest.moment, images, read_record_text(folder))
 
     def write(self, folder: Path, run_folder: Path | None = None) -> None:
-        """Write it to ``folder``, with the folders of a run's programs. Raises ``Unwritten``."""
+        """Write it to ``folder``, with the folders of a run's programs.
+
+        Raises ``Unwritten``, and ``Refused`` if this system would confuse its files.
+        """
 
         def copy_stores(draft: Path) -> Moment:
             for name, image in self.images.items():
@@ -66,6 +70,7 @@ class WorldState:
                 save_data(run_folder, draft)
             return self.moment
 
+        check_file_names(folder, ((f"store {name}", f"{name}.sqlite") for name in self.images))
         write_state(folder, self.datacenter, LaunchInputs(), copy_stores)
 
     def resume(self, seed: int, *, boots: int = 0) -> SimulatedWorld:

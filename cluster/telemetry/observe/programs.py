@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import math
 import os
-import platform
 import shutil
-import sys
 from collections.abc import Mapping
-from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from cluster.system.features import Feature
+from cluster.system.machine import system_families
+from cluster.system.processes import program_name
 from cluster.telemetry.observe.places import (
     DASHBOARDS,
     GRAFANA_INI,
@@ -36,6 +36,11 @@ _INSTALL = {
     "suse": "sudo zypper install",
     "alpine": "sudo apk add",
     "darwin": "brew install",
+}
+#: Pages with archives of the programs, for systems without a package manager of their own.
+_DOWNLOADS = {
+    PROMETHEUS: "https://prometheus.io/download/",
+    GRAFANA: "https://grafana.com/grafana/download",
 }
 _GRAFANA_ON_DEBIAN = "https://grafana.com/docs/grafana/latest/setup-grafana/installation/debian/"
 
@@ -90,20 +95,15 @@ def is_here(name: str) -> bool:
 
 def how_to_get(name: str) -> str:
     """Return how ``name`` is installed on this system."""
-    system = next((each for each in _systems() if each in _INSTALL), None)
+    system = next((each for each in system_families() if each in _INSTALL), None)
+    if system_families() == ["win32"]:
+        return f"unpack it from {_DOWNLOADS[name]}, and add the folder of {name}.exe to PATH"
     if system is None:
         return f"install the package '{name}'"
     command = f"install the package '{name}' with '{_INSTALL[system]} {name}'"
     if (name, system) == (GRAFANA, "debian"):
         return f"{command}, after adding the repository of Grafana Labs ({_GRAFANA_ON_DEBIAN})"
     return command
-
-
-def _systems() -> list[str]:
-    with suppress(OSError):
-        release = platform.freedesktop_os_release()
-        return [release["ID"], *release.get("ID_LIKE", "").split()]
-    return [sys.platform]
 
 
 def require(name: str) -> str:
@@ -142,7 +142,9 @@ def prometheus(folder: Path, port: int, data: Path | None = None, scrape_s: floa
     )
     lookback_s = math.ceil(2 * scrape_s)
     longer = [f"--query.lookback-delta={lookback_s}s"] if lookback_s > _LOOKBACK_S else []
-    return Program(PROMETHEUS, (*command, *longer), port)
+    # This option also lets every user of the machine end it, so the signal is better.
+    reloading = [] if Feature.RELOAD_SIGNAL.is_available else ["--web.enable-lifecycle"]
+    return Program(PROMETHEUS, (*command, *longer, *reloading), port)
 
 
 def receiving_prometheus(folder: Path, port: int, scrape_s: float, scrapes: int) -> Program:
@@ -164,7 +166,7 @@ def grafana(folder: Path, port: int) -> Program:
     """Return a Grafana with the files in ``folder``, and its data there."""
     found = require(GRAFANA)
     server = _unwrapped(Path(found))
-    command = (str(server), "server") if server.name == "grafana" else (str(server),)
+    command = (str(server), "server") if program_name(server.name) == GRAFANA else (str(server),)
     home, own = _grafana_home(server, Path(found)), folder / "grafana"
     settings = {
         "GF_SERVER_HTTP_ADDR": "127.0.0.1",

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import socket
 
-#: A connection ends if its browser reads nothing for so long.
+from cluster.system.sockets import end_unread_connections
+
+#: On Linux, a connection ends if its browser reads nothing for so long.
 PATIENCE_S = 60
 
 #: What the system keeps for a browser that reads slowly; by itself, it would keep megabytes.
@@ -16,6 +18,5 @@ def listener(address: str, port: int) -> socket.socket:
     family = socket.AF_INET6 if ":" in address else socket.AF_INET
     found = socket.create_server((address, port), family=family, backlog=128)
     found.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, WAITING_BYTES)
-    if hasattr(socket, "TCP_USER_TIMEOUT"):  # Linux; elsewhere, such connections stay
-        found.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, PATIENCE_S * 1000)
+    end_unread_connections(found, PATIENCE_S)
     return found

@@ -13,6 +13,7 @@ from cluster.live.run.run_state import RunState, home, running
 from cluster.live.run.saved_datacenter import file_of
 from cluster.live.run.spare_machine import attach
 from cluster.live.timing.shared_clock import clock_of
+from cluster.system.file_names import has_separator
 from cluster.tools.live_replay.record import LiveRecord, describe_missing_stores, read_live_record
 from fusion.errors import Refused
 
@@ -24,7 +25,7 @@ def find_live_record(what: str) -> LiveRecord | None:
     The folder of a live run works as well. Raises ``FusionError`` where there is no usable record.
     """
     folder = Path(what)
-    named = "/" not in what
+    named = not has_separator(what)
     if not (named or file_of(folder).is_file()):
         return None
     if named and not folder.exists():

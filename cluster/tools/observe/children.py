@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import os
-import signal
 import subprocess
 import time
 from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException
@@ -18,12 +16,10 @@ from cluster.live.run.permissions import PRIVATE_UMASK
 from cluster.live.run.process_table import identify
 from cluster.live.run.run_state import RecordedProcess
 from cluster.live.timing.stopwatch import ProcessStopwatch
+from cluster.system.children import guarded
 from cluster.telemetry.observe.programs import READY_PATHS, Program
 from cluster.tools.observe.workspace import Workspace
 from fusion.errors import FusionError
-
-#: Becomes the program. A subshell ends its process group once the pipe from the command closes.
-_GUARD = 'exec 3<&0; (read _ <&3; kill 0) & exec "$@" 3<&- </dev/null'
 
 #: Prometheus first reads its log, and Grafana creates its database.
 _READY_WITHIN_S = 120.0
@@ -73,25 +69,17 @@ class Child:
 def started(program: Program, workspace: Workspace) -> Iterator[Child]:
     """Run ``program`` during the block."""
     log = workspace.log_of(program.name)
-    with log.open("wb") as output:
-        process = subprocess.Popen(
-            ["/bin/sh", "-c", _GUARD, program.name, *program.command],
-            stdin=subprocess.PIPE,
+    with (
+        log.open("wb") as output,
+        guarded(
+            program.command,
+            grace_s=_END_WITHIN_S,
+            lock=workspace.lock,
+            umask=PRIVATE_UMASK,
             stdout=output,
             stderr=subprocess.STDOUT,
             cwd=workspace.folder,
             env=environment_of(program),
-            pass_fds=[] if workspace.lock is None else [workspace.lock],
-            start_new_session=True,  # Ctrl-C is for the command, which ends them in order
-            umask=PRIVATE_UMASK,
-        )
-    try:
+        ) as process,
+    ):
         yield Child(program, process, log)
-    finally:
-        assert process.stdin is not None
-        process.stdin.close()
-        with suppress(subprocess.TimeoutExpired):
-            process.wait(_END_WITHIN_S)
-        with suppress(ProcessLookupError, PermissionError):
-            os.killpg(process.pid, signal.SIGKILL)
-        process.wait()

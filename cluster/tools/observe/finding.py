@@ -8,6 +8,7 @@ from cluster.live.run.run_folder import runs_of
 from cluster.live.run.run_state import home, running
 from cluster.live.run.saved_datacenter import file_of
 from cluster.simulated.runs.manifest import MANIFEST
+from cluster.system.file_names import has_separator
 from cluster.telemetry.state_history.history_file import FRAMES, TABLES
 from cluster.tools.observe.recorded_runs import is_recorded_run
 from cluster.tools.support.runs import Run, find_run, run_in
@@ -30,7 +31,7 @@ def find_subject(what: str | None) -> Run | Path:
             raise NothingRuns(text) from None
     if not what:
         raise InvalidInput("NAME|DIR: empty; name a datacenter or a folder, or leave it out")
-    folder, is_name = Path(what), "/" not in what
+    folder, is_name = Path(what), not has_separator(what)
     if is_name and what in {run.datacenter for run in running()}:
         return find_run(what, None)
     if is_recorded_run(folder):

@@ -14,6 +14,7 @@ from pathlib import Path
 from cluster.live.run.permissions import write_private
 from cluster.simulated.runs import provenance
 from cluster.simulated.runs.run import RunObserver, RunRequest
+from cluster.system import files
 from cluster.telemetry.observe import folder as observe_folder
 from cluster.telemetry.observe import programs
 from cluster.telemetry.observe.places import PROMETHEUS_DATA
@@ -112,7 +113,8 @@ def replay(
                 check_stop()
                 evaluation.evaluate(rule)
             blocks = draft / PROMETHEUS_DATA / "snapshots" / server.snapshot()
-            blocks.rename(workspace.folder / PROMETHEUS_DATA)
+        # Prometheus has ended, so that none of these files is open.
+        files.replace(blocks, workspace.folder / PROMETHEUS_DATA)
     finally:
         shutil.rmtree(draft, ignore_errors=True)
     result = Replay(

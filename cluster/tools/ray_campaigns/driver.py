@@ -11,9 +11,9 @@ from collections import Counter
 from contextlib import suppress
 from multiprocessing.connection import Connection
 
-from cluster.live.child_process import pipe_to_parent
 from cluster.live.launch.ray_connection import LiveActor, Node, RayConnection, error_summary
 from cluster.live.network import tls
+from cluster.system.pipes import pipe_to_parent
 from cluster.tools.ray_campaigns.messages import FromNode, Gone, Join, Joined, NodeInfo, ToNode
 from cluster.tools.ray_campaigns.node_actor import NodeActor
 from fusion.errors import FusionError

@@ -197,6 +197,8 @@ class SurveyResult:
     refuted_runs: int = 0
     verification: Verification | None = None
     pairs_planned: bool = True
+    #: Cases whose more exact run did not end, each with the reason in brackets.
+    failed_repetitions: tuple[str, ...] = ()
 
     @property
     def has_all_pairs(self) -> bool:
@@ -258,6 +260,7 @@ def _result(
         packed_runs=methods.count(Method.PACKED),
         refuted_runs=len(survey.run.refuted),
         pairs_planned=survey.pairs_planned,
+        failed_repetitions=tuple(f"{case} ({why})" for case, why in survey.run.unrepeated.items()),
     )
 
 

@@ -165,7 +165,7 @@ def test_a_restarted_vrm_is_followed_again(tmp_path: Path, monkeypatch: pytest.M
 def test_an_output_that_lacks_signs_is_no_defect() -> None:
     environment = {**os.environ, "PYTHONIOENCODING": "ascii"}
     for arguments, expected in (
-        (("docs", "tutorial"), "(expected ? 10s)"),
+        (("docs", "tutorial"), "(expected <= 10s)"),
         (("docs", "numa", "--json"), "{"),
     ):
         said = subprocess.run(

@@ -15,13 +15,14 @@ from cluster.live.actors.host_faults import HostFaults
 from cluster.live.chaos.injector import LiveInjector
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run.fault_registry import WrittenFault
-from cluster.live.run.process_table import look_up, myself, parent
+from cluster.live.run.process_table import myself, parent
 from cluster.live.run.run_state import RecordedProcess, RunState
 from cluster.roles.agent.agent import Agent
 from cluster.rpc.errors import unary
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import agent_pb2, agent_pb2_grpc, power_pb2, power_pb2_grpc
 from cluster.runtime.network import Plane
+from cluster.system.processes import look_up
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import ClockOffset, StolenCpu
 from fusion.chaos.faults.schedule import Fault

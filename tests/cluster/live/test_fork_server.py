@@ -16,7 +16,8 @@ import pytest
 
 from cluster.live.launch.fork_server import client
 from cluster.live.launch.fork_server.process import ForkServer
-from cluster.live.run.process_table import identify, look_up, stopped
+from cluster.live.run.process_table import identify, stopped
+from cluster.system.processes import look_up
 from tests.support.launches.live_launch import eventually
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux has a fork server")

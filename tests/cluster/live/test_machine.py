@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from cluster.live.run import machine
 from cluster.live.run.machine import clock_space, is_here, process_space
+from cluster.system import processes
 
 
 def test_processes_of_this_machine_see_the_same_identities() -> None:
@@ -19,7 +19,7 @@ def test_processes_of_this_machine_see_the_same_identities() -> None:
 
 
 def test_without_proc_all_processes_are_on_one_machine(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(machine, "_BOOT", Path("/nowhere"))
+    monkeypatch.setattr(processes, "PROC", Path("/nowhere"))
     monkeypatch.setattr(socket, "gethostname", lambda: "laptop")
     before = clock_space(), process_space()
     monkeypatch.setattr(socket, "gethostname", lambda: "laptop.in-another-network")

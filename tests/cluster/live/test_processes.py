@@ -4,11 +4,11 @@ import os
 import signal
 import subprocess
 import sys
-import time
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
+import psutil
 import pytest
 
 from cluster.live.run import process_table
@@ -23,7 +23,7 @@ from cluster.live.run.processes import (
 )
 from cluster.live.run.role_records import take_role
 from cluster.live.run.run_state import RecordedProcess, RunState
-from cluster.runtime import wall_clock
+from cluster.system import processes
 
 SLEEP = [sys.executable, "-c", "import time; time.sleep(600)"]
 STUBBORN = [
@@ -73,59 +73,32 @@ def test_the_dead_are_not_alive(child: subprocess.Popen[bytes]) -> None:
         identify(child.pid, "child")
 
 
-def test_without_proc_the_listing_of_ps_serves(
+def test_without_proc_the_listing_of_psutil_serves(
     child: subprocess.Popen[bytes], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    monkeypatch.setattr(process_table, "PROC", tmp_path)
+    monkeypatch.setattr(processes, "PROC", tmp_path)
     known = identify(child.pid, "child")
     assert alive(known)
-    found = {one.pid: one for one in process_table.listed()}
+    found = {one.pid: one for one in processes.listed()}
     assert "time.sleep(600)" in found[child.pid].command
     stop(known, 60.0)
     assert not alive(known)
 
 
-@pytest.fixture
-def asked_ps(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Path:
-    """Replace /proc by a ps like that of macOS; each run adds a line to the returned file."""
-    runs, program = tmp_path / "runs", tmp_path / "bin" / "ps"
-    program.parent.mkdir()
-    words = "$LC_ALL Nov 23 15:04:05 $TZ"  # in its locale and time zone
-    program.write_text(
-        f'#!/bin/sh\nfor pid; do [ "$pid" -gt 0 ] 2>/dev/null && break; done\n'
-        f'echo "$pid 1 S {words} python"\necho >> {runs}\n'
-    )
-    program.chmod(0o755)
-    monkeypatch.setattr(process_table, "PROC", tmp_path)
-    monkeypatch.setattr(process_table, "_seen_by_ps", {})
-    monkeypatch.setenv("PATH", str(program.parent), prepend=os.pathsep)
-    return runs
-
-
-def test_ps_is_understood_in_every_locale_and_time_zone(
-    child: subprocess.Popen[bytes], asked_ps: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("LC_ALL", "ja_JP.UTF-8")
-    monkeypatch.setenv("TZ", "Asia/Tokyo")
+def test_without_proc_a_process_stays_the_same_when_the_clock_is_set(child, monkeypatch, tmp_path):
+    monkeypatch.setattr(processes, "PROC", tmp_path)
     known = identify(child.pid, "child")
-    monkeypatch.delenv("LC_ALL")
-    monkeypatch.setenv("TZ", "America/New_York")
+    created_s = psutil.Process(child.pid).create_time()
+    monkeypatch.setattr(psutil.Process, "create_time", lambda _: created_s + 3600)
     assert alive(known)
-    assert asked_ps.exists()
 
 
-def test_who_asks_often_does_not_start_a_ps_each_time(
-    child: subprocess.Popen[bytes], asked_ps: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    known = identify(child.pid, "child")
-    now_s = time.monotonic()
-    monkeypatch.setattr(wall_clock, "monotonic", lambda: now_s)
-    asked_ps.unlink()
-    assert all(alive(known) for _ in range(10))
-    assert len(asked_ps.read_text().splitlines()) == 1
-    child.kill()
-    child.wait()
-    assert not alive(known)  # at once
+def test_programs_of_ray_are_named_whatever_spaces_their_paths_have(tmp_path):
+    folder = str(tmp_path / f"{RAY_FOLDER_PREFIX}x")
+    command = [f"{tmp_path}/my environment/raylet", "-c", f"read _ # {folder}"]
+    with subprocess.Popen(command, executable="/bin/sh", stdin=subprocess.PIPE):
+        (found,) = processes_of(replace(run_with(), ray_folder=folder))
+    assert found.what == "raylet"
 
 
 def test_who_ignores_the_question_is_ended() -> None:

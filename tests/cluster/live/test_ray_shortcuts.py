@@ -11,7 +11,7 @@ import pytest
 
 from cluster.live.launch import idle_agent
 from cluster.live.launch.ray_shortcuts import PLAIN_RAY, RayShortcuts, with_shortcuts
-from cluster.live.run.process_table import listed
+from cluster.system.processes import listed
 
 WORKER = "/with space/default_worker.py"
 RAYLET = [

@@ -27,7 +27,6 @@ from cluster.live.resume.restoring import restored
 from cluster.live.run import run_state
 from cluster.live.run.ending import save_end
 from cluster.live.run.launch_record import LaunchRecord
-from cluster.live.run.machine import boot_identity
 from cluster.live.run.process_table import alive, myself
 from cluster.live.run.processes import processes_of
 from cluster.live.run.run_folder import KEPT_RUNS, NameClaim, last_launched, runs_of
@@ -35,6 +34,7 @@ from cluster.live.run.saved_datacenter import save_datacenter
 from cluster.live.run.site_record import update_site_record
 from cluster.live.timing.page import TimePage
 from cluster.simulated.world.saved_states import WorldState
+from cluster.system.machine import boot_identity
 from cluster.tools.live_replay.record import read_live_record
 from fusion.errors import FusionError, NotFound, Refused
 from tests.released.interfaces import SMALL

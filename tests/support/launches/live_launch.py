@@ -26,12 +26,12 @@ from cluster.live.actors.power import LivePower
 from cluster.live.network.network import LiveNetwork
 from cluster.live.run import run_state
 from cluster.live.run.ports import is_free
-from cluster.live.run.process_table import listed
 from cluster.live.run.processes import processes_of
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.live.run.run_state import RecordedProcess, RunState
 from cluster.rpc.enumerations import HOST_STATE_OF, VM_STATE_OF
 from cluster.rpc.v1 import agent_pb2, agent_pb2_grpc, vrm_pb2, vrm_pb2_grpc
+from cluster.system.processes import listed
 from fusion.hosts.states import HostState
 from fusion.vms.states import VmState
 from tests.support.launches import shared_ray

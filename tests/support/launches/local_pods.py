@@ -11,7 +11,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from cluster.live.run.process_table import listed
+from cluster.system.processes import listed
 from tests.helm.chart import Manifest, container, named, pod_templates
 from tests.support.launches.live_launch import eventually, free_address
 from tests.support.ray_heads import check_head_home

@@ -13,8 +13,8 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from cluster.live.run.process_table import listed
 from cluster.live.run.run_state import RecordedProcess
+from cluster.system.processes import listed
 from tests.live import planted_grafana
 
 

@@ -9,7 +9,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from cluster.live.run.process_table import look_up
+from cluster.system.processes import look_up
 from tests.support.launches.live_launch import eventually
 
 ROOT = Path(__file__).parents[3]

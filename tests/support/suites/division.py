@@ -25,8 +25,12 @@ SHORT_S = 140.0
 PLANTED_SHARE = 0.25
 #: Share of the files that it has a case of, whatever that takes. The slowest would use up all time.
 FILES_SHARE = 0.92
-#: Launches of the short suite: one datacenter, and one page in the browser.
-SHORT_LAUNCHES = ("tests/live/test_packed.py", "tests/browser/test_live.py")
+#: Launches of the short suite: one datacenter, one page in the browser, and the README on macOS.
+SHORT_LAUNCHES = (
+    "tests/live/test_packed.py",
+    "tests/browser/test_live.py",
+    "tests/systems/test_readme.py",
+)
 #: Recorded seconds of the cases without a launch that each long run has, beside its slice.
 LONG_S = 850.0
 #: Allowance of a function in the long suite.

@@ -7,10 +7,10 @@ from pathlib import Path
 
 from cluster.live.actors.stores import LiveStores
 from cluster.live.network.run_files import gather
-from cluster.live.run.machine import boot_identity
 from cluster.live.run.run_state import RunState
 from cluster.roles.active_standby import node_state_store
 from cluster.roles.active_standby.node_state_store import NodeStateStore
+from cluster.system.machine import boot_identity
 from fusion.errors import FusionError
 
 

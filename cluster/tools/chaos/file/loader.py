@@ -21,6 +21,7 @@ from cluster.files.datacenter.schema.mistakes import (
 )
 from cluster.files.datacenter.schema.readers import Flaw, Unreadable
 from cluster.files.datacenter.schema.schema import DatacenterFile
+from cluster.system.file_names import has_separator
 from cluster.tools.chaos.experiments import experiments, packaged_folder
 from cluster.tools.chaos.file.checks import check
 from cluster.tools.chaos.file.expansion import checks_of, expand
@@ -255,7 +256,7 @@ def _read(source: str) -> tuple[str, Path | None]:
     """Return the text of ``source``, and its folder if it is a file."""
     path = Path(source)
     try:
-        if path.is_file() or "/" in source or path.suffix in SUFFIXES:
+        if path.is_file() or has_separator(source) or path.suffix in SUFFIXES:
             return read_text(path, MAX_FILE_BYTES), path.parent
     except InvalidInput as error:
         raise ExperimentFileError([f"{source} {error}"]) from None

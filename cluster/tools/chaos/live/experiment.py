@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
@@ -25,6 +24,7 @@ from cluster.live.timing.shared_clock import clock_of
 from cluster.live.timing.status import status_of
 from cluster.programs.client import SupervisorClient
 from cluster.simulated.runs import provenance
+from cluster.system import shell
 from cluster.telemetry.observe.programs import PROMETHEUS
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.live.clients import (
@@ -179,7 +179,7 @@ async def carry_out(
         run=disturbed,
         verdict=judge(experiment, control, disturbed),
         blast=blast_radius(loaded, disturbed),
-        command=shlex.join([*command, "--seed", str(experiment.seed)]),
+        command=shell.join([*command, "--seed", str(experiment.seed)]),
         versions=provenance.library_versions(),
     )
     return with_caveats(evidence, launched)

@@ -10,14 +10,14 @@ import math
 import signal
 from collections.abc import Callable
 from dataclasses import dataclass
-from multiprocessing.sharedctypes import RawValue
+from functools import cached_property
 from pathlib import Path
-from typing import Any
 
 from cluster.runtime.policies.loading import references
 from cluster.simulated.runs.campaign import POLL_S
 from cluster.simulated.runs.failure import RunFailure
 from cluster.simulated.runs.workers import Workers
+from cluster.system.shared_memory import SharedMemory
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.runner import CONTROL_PHASE, ExperimentProgress
 from cluster.tools.chaos.simulated.settled_datacenter import (
@@ -48,7 +48,7 @@ class _SharedState(ctypes.Structure):
 
 
 class ControlLostError(FusionError):
-    """The process of the control has died."""
+    """The control has no result, as when its process has died twice."""
 
 
 class ControlProcess:
@@ -63,12 +63,15 @@ class ControlProcess:
     ) -> None:
         self._duration_s = loaded.experiment.duration_s
         self._datacenter = datacenter
-        self._shared = RawValue(_SharedState, 0.0, math.inf)
-        work = _Work(loaded, history_file, self._shared, datacenter)
+        memory = SharedMemory(ctypes.sizeof(_SharedState))
+        self._shared = _SharedState.from_buffer(memory.bytes)
+        self._shared.end_s = math.inf
+        work = _Work(loaded, history_file, memory, datacenter)
         # The only request to the worker is the seed itself.
-        self._workers = Workers(int, work, jobs=1, copies=True)
+        self._workers = Workers(int, work, jobs=1, copies=True, shared=memory)
         datacenter.world.loop.release()
         self._workers.add([loaded.experiment.seed])
+        work.datacenter = None  # the caller goes on with it, so it is of no use to a repetition
 
     def wait(self, watcher: Watcher, interrupted: Callable[[], bool], needed_s: float = 0.0) -> Run:
         """Return the control once it has ended, and show its progress until then.
@@ -90,29 +93,34 @@ class ControlProcess:
         self._workers.end()
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass
 class _Work:
     """Measurement of the control, as the other process runs it.
 
-    A process with several threads cannot be copied. ``Workers`` then sends this to a new process,
-    which has to launch a datacenter of its own.
+    Only the first copy of this process has the settled ``datacenter``. Any other process has to
+    launch a datacenter of its own.
     """
 
     loaded: Loaded
     history_file: Path | None
-    shared: Any  # a ``_SharedState``
+    memory: SharedMemory  # of a ``_SharedState``
     datacenter: SettledDatacenter | None = None
 
     def __reduce__(self) -> tuple[type[_Work], tuple[object, ...]]:
-        return _Work, (self.loaded, self.history_file, self.shared)
+        return _Work, (self.loaded, self.history_file, self.memory)
 
     def __call__(self, _seed: int) -> Run:
         # A CI server signals the whole process group. The parent then ends the control in order.
         signal.signal(signal.SIGTERM, signal.SIG_IGN)
+        self._shared.measured_s = 0.0  # a lost process may have come further
         if self.datacenter is not None:
             return self._measure(self.datacenter)
         with settled_datacenter(self.loaded, interrupted=self._is_interrupted) as datacenter:
             return self._measure(datacenter)
+
+    @cached_property
+    def _shared(self) -> _SharedState:
+        return _SharedState.from_buffer(self.memory.bytes)
 
     def _measure(self, datacenter: SettledDatacenter) -> Run:
         datacenter.set_callbacks(self._note_progress, self._is_interrupted)
@@ -121,7 +129,7 @@ class _Work:
 
     def _note_progress(self, progress: ExperimentProgress) -> None:
         if progress.phase == CONTROL_PHASE:
-            self.shared.measured_s = progress.at_s
+            self._shared.measured_s = progress.at_s
 
     def _is_interrupted(self) -> bool:
-        return bool(self.shared.measured_s >= self.shared.end_s)
+        return bool(self._shared.measured_s >= self._shared.end_s)

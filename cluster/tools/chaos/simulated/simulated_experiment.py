@@ -6,7 +6,6 @@ two processes, so that the control shows the same run without the faults, messag
 
 from __future__ import annotations
 
-import shlex
 from collections.abc import Callable
 from contextlib import closing
 from dataclasses import replace
@@ -14,6 +13,7 @@ from functools import partial
 from pathlib import Path
 
 from cluster.simulated.runs import provenance
+from cluster.system import shell
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.preflight.blast_radius import blast_radius
 from cluster.tools.chaos.preflight.consent import check_programs
@@ -56,7 +56,7 @@ def carry_out(
         run=disturbed.run,
         verdict=judge(experiment, control, disturbed.run),
         blast=blast_radius(loaded, disturbed.run),
-        command=shlex.join(
+        command=shell.join(
             [
                 *("fusion", "chaos", "run", loaded.source, *loaded.options),
                 *("--world", "simulated", "--seed", str(seed)),

@@ -1,10 +1,11 @@
-"""Procedure of an audit, which reads files and /proc, and connects to nothing."""
+"""Procedure of an audit, which reads files and the table of processes, and connects to nothing."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
 from cluster.live.run.run_state import home
+from cluster.system.features import Feature
 from cluster.tools.support.audit.accounts import check_accounts
 from cluster.tools.support.audit.certificates import check_certificates
 from cluster.tools.support.audit.findings import Report
@@ -18,7 +19,8 @@ def audit(runs: Iterable[Run]) -> Report:
     report = Report()
     check_home(home(), report)
     for run in runs:
-        check_modes(run, report)
+        if Feature.FILE_MODES.is_available:
+            check_modes(run, report)
         check_leftovers(run, report)
         if run.damage:
             report.unchecked.append(f"ports and certificates of {run.datacenter}: {run.damage}")

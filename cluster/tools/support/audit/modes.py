@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import shlex
 import stat
 from collections.abc import Iterator
 from contextlib import suppress
@@ -11,6 +10,9 @@ from pathlib import Path
 
 from cluster.live.run.credentials import CREDENTIALS
 from cluster.live.run.run_folder import runs_of
+from cluster.system import shell
+from cluster.system.features import Feature, system_title
+from cluster.system.user import can_keep_secrets, user_id
 from cluster.tools.support.audit.findings import Level, Report
 from cluster.tools.support.runs import Run
 from fusion.units import format_count
@@ -25,10 +27,19 @@ _MOST = 10
 
 def check_home(home: Path, report: Report) -> None:
     """Check the folder of all datacenters, whose names are no secret."""
+    if not can_keep_secrets(home):
+        text = "is outside your profile: others may read the tokens and keys in it"
+        remedy = "unset FUSION_HOME, or choose a folder in your profile"
+        report.add(Level.MEDIUM, CHECK, home, text, remedy)
+    if not Feature.FILE_MODES.is_available:
+        report.unchecked.append(
+            f"access rights of the files in {home}: {system_title()} has no modes"
+        )
+        return
     mode = home.stat().st_mode
     if mode & stat.S_IWOTH and not mode & stat.S_ISVTX:
         text = f"has mode {mode & 0o777:o}: others can replace datacenters in it"
-        report.add(Level.HIGH, CHECK, home, text, f"chmod 700 {shlex.quote(str(home))}")
+        report.add(Level.HIGH, CHECK, home, text, f"chmod 700 {shell.quote(str(home))}")
 
 
 def check_modes(run: Run, report: Report) -> None:
@@ -50,7 +61,7 @@ def check_leftovers(run: Run, report: Report) -> None:
         if folder == run.folder and (run.running or run.damage):
             continue
         if left := [name for name in CREDENTIALS if os.path.lexists(folder / name)]:
-            remedy = "rm " + shlex.join(str(folder / name) for name in left)
+            remedy = "rm " + shell.join(str(folder / name) for name in left)
             if folder == run.folder and run.recorded:
                 remedy = f"fusion down -d {run.datacenter}"
             text = f"has ended, and still has {', '.join(left)}"
@@ -68,7 +79,7 @@ def _check_tree(top: Path, report: Report) -> None:
             report.findings += findings
             continue
         text = f"{format_count(len(findings), 'file')} are open to others, such as "
-        remedy = f"chmod -R go= {shlex.quote(str(top))}"
+        remedy = f"chmod -R go= {shell.quote(str(top))}"
         report.add(level, CHECK, top, text + findings[0].place, remedy)
 
 
@@ -90,7 +101,7 @@ def _check_one(path: Path, report: Report, level: Level | None = None) -> None:
         report.count("file")
         shared = stat.S_ISSOCK(mode) and path.name.endswith("-ro")
         # Kubernetes mounts keys as files of root, which the process reads through its group.
-        mounted = level is not None and stat.S_ISREG(mode) and status.st_uid != os.getuid()
+        mounted = level is not None and stat.S_ISREG(mode) and status.st_uid != user_id()
         allowed = _GROUP_USE if shared else stat.S_IRGRP if mounted else 0
         if not (excess := mode & _OTHERS & ~allowed):
             return
@@ -100,7 +111,7 @@ def _check_one(path: Path, report: Report, level: Level | None = None) -> None:
             level = Level.HIGH if secret else Level.MEDIUM if excess & _WRITING else Level.LOW
         verb = "use" if stat.S_ISSOCK(mode) else "change" if excess & _WRITING else "read"
         text = f"has mode {mode & 0o777:o}: others can {verb} {secret or 'it'}"
-        report.add(level, CHECK, path, text, f"chmod {wanted:o} {shlex.quote(str(path))}")
+        report.add(level, CHECK, path, text, f"chmod {wanted:o} {shell.quote(str(path))}")
 
 
 def _secret_in(path: Path, mode: int) -> str:

@@ -8,14 +8,15 @@ from contextlib import suppress
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
-from cluster.live.run.ports import ephemeral_start
-from cluster.live.run.process_table import alive, listed, look_up
+from cluster.live.run.process_table import alive
 from cluster.live.run.processes import processes_of
 from cluster.live.run.run_state import RunState
 from cluster.live.run.site_gateway import gateway_address
 from cluster.runtime.parties import LAUNCHER
+from cluster.system.listeners import Listener, SocketTables
+from cluster.system.processes import listed, look_up
+from cluster.system.sockets import ephemeral_start
 from cluster.tools.support.audit.findings import Level, Report
-from cluster.tools.support.audit.sockets import Listener, SocketTables
 
 CHECK = "ports"
 
@@ -24,7 +25,10 @@ _OF_A_WORKER = 1
 _ALL = 1 << 16
 
 #: Command lines of Ray's own programs.
-_OF_RAY = re.compile(r"^ray-|/ray/(?:_private|autoscaler|core|dashboard)/")
+_OF_RAY = re.compile(r"^ray-|[/\\]ray[/\\](?:_private|autoscaler|core|dashboard)[/\\]")
+
+#: Command lines of its workers. Not every system lets them change these to a title.
+_OF_RAYS_WORKER = re.compile(r"^ray::|default_worker\.py")
 
 
 class Process(NamedTuple):
@@ -47,7 +51,9 @@ def check_ports(state: RunState, report: Report, tables: SocketTables | None = N
         else:
             judge(state, process, listeners, report)
     if unread:
-        report.unchecked.append(f"ports of {', '.join(unread)}: /proc does not show their sockets")
+        report.unchecked.append(
+            f"ports of {', '.join(unread)}: the system does not show their sockets"
+        )
     if state.tls:
         hint = "; run 'fusion audit' on each" if state.supervisor else ""
         report.unchecked.append(f"the other machines of {state.datacenter}{hint}")
@@ -112,13 +118,14 @@ def _processes(state: RunState) -> list[Process]:
     recorded = [*filter(alive, [state.launcher]), *processes_of(state)]
     names = {each.pid: each.what for each in recorded}
     table = listed()
-    while children := [each for each in table if each.parent in names and each.pid not in names]:
-        names |= {each.pid: f"a child of {names[each.parent]}" for each in children}
+    parents = {each.pid: each.parent for each in table}
+    while children := [pid for pid in parents if parents[pid] in names and pid not in names]:
+        names |= {pid: f"a child of {names[parents[pid]]}" for pid in children}
     found = []
     for each in table:
         if (name := names.get(each.pid)) is None:
             continue
-        if each.command.startswith("ray::") or name == LAUNCHER:
+        if _OF_RAYS_WORKER.search(each.command) or name == LAUNCHER:
             found.append(Process(name, each.pid, _OF_A_WORKER))
         else:
             found.append(Process(name, each.pid, _ALL if _OF_RAY.search(each.command) else 0))

@@ -93,7 +93,7 @@ class _Reader:
 
     def copy(self, file: Path, party: str) -> bool:
         """Write the tables of a database; return whether it has any."""
-        name = str(file.relative_to(self._run.folder))
+        name = file.relative_to(self._run.folder).as_posix()
         try:
             with snapshot(file) as store:
                 tables = tables_of(store)

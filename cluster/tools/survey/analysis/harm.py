@@ -189,6 +189,8 @@ class Result:
     awaiting_storage: Mapping[str, float] = field(default_factory=dict)
     #: VMs that have exceeded their disk timeouts by the end.
     timed_out: frozenset[str] = frozenset()
+    #: The trial did not end, so ``problem`` says nothing about the case.
+    is_missing: bool = False
 
     @property
     def no_harm(self) -> Harm:

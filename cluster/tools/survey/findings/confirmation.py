@@ -53,7 +53,10 @@ def _repetitions(survey: Survey, findings: list[Finding]) -> Mapping[Case, Metho
     spots = {
         each.result.case: Method.EXACT for each in findings if each.result.method > Method.EXACT
     }
-    return of_refuted_methods or spots or close
+    for wanted in (of_refuted_methods, spots, close):
+        if possible := {case: each for case, each in wanted.items() if case not in run.unrepeated}:
+            return possible
+    return {}
 
 
 def agree(quick: Result, exact: Result, within_s: float) -> bool:

@@ -45,6 +45,8 @@ class Trials:
         self.quickest = Method.EXACT if exact else quickest_method(datacenter)
         #: Results that a more exact trial has refuted.
         self.refuted: list[Result] = []
+        #: Cases whose repetition did not end, each with the reason. They keep their results.
+        self.unrepeated: dict[Case, str] = {}
         self._worlds = worlds
         self._outlook = Outlook(datacenter)
         self._pinned = pinned_vms(datacenter)
@@ -76,12 +78,20 @@ class Trials:
     def repeat(
         self, methods: Mapping[Case, Method], interrupted: Callable[[], bool] = never_interrupted
     ) -> Iterator[tuple[Result, Result]]:
-        """Try known cases again by their ``methods``; yield each result and its replacement."""
+        """Try known cases again by their ``methods``; yield each result and its replacement.
+
+        A missing result neither replaces another one, nor is it compared with one.
+        """
         # Results have the time for which their failures lasted, which a new trial finds itself.
         orders = [Order(replace(case, lasted_s=0.0), method) for case, method in methods.items()]
         for result in in_order(methods, {}, self._results(orders, interrupted)):
-            before, self.known[result.case] = self.known[result.case], result
-            yield before, result
+            if result.is_missing:
+                self.unrepeated[result.case] = result.problem
+                continue
+            before = self.known[result.case]
+            self.known[result.case] = result
+            if not before.is_missing:
+                yield before, result
 
     def _order_of(self, case: Case) -> Order:
         """Pack a pair of deaths unless the restarts after its first one could go another way."""
@@ -117,13 +127,13 @@ class Trials:
     ) -> Iterator[Result]:
         def lost(number: int, failure: RunFailure) -> Result:
             case, method, _ = orders[number]
-            return Result(case, problem=failure.text, method=method)
+            return Result(case, problem=failure.text, method=method, is_missing=True)
 
         if orders:
             packs = any(order.method is Method.PACKED for order in orders)
             trial = Trial(self._worlds.loaded, packs, self._worlds)
             campaign: Campaign[Order, Result] = Campaign(
-                _Orders(orders),
+                orders.__getitem__,
                 range(len(orders)),
                 self._jobs,
                 trial,
@@ -153,16 +163,6 @@ def in_order(
         while waiting and waiting[0] in found:
             yield found[waiting.popleft()]
     yield from (found[case] for case in waiting if case in found)
-
-
-class _Orders:
-    """Returns orders by their number; unlike a method of a list, it can be sent to a process."""
-
-    def __init__(self, orders: Sequence[Order]) -> None:
-        self._orders = orders
-
-    def __call__(self, number: int) -> Order:
-        return self._orders[number]
 
 
 def watched(datacenter: Datacenter) -> Datacenter:

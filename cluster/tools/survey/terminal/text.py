@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import shlex
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from cluster.system import shell
 from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.result import (
     ServiceYear,
@@ -57,7 +57,7 @@ def lines(result: SurveyResult, folder: str) -> Iterator[Line]:
     yield "", " ".join(extent(result))
     if folder and result.weak_spots:
         # As a label, it stays on one line, so that it can be copied.
-        yield f"repeat: {shlex.join(['fusion', 'chaos', 'run', f'{folder}/finding-1.yaml'])}", ""
+        yield f"repeat: {shell.join(['fusion', 'chaos', 'run', f'{folder}/finding-1.yaml'])}", ""
 
 
 def early_lines(result: SurveyResult, title: str = "") -> Iterator[Line]:

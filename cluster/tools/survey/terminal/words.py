@@ -241,7 +241,10 @@ def _shortcuts(result: SurveyResult) -> Iterator[str]:
             "unaffected VMs."
         )
     spots, confirmed = len(result.weak_spots), sum(each.confirmed for each in result.weak_spots)
-    if confirmed < spots:
+    if result.failed_repetitions:
+        failed = format_names(result.failed_repetitions, 3)
+        yield f"Repetitions have failed, so these results with shortcuts are unconfirmed: {failed}."
+    elif confirmed < spots:
         yield f"Exact runs confirmed {confirmed} of {spots} weak spots within the time limit."
     elif spots and (result.quick_runs or result.refuted_runs):
         yield "An exact run confirmed each weak spot."

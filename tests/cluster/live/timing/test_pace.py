@@ -93,8 +93,8 @@ def test_of_many_members_that_are_briefly_overdue_only_the_slowest_is_looked_up(
     members, now_s = machine.page.members, machine.clock.now()
     slots = [members.add("late", MemberKind.LOOP, now_s - late_s) for late_s in (1, 3, 2)]
     looked_up = []
-    look_up = slowest.look_up
-    monkeypatch.setattr(slowest, "look_up", lambda pid: looked_up.append(pid) or look_up(pid))
+    status_of = slowest.status_of
+    monkeypatch.setattr(slowest, "status_of", lambda pid: looked_up.append(pid) or status_of(pid))
     watch = slowest.MemberWatch(members)
     assert watch.find_slowest(now_s, 0.0).member.slot == slots[1]
     assert len(looked_up) == 1

@@ -23,10 +23,10 @@ from cluster.live.run.run_folder import NameClaim
 from cluster.live.run.run_state import LAST_STATE, RunState, read
 from cluster.live.servers import certificate, login
 from cluster.rpc.v1.accounts_pb2 import Role, User
+from cluster.system.listeners import Listener, SocketTables, parse
 from cluster.tools.support.audit import accounts
 from cluster.tools.support.audit.findings import Report
 from cluster.tools.support.audit.ports import Process, judge
-from cluster.tools.support.audit.sockets import Listener, SocketTables, parse
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from tests.cluster.tools.support.conftest import change

@@ -1,7 +1,11 @@
-"""Sockets on which processes listen, as /proc lists them."""
+"""Sockets on which processes listen.
+
+On Linux they are read from /proc, since psutil shows only those of its own network namespace.
+"""
 
 from __future__ import annotations
 
+import socket
 import sys
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
@@ -9,7 +13,7 @@ from ipaddress import IPv4Address, IPv6Address, ip_address
 from pathlib import Path
 from typing import NamedTuple
 
-from cluster.live.run.process_table import PROC
+from cluster.system.processes import PROC, has_proc
 
 #: States of sockets that wait for others, by table: listening, and not connected.
 _WAITING = {"tcp": "0A", "tcp6": "0A", "udp": "07", "udp6": "07"}
@@ -36,6 +40,8 @@ class SocketTables:
 
     def listeners_of(self, pid: int) -> list[Listener]:
         """Return the sockets of a process in its own namespace. Raises ``OSError``."""
+        if not has_proc():
+            return _by_psutil(pid)
         folder = self._proc / str(pid)
         inodes, namespace = set(_inodes(folder / "fd")), str((folder / "ns" / "net").readlink())
         if namespace not in self._tables:
@@ -45,6 +51,23 @@ class SocketTables:
                     found |= parse(table, (folder / "net" / table).read_text().splitlines())
             self._tables[namespace] = found
         return [each for inode, each in self._tables[namespace].items() if inode in inodes]
+
+
+def _by_psutil(pid: int) -> list[Listener]:
+    import psutil
+
+    try:
+        sockets = psutil.Process(pid).net_connections("inet")
+    except psutil.Error as error:
+        raise OSError(f"the sockets of process {pid} are not shown") from error
+    found = []
+    for each in sockets:
+        is_tcp = each.type == socket.SOCK_STREAM
+        is_waiting = each.status == psutil.CONN_LISTEN if is_tcp else not each.raddr
+        if is_waiting and each.laddr:
+            address = _unmapped(ip_address(each.laddr.ip))
+            found.append(Listener("tcp" if is_tcp else "udp", address, each.laddr.port))
+    return found
 
 
 def _inodes(descriptors: Path) -> Iterator[int]:
@@ -67,5 +90,8 @@ def parse(table: str, lines: Iterable[str]) -> dict[int, Listener]:
 def _address(digits: str) -> IPv4Address | IPv6Address:
     """Return an address that is written as words of 32 bits in the byte order of the machine."""
     words = (int(digits[at : at + 8], 16) for at in range(0, len(digits), 8))
-    address = ip_address(b"".join(word.to_bytes(4, sys.byteorder) for word in words))
+    return _unmapped(ip_address(b"".join(word.to_bytes(4, sys.byteorder) for word in words)))
+
+
+def _unmapped(address: IPv4Address | IPv6Address) -> IPv4Address | IPv6Address:
     return (address.ipv4_mapped or address) if isinstance(address, IPv6Address) else address

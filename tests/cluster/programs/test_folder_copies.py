@@ -12,7 +12,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from cluster.files.folder_copies import (
+from cluster.programs.data.folder_copies import (
     RESERVE_BYTES,
     copy_folder,
     pack,

@@ -14,6 +14,7 @@ from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
+from cluster.system.files import remove_folder
 from fusion.units import format_size
 
 #: Space that a copy leaves free: the datacenter stands still on a disk with half of it.
@@ -49,16 +50,6 @@ def copy_folder(source: Path, target: Path) -> None:
         draft.rename(target)
     finally:
         remove_folder(draft)
-
-
-def remove_folder(folder: Path) -> None:
-    """Remove ``folder`` if it exists, also with folders in it that are read-only."""
-    shutil.rmtree(folder, ignore_errors=True)
-    if folder.is_dir() and not folder.is_symlink():
-        folder.chmod(0o700)
-        for inner in folder.iterdir():
-            remove_folder(inner)
-        shutil.rmtree(folder)
 
 
 def pack(folder: Path, names: Iterable[str], archive: Path) -> None:

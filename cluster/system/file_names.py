@@ -1,0 +1,70 @@
+"""Names of files that a system takes for another file, or for a device.
+
+The usual file systems of Windows and macOS ignore case, and so does a drive of Windows in WSL.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+import tempfile
+from collections.abc import Iterable
+from contextlib import suppress
+from pathlib import Path
+
+from cluster.system.features import system_title
+from fusion.errors import Refused
+
+#: Names that are devices on Windows, in any folder and with any ending.
+_DEVICE = re.compile(r"(con|prn|aux|nul|com\d|lpt\d)(\..*)?", re.IGNORECASE)
+
+
+def has_separator(written: str) -> bool:
+    """Return whether a user has written a path, and not a bare name."""
+    return "/" in written or os.sep in written
+
+
+def check_file_names(folder: Path, owners: Iterable[tuple[str, str]]) -> None:
+    """Raise ``Refused`` unless each name leads to a file of its own in ``folder``, or below it.
+
+    ``owners`` has each name after its owner as messages call that, such as ``array san``.
+    """
+    first: dict[str, tuple[str, str]] = {}
+    for owner, name in owners:
+        if problem := _problem_of(name):
+            raise Refused(f"{owner} cannot have files, since {problem}; choose another name")
+        other, other_name = first.setdefault(name.lower(), (owner, name))
+        if other_name != name and _ignores_case(folder):
+            raise Refused(
+                f"{owner} and {other} would share their files, since this file system ignores "
+                "case; choose names that differ in more than that"
+            )
+
+
+def check_folder_name(folder: Path, kind: str) -> None:
+    """Raise ``Refused`` unless the name of ``folder``, that of a ``kind`` of thing, is its own."""
+    names = [folder.name]
+    with suppress(OSError):  # it is the first one
+        names += [each.name for each in folder.parent.iterdir()]
+    alike = [name for name in names if name.lower() == folder.name.lower()]
+    check_file_names(folder.parent, [(f"{kind} {name}", name) for name in alike])
+
+
+def _problem_of(name: str) -> str:
+    if sys.platform == "win32":
+        if device := _DEVICE.fullmatch(name):
+            return f"{device[1]} is a device on {system_title()}"
+        if name.endswith("."):
+            return f"{system_title()} drops a dot at the end of a name"
+    return ""
+
+
+def _ignores_case(folder: Path) -> bool:
+    """Return whether ``folder``, which need not exist yet, ignores the case of names."""
+    if sys.platform != "linux":
+        return True
+    existing = next(each for each in (folder, *folder.absolute().parents) if each.is_dir())
+    with suppress(OSError), tempfile.NamedTemporaryFile(prefix=".case-", dir=existing) as trial:
+        return (existing / Path(trial.name).name.upper()).exists()
+    return False

@@ -1,0 +1,1 @@
+"""What users do on their laptops, on every system. On Linux, these tests imitate macOS."""
