@@ -11,7 +11,7 @@ services: [{name: records, needs: [{all: db}]}]
 HOST_DIES = """\
 question: Are the records back within 3 s?
 datacenter: tiny.yaml
-duration: 10m
+duration: 3m
 faults: [{kind: host_crash, at: 10s, lasts: 1m, targets: {host_of: db}}]
 expectations: [service_lost_s of records <= 3s]
 """

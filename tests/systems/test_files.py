@@ -37,15 +37,15 @@ def test_a_record_is_replayed_and_branched(laptop):
     laptop.write("tiny.yaml", TINY)
     digest = laptop.json("sim", "tiny.yaml", "--for", "1m", "--out", "run é")["digest"]
     assert digest in laptop.fusion("replay", "run é")
-    branch = ("--at", "20s", "--do", "host crash h1")
-    assert "h1" in laptop.fusion("sim", "--from", "run é", *branch)
+    branch = ("--until", "20s", "--then", "host_crash h1 for 20s")
+    assert "host_crash h1" in laptop.fusion("replay", "run é", *branch)
 
 
 def test_a_state_of_the_last_release_is_resumed(laptop):
     state = max((ROOT / "tests/released/data/states").iterdir())
     source = f"""
 from cluster import Datacenter
-with Datacenter.resume({str(state)!a}) as dc:
+with Datacenter.simulate({str(state)!a}) as dc:
     dc.run("1m")
     dc.check()
     print(dc.name)

@@ -4,7 +4,7 @@ import json
 import os
 import shutil
 import ssl
-from urllib.request import HTTPSHandler, ProxyHandler, Request, build_opener
+from urllib.request import HTTPCookieProcessor, HTTPSHandler, ProxyHandler, Request, build_opener
 
 import pytest
 
@@ -26,7 +26,9 @@ def fetch(url, method="GET", **headers):
     """Return the headers and the content of a page on this machine."""
     unchecked = HTTPSHandler(context=ssl._create_unverified_context())
     request = Request(url, headers=headers, method=method)
-    with build_opener(ProxyHandler({}), unchecked).open(request, timeout=60) as answer:
+    with build_opener(ProxyHandler({}), HTTPCookieProcessor(), unchecked).open(
+        request, timeout=60
+    ) as answer:
         return answer.headers, answer.read().decode()
 
 
@@ -50,7 +52,7 @@ def shut_down(laptop, *options):
 def test_a_datacenter_migrates_fails_over_and_is_resumed(laptop, world):
     up = laptop.json("up", "tiny.yaml", "--world", world, "--api", "--detach")
     assert up["world"] == world
-    assert "<html" in fetch(up["console_url"].partition("?")[0])[1]
+    assert "<html" in fetch(up["console_url"])[1]
     assert "fusion_vrm_clock_seconds" in fetch(up["metrics_url"])[1]
     login = {"X-Auth-User": up["api_user"], "X-Auth-Key": up["api_password"]}
     token = fetch(f"{up['api_url']}/service/session", "POST", **login)[0]["X-Auth-Token"]
@@ -68,7 +70,7 @@ def test_a_datacenter_migrates_fails_over_and_is_resumed(laptop, world):
     laptop.fusion("host", "on", second)
     laptop.fusion("vm", "create", "new", "--vcpus", "1", "--memory", "1GiB")
     laptop.fusion("state", "save", "before")
-    laptop.fusion("state", "save", "before", "--force")
+    laptop.fusion("state", "save", "before")
     laptop.fusion("collect", "--out", "for support")
     shut_down(laptop)
 
@@ -133,7 +135,7 @@ def test_a_hundred_hosts_need_more_files_than_macos_grants_at_first(laptop):
     laptop.python(
         f"{'' if WINDOWS else limit}\n{command}\nfrom cluster.cli.entry import main; main()"
     )
-    assert len(laptop.json("host", "list")) == 100
+    assert len(laptop.json("host", "list")["hosts"]) == 100
     shut_down(laptop)
 
 

@@ -15,7 +15,7 @@ README = (Path(__file__).parents[2] / "README.md").read_text(encoding="utf-8")
 
 def follow(laptop, title):
     """Take the steps of a section, and return what each has printed on both outputs."""
-    section = README.partition(f"\n## {title}\n")[2].partition("\n## ")[0]
+    section = README.partition(f"\n## {title}")[2].partition("\n## ")[0]
     printed = []
     for step in steps_of(section):
         match step:

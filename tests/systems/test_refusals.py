@@ -11,6 +11,11 @@ pytestmark = pytest.mark.live
 
 WAY_OUT = "run fusion in WSL 2" if WINDOWS else "run fusion in a VM with Linux"
 
+ARRAYS = [
+    {"name": name, "datastores": [{"name": datastore, "capacity": "1TiB"}]}
+    for name, datastore in (("san", "ds-1"), ("SAN", "ds-2"))
+]
+
 
 @pytest.fixture(autouse=True)
 def files(laptop):
@@ -51,13 +56,14 @@ def test_the_live_world_needs_ray(laptop, line):
     [
         (
             "vms: [",
-            "storage: {arrays: [{name: san}, {name: SAN}]}\nvms: [",
+            f"storage: {{arrays: {ARRAYS}}}\nvms: [",
             "array SAN and array san",
         ),
         ("}]\nvms: [", "}, {name: H1, cores: 8, memory: 8GiB}]\nvms: [", "host H1 and host h1"),
         pytest.param("tiny", "aux", "aux is a device", marks=only_on_windows),
         pytest.param("h{}", "com{}.example.org", "com1 is a device", marks=only_on_windows),
     ],
+    ids=["arrays", "hosts", "datacenter-device", "host-device"],
 )
 def test_a_launch_refuses_names_whose_files_would_be_confused(laptop, old, new, cause):
     laptop.write("odd.yaml", TINY.replace(old, new))
@@ -69,7 +75,7 @@ def test_a_launch_refuses_names_whose_files_would_be_confused(laptop, old, new, 
 def test_names_must_differ_from_earlier_ones_in_more_than_case(laptop):
     laptop.fusion("up", "tiny.yaml", "--world", "simulated", "--detach")
     laptop.fusion("state", "save", "before")
-    assert "state before and state Before" in laptop.refusal("state", "save", "Before", "--force")
+    assert "state before and state Before" in laptop.refusal("state", "save", "Before")
     assert "host H1 and host h1" in laptop.refusal("host", "add", "H1")
     laptop.fusion("down")
     laptop.write("other.yaml", TINY.replace("tiny", "Tiny"))

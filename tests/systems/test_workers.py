@@ -17,15 +17,15 @@ pytestmark = [
 
 #: Commands with workers, each with its exit code.
 COMMANDS = {
-    "study": ("study tiny.yaml --for 60d --policy thr-mmt --policy iqr-mmt --jobs 2", 0),
+    "study": ("study tiny.yaml --for 20d --policy thr-mmt --policy iqr-mmt --jobs 2", 0),
     "survey": ("chaos survey tiny.yaml --jobs 2", 0),
-    "sim-seeds": ("sim tiny.yaml --for 10m --seeds 1..3 --out runs --jobs 2", 0),
+    "sim-seeds": ("sim tiny.yaml --for 3m --seeds 1..3 --out runs --jobs 2", 0),
     "chaos-seeds": ("chaos run dies.yaml --seeds 1..3 --report report --jobs 2", 1),
     "remedies": ("chaos run dies.yaml --remedies --report report", 1),
 }
 
 #: Keys whose values differ between two equal runs.
-_OF_THE_CLOCK = re.compile(r"wall|per_second|took|speed")
+_OF_THE_CLOCK = re.compile(r"wall|per_s|took|speed")
 
 
 @pytest.fixture(autouse=True)

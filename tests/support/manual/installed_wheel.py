@@ -27,7 +27,7 @@ def install(folder: Path) -> Path:
     environment = folder / "environment"
     venv.create(environment, symlinks=True)
     python = environment / "bin" / "python"
-    _pip("--python", python, "install", "--no-compile", _build(folder))
+    _pip("--python", python, "install", "--no-compile", build(folder))
 
     # Python runs no .pth files of folders that are added like this, so an editable installation
     # of the clone stays out.
@@ -53,10 +53,11 @@ def variables_of(environment: Path, home: Path) -> dict[str, str]:
     }
 
 
-def _build(folder: Path) -> Path:
+def build(folder: Path) -> Path:
+    """Build the wheel in ``folder``, and return its file."""
     # A build in the clone would leave files there, and pack those of earlier builds.
     copy = folder / "sources"
-    copy.mkdir()
+    copy.mkdir(parents=True)
     for name in SOURCES:
         if (ROOT / name).is_dir():
             shutil.copytree(ROOT / name, copy / name, ignore=shutil.ignore_patterns("__pycache__"))
@@ -71,3 +72,7 @@ def _build(folder: Path) -> Path:
 def _pip(*words: str | Path) -> None:
     offline = ("--no-deps", "--no-index", "--no-cache-dir", "--disable-pip-version-check")
     subprocess.run((sys.executable, "-m", "pip", *words, *offline, "--quiet"), check=True)
+
+
+if __name__ == "__main__":
+    build(Path(sys.argv[1]))

@@ -9,6 +9,7 @@ import signal
 import subprocess
 import sys
 import sysconfig
+import tempfile
 import time
 from contextlib import suppress
 from pathlib import Path
@@ -79,6 +80,10 @@ class Laptop:
         self.temporary = place / "tmp é"
         self.folder.mkdir()
         self.temporary.mkdir()
+        if not WINDOWS:  # other tests run meanwhile, and all have to know each other's ports
+            registry = Path(tempfile.gettempdir(), f"fusion-ports-{os.getuid()}")
+            registry.mkdir(mode=0o700, exist_ok=True)
+            (self.temporary / registry.name).symlink_to(registry)
         self.variables = {
             **{name: value for name, value in os.environ.items() if not name.startswith("RAY_")},
             **dict.fromkeys(("TMPDIR", "TEMP", "TMP"), str(self.temporary)),

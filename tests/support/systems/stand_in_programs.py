@@ -1,7 +1,7 @@
 """Stand-ins for Prometheus and Grafana, as programs on the path of any system.
 
 Run as a script, this is the one for Prometheus. It accepts the requests of ``fusion observe``, has
-no samples, and shows its arguments and reloads at any page.
+no samples, and shows the number of its reloads at any page.
 """
 
 from __future__ import annotations
@@ -13,6 +13,8 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 GRAFANA = Path(__file__).parents[2] / "live" / "planted_grafana.py"
+
+OPTIONS = dict(word.partition("=")[::2] for word in sys.argv[1:])
 
 
 def install(folder, name):
@@ -29,18 +31,17 @@ def install(folder, name):
 
 
 class Prometheus(BaseHTTPRequestHandler):
-    options = dict(word.partition("=")[::2] for word in sys.argv[1:])
     reloads = 0
 
     def do_GET(self):
-        self._answer({"options": self.options, "reloads": self.reloads})
+        self._answer({"reloads": self.reloads})
 
     def do_POST(self):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        if self.path == "/-/reload" and "--web.enable-lifecycle" in self.options:
+        if self.path == "/-/reload" and "--web.enable-lifecycle" in OPTIONS:
             Prometheus.reload()
         if self.path.endswith("/snapshot"):
-            blocks = Path(self.options["--storage.tsdb.path"], "snapshots", "first")
+            blocks = Path(OPTIONS["--storage.tsdb.path"], "snapshots", "first")
             blocks.mkdir(parents=True)
             (blocks / "block").touch()
         self._answer({"data": {"name": "first", "result": []}})
@@ -60,5 +61,5 @@ class Prometheus(BaseHTTPRequestHandler):
 if __name__ == "__main__":
     if hasattr(signal, "SIGHUP"):
         signal.signal(signal.SIGHUP, Prometheus.reload)
-    address, _, port = Prometheus.options["--web.listen-address"].partition(":")
+    address, _, port = OPTIONS["--web.listen-address"].partition(":")
     HTTPServer((address, int(port)), Prometheus).serve_forever()

@@ -14,7 +14,7 @@ from cluster.live.run.run_state import RunState
 from cluster.live.run.site_gateway import gateway_address
 from cluster.runtime.parties import LAUNCHER
 from cluster.system.listeners import Listener, SocketTables
-from cluster.system.processes import listed, look_up
+from cluster.system.processes import ListedProcess, listed, look_up, program_name
 from cluster.system.sockets import ephemeral_start
 from cluster.tools.support.audit.findings import Level, Report
 
@@ -26,9 +26,6 @@ _ALL = 1 << 16
 
 #: Command lines of Ray's own programs.
 _OF_RAY = re.compile(r"^ray-|[/\\]ray[/\\](?:_private|autoscaler|core|dashboard)[/\\]")
-
-#: Command lines of its workers. Not every system lets them change these to a title.
-_OF_RAYS_WORKER = re.compile(r"^ray::|default_worker\.py")
 
 
 class Process(NamedTuple):
@@ -113,6 +110,12 @@ def _ports(urls: Iterable[str]) -> Iterator[int]:
                 yield port
 
 
+def _is_worker_of_ray(process: ListedProcess) -> bool:
+    """Return whether it is one; except on Windows, they change their command lines to titles."""
+    scripts = map(program_name, process.arguments[:3])
+    return process.command.startswith("ray::") or "default_worker.py" in scripts
+
+
 def _processes(state: RunState) -> list[Process]:
     """Return the processes of a run, with those that they have started."""
     recorded = [*filter(alive, [state.launcher]), *processes_of(state)]
@@ -125,7 +128,7 @@ def _processes(state: RunState) -> list[Process]:
     for each in table:
         if (name := names.get(each.pid)) is None:
             continue
-        if _OF_RAYS_WORKER.search(each.command) or name == LAUNCHER:
+        if _is_worker_of_ray(each) or name == LAUNCHER:
             found.append(Process(name, each.pid, _OF_A_WORKER))
         else:
             found.append(Process(name, each.pid, _ALL if _OF_RAY.search(each.command) else 0))

@@ -12,6 +12,7 @@ import resource
 import select
 import socket
 import sys
+from types import ModuleType
 
 #: With this variable, Ray is missing, as it is on Intel Macs.
 WITHOUT_RAY = "FUSION_TEST_WITHOUT_RAY"
@@ -38,7 +39,11 @@ def is_ours(frame):
     return bool(frame) and module_of(frame).partition(".")[0] == "cluster"
 
 
-class System(type(sys)):
+class System(ModuleType):
+    def __new__(cls, *arguments):
+        """Python makes each module with the class of ``sys``; they are to stay plain ones."""
+        return ModuleType(*arguments)
+
     @property
     def platform(self):
         return "darwin" if module_of(sys._getframe(1)).startswith("cluster") else "linux"
@@ -81,6 +86,7 @@ for owner, names in MISSING:
     for name in names.split():
         if hasattr(owner, name):
             delattr(owner, name)
+    owner.__all__ = [name for name in getattr(owner, "__all__", dir(owner)) if hasattr(owner, name)]
 for name in ("stat", "lstat", "listdir", "scandir", "readlink", "open"):
     setattr(os, name, without_proc(getattr(os, name)))
 builtins.open = io.open = without_proc(io.open)
