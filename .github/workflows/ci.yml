@@ -47,3 +47,20 @@ jobs:
           name: results of ${{ matrix.part }}
           path: test-results
           if-no-files-found: ignore
+
+  # What users do on their laptops: a wheel, and the tests that run on all systems.
+  system:
+    name: ${{ matrix.system }}
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [windows-latest, macos-latest]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.12"
+      - run: python -m pip install --constraint constraints.txt . pytest pytest-timeout hypothesis
+      - run: pytest tests/cluster/system tests/systems

@@ -20,10 +20,8 @@ from tests.support.programs.program_experiments import need_namespaces
 #: The commands that this test cannot run, with the reasons. It runs all others.
 NOT_RUN = {
     "make demo": "it installs from an index; .ci/run runs it",
-    "make test": "it installs from an index, and runs tests itself; .ci/run runs it",
     "source .venv/bin/activate": "the environment of the wheel is active instead",
-    "pip install .": "it installs from an index; the wheel is installed without one",
-    "pip wheel --no-deps .": "it fetches setuptools; the wheel is built with the one that is here",
+    "pip install git+URL": "it installs from an index; the wheel is installed without one",
     "sudo apt-get install prometheus grafana": "it changes the system; Grafana has a stand-in",
 }
 

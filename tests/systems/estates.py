@@ -22,5 +22,5 @@ from fusion.policy.placement import Decision, fitting
 
 class LastHost:
     def place(self, request, hosts):
-        return Decision(hosts.names[fitting(request, hosts)[-1]])
+        return Decision(hosts.names[fitting(request, hosts).nonzero()[0][-1]])
 """

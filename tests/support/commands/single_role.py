@@ -9,8 +9,9 @@ from __future__ import annotations
 import multiprocessing
 import os
 from collections.abc import Callable
+from functools import cache
 from multiprocessing.connection import Connection
-from multiprocessing.context import ForkServerProcess
+from multiprocessing.process import BaseProcess
 from typing import TypeVar
 
 T = TypeVar("T")
@@ -18,21 +19,25 @@ T = TypeVar("T")
 PATIENCE_S = 120.0
 _EXIT_S = 5.0
 
-#: Forks processes from one that has already loaded slow modules.
-_COPIES = multiprocessing.get_context("forkserver")
-_COPIES.set_forkserver_preload(
-    [
-        "pytest",
-        "cluster.tools.chaos.simulated.seeds",
-        "cluster.tools.survey.result",
-        "tests.support.worlds.small_worlds",
-    ]
-)
+
+@cache
+def _copies():
+    """Return a context that forks processes from one that has already loaded slow modules."""
+    context = multiprocessing.get_context("forkserver")
+    context.set_forkserver_preload(
+        [
+            "pytest",
+            "cluster.tools.chaos.simulated.seeds",
+            "cluster.tools.survey.result",
+            "tests.support.worlds.small_worlds",
+        ]
+    )
+    return context
 
 
-def begin_alone(work: Callable[..., object], *arguments: object) -> ForkServerProcess:
+def begin_alone(work: Callable[..., object], *arguments: object) -> BaseProcess:
     """Start ``work``, a function at the top level of a module, in such a process."""
-    process = _COPIES.Process(target=work, args=arguments)
+    process = _copies().Process(target=work, args=arguments)
     process.start()
     return process
 
@@ -47,7 +52,7 @@ def alone(work: Callable[..., object], *arguments: object, patience_s: float = P
 
 def result_alone(work: Callable[..., T], *arguments: object) -> T:
     """Return the result of ``work`` in such a process, which has the environment of the test."""
-    ours, theirs = _COPIES.Pipe()
+    ours, theirs = _copies().Pipe()
     with theirs:
         process = begin_alone(_send_result, theirs, dict(os.environ), work, *arguments)
     try:

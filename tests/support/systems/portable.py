@@ -12,12 +12,12 @@ import pytest
 TESTS = Path(__file__).parents[2]
 
 #: Folders whose tests run on all systems.
-PORTABLE = ("systems", "cluster/system")
+PORTABLE = ("systems", "cluster/system", "fusion")
 
 
 class LinuxModule(pytest.Module):
     def collect(self):
-        pytest.skip("it needs Linux")
+        pytest.skip("these tests are written for Linux")
 
 
 def pytest_pycollect_makemodule(module_path, parent):
