@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+import tempfile
 from enum import Enum
 from importlib.util import find_spec
 from typing import NamedTuple
@@ -51,15 +52,32 @@ def system_title() -> str:
     return _TITLES.get(sys.platform, sys.platform)
 
 
-def has_ray() -> bool:
-    """Return whether Ray is installed. It has no wheel for some machines, such as Intel Macs."""
-    return find_spec("ray") is not None
+def obstacle_to_ray() -> str:
+    """Return why Ray cannot run here, as the beginning of a sentence; empty if it can."""
+    found = find_spec("ray")
+    if found is None:
+        return "Ray is not installed (it has no release for Intel Macs)"
+    if sys.platform == "win32":
+        for path in (sys.executable, found.origin or "", tempfile.gettempdir()):
+            if not path_for_ray(path).isascii():
+                return f"Ray for Windows cannot use {path}, which has characters outside ASCII"
+    return ""
 
 
 def require_ray() -> None:
-    """Raise ``Refused`` unless Ray is installed."""
-    if not has_ray():
-        raise Refused(
-            "the live world and Ray clusters need Ray, which is not installed, and has no release "
-            "for Intel Macs; use the simulated world on this machine"
-        )
+    """Raise ``Refused`` unless Ray can run here."""
+    if obstacle := obstacle_to_ray():
+        raise Refused(f"{obstacle}, and this needs it; use the simulated world on this machine")
+
+
+def path_for_ray(path: str) -> str:
+    """Return a name of ``path`` that Ray can use, if there is one.
+
+    On Windows, its programs fail at characters outside ASCII, as in the name of a user. Most drives
+    have a second, short name without them for each file.
+    """
+    if sys.platform == "win32" and not path.isascii():
+        from cluster.system import windows
+
+        return windows.short_path(path)
+    return path

@@ -48,6 +48,8 @@ _JOB_EXTENDED_LIMITS = 9
 _LIMIT_PROCESS_MEMORY = 0x100
 _LIMIT_KILL_ON_JOB_CLOSE = 0x2000
 
+_LONGEST_PATH = 32768
+
 #: More processes than any datacenter on one machine has.
 _MOST_PROCESSES = 8192
 
@@ -103,6 +105,12 @@ def _closing(result: int | None) -> Iterator[Handle | None]:
 
 def terminate_this_process(code: int) -> None:
     _KERNEL.TerminateProcess(_THIS_PROCESS, code)
+
+
+def short_path(path: str) -> str:
+    """Return the short name of an existing file or folder; ``path`` itself if it has none."""
+    found = ctypes.create_unicode_buffer(_LONGEST_PATH)
+    return found.value if _KERNEL.GetShortPathNameW(path, found, len(found)) else path
 
 
 def enable_escape_sequences(descriptor: int) -> None:

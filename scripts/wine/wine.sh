@@ -12,17 +12,19 @@ set -euo pipefail
 clone=$(cd "$(dirname "$0")/../.." && pwd)
 folder=${FUSION_WINE:-${XDG_CACHE_HOME:-$HOME/.cache}/fusion-wine}
 version=3.12
+# The names of many users have a space or an accent, and so have the paths of their programs.
+venv='C:\my café\venv'
 
 export WINEPREFIX=$folder/prefix WINEARCH=win64 WINEDEBUG=-all
 # Without mscoree and mshtml, Wine does not try to download Mono and Gecko.
 export WINEDLLOVERRIDES="mscoree=;mshtml=;winemenubuilder.exe=;winedbg.exe=;ucrtbase=n,b"
-export WINEPATH="C:\\venv\\Scripts;C:\\python;C:\\python\\Library\\bin${FUSION_WINE_PATH:+;$FUSION_WINE_PATH}"
+export WINEPATH="$venv\\Scripts;C:\\python;C:\\python\\Library\\bin${FUSION_WINE_PATH:+;$FUSION_WINE_PATH}"
 # Wine reads the names of files in the encoding of the locale.
 export LC_ALL=C.UTF-8
 unset DISPLAY WAYLAND_DISPLAY PYTHONPATH PYTHONDONTWRITEBYTECODE PYTHONUTF8 PYTHONIOENCODING
 c=$WINEPREFIX/drive_c
 linux_pip=("$clone/.venv/bin/python" -m pip --quiet --disable-pip-version-check)
-windows_pip=(wine 'C:\venv\Scripts\python.exe' -m pip --isolated --quiet --disable-pip-version-check)
+windows_pip=(wine "$venv\\Scripts\\python.exe" -m pip --isolated --quiet --disable-pip-version-check)
 
 install_python() {
     for program in wine ld micromamba; do
@@ -43,7 +45,7 @@ install_python() {
     printf 'LIBRARY bcryptprimitives.dll\nEXPORTS\nProcessPrng = advapi32.SystemFunction036\n' >"$folder/prng.def"
     ld -m i386pep --shared -e 0 -o "$c/windows/system32/bcryptprimitives.dll" "$folder/prng.def"
     # Users have a venv too, whose python.exe starts the real one as a second process.
-    wine 'C:\python\python.exe' -m venv 'C:\venv'
+    wine 'C:\python\python.exe' -m venv "$venv"
 }
 
 # The pip of Linux downloads the wheels, since it is set up for an index.
@@ -87,5 +89,5 @@ case ${1:-} in
 install) install </dev/null ;;
 end) wineserver --kill || true ;;
 "") echo "name a program; see the top of $0" >&2; exit 2 ;;
-*) exec wine "C:\\venv\\Scripts\\$1.exe" "${@:2}" ;;
+*) exec wine "$venv\\Scripts\\$1.exe" "${@:2}" ;;
 esac

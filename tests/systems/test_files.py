@@ -2,6 +2,8 @@
 
 import json
 import os
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
@@ -98,7 +100,10 @@ def test_a_simulation_has_the_digest_of_linux(laptop, scenario):
     file = os.environ.get("FUSION_TEST_DIGESTS")
     if file is None and "PYTHONPATH" not in laptop.variables:
         pytest.skip("FUSION_TEST_DIGESTS names no file with the digests of Linux")
-    of_linux = (
-        json.loads(Path(file).read_bytes())[scenario] if file else digests.digest_here(scenario)
-    )
-    assert laptop.json(*digests.arguments_for(scenario))["digest"] == of_linux
+    if file is None:
+        command = [sys.executable, "-m", digests.__name__, scenario]
+        of_linux = json.loads(subprocess.check_output(command, cwd=ROOT))
+    else:
+        of_linux = json.loads(Path(file).read_bytes())
+    here = json.loads(laptop.start("python", digests.__file__, scenario).end())
+    assert here[scenario] == of_linux[scenario]

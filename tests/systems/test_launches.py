@@ -9,7 +9,7 @@ from urllib.request import HTTPCookieProcessor, HTTPSHandler, ProxyHandler, Requ
 import pytest
 
 from tests.support.systems import stand_in_programs
-from tests.support.systems.laptop import WINDOWS, until
+from tests.support.systems.laptop import WINDOWS, WINE, until
 from tests.systems.estates import LAST_HOST, TINY
 
 pytestmark = pytest.mark.live
@@ -58,9 +58,9 @@ def test_a_datacenter_migrates_fails_over_and_is_resumed(laptop, world):
     token = fetch(f"{up['api_url']}/service/session", "POST", **login)[0]["X-Auth-Token"]
     assert "tiny" in fetch(f"{up['api_url']}/service/sites", **{"X-Auth-Token": token})[1]
     audit = laptop.json("audit")
-    assert audit["checked"]["ports"] > 3
-    assert ("files" in audit["checked"]) != WINDOWS
-    assert ["access rights" in each for each in audit["unchecked"]] == [True] * WINDOWS
+    unchecked = " ".join(audit["unchecked"])
+    assert ("ports" in audit["checked"], "ports of" in unchecked) == (not WINE, WINE)
+    assert ("files" in audit["checked"], "access rights" in unchecked) == (not WINDOWS, WINDOWS)
 
     first = laptop.json("vm", "show", "db")["host"]
     laptop.fusion("vm", "migrate", "db")

@@ -1,5 +1,6 @@
 """The commands of the README give the results that it shows."""
 
+import re
 import shlex
 import sys
 from pathlib import Path
@@ -37,7 +38,7 @@ def test_a_datacenter_is_launched(laptop):
         laptop.remove_ray()  # other tests launch it on Ray, which takes ten times as long
     launch, migration, crash, _ = follow(laptop, "Launch a datacenter")
     if sys.platform == "linux":
-        assert "Ray is not installed, so this datacenter is simulated" in launch.splitlines()[0]
+        assert re.fullmatch("Ray is not installed.* is simulated", launch.splitlines()[0])
     assert "web-01: moved from" in migration
     assert "cna-03: power cut" in crash
 

@@ -48,7 +48,7 @@ def test_a_feature_of_linux_is_refused(laptop, line, feature):
 @pytest.mark.parametrize("line", ["up tiny.yaml --world live", "chaos run dies.yaml --world live"])
 def test_the_live_world_needs_ray(laptop, line):
     laptop.remove_ray()
-    assert "need Ray, which is not installed" in laptop.refusal(*line.split())
+    assert "Ray is not installed" in laptop.refusal(*line.split())
 
 
 @pytest.mark.parametrize(

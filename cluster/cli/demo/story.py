@@ -17,7 +17,7 @@ from cluster.cli.demo.commands import Command, Commands, failure_of, temporary_c
 from cluster.cli.manual import examples
 from cluster.cli.terminal import output
 from cluster.files.output_files import reported
-from cluster.system.features import has_ray
+from cluster.system.features import obstacle_to_ray
 from fusion.errors import FusionError, InvalidInput
 
 _DATACENTER, _EXPERIMENT = "shop.yaml", "database-host-dies.yaml"
@@ -64,7 +64,7 @@ def demo() -> None:
 
 
 def _launch(fusion: Commands) -> None:
-    hosts = "8 hosts, each a Ray actor" if has_ray() else "8 hosts"
+    hosts = "8 hosts" if obstacle_to_ray() else "8 hosts, each a Ray actor"
     _heading(f"1. Launch a shop on {hosts}. Its VMs boot at five times the real speed.")
     words = ("up", _DATACENTER, "--speed", "5", "--detach")
     fusion.show(*words)

@@ -172,6 +172,16 @@ class TimePage:
     def _map(self, file: Path) -> None:
         with file.open("r+b") as opened:
             memory = mmap.mmap(opened.fileno(), _MEMBERS_AT + TABLE_BYTES)
+        self._use(memory, file)
+
+    def leave_file(self) -> None:
+        """Go on with a private copy of the page, since not every system removes a mapped file."""
+        copy = mmap.mmap(-1, len(self._memory))
+        copy[:] = self._memory[:]
+        self._use(copy, self.file)
+
+    def _use(self, memory: mmap.mmap, file: Path) -> None:
+        self._memory = memory
         self._grant = _Record(memory, _GRANT_AT, len(Grant._fields))
         self._report = _Record(memory, _REPORT_AT, len(Report._fields))
         # Single aligned numbers are written at once, so these need no checksum.

@@ -14,7 +14,7 @@ from cluster.system.pipes import start_with_pipe
 from cluster.system.shared_memory import SharedMemory
 from cluster.system.sockets import ignore_closed_connections
 from cluster.system.ticks import ticking
-from tests.support.systems.laptop import until
+from tests.support.systems.laptop import WINE, until
 
 
 @contextmanager
@@ -133,7 +133,8 @@ print(server.getsockname()[1], flush=True)
 """
     with running(source) as process, socket.socket() as second:
         port = int(process.stdout.readline())
-        assert list(map(str, SocketTables().listeners_of(process.pid))) == [f"127.0.0.1:{port}"]
+        listed = list(map(str, SocketTables().listeners_of(process.pid)))
+        assert listed == ([] if WINE else [f"127.0.0.1:{port}"])
         ignore_closed_connections(second)
         with pytest.raises(OSError):
             second.bind(("127.0.0.1", port))

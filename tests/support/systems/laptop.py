@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ctypes
 import json
 import os
 import shutil
@@ -18,6 +19,8 @@ import psutil
 import pytest
 
 WINDOWS = sys.platform == "win32"
+#: Wine does not show which process has a socket.
+WINE = WINDOWS and hasattr(ctypes.WinDLL("ntdll"), "wine_get_version")
 MACOS_IMITATION = Path(__file__).with_name("macos")
 
 #: Time limit for a command or a condition. Under Wine, a launch on Ray takes minutes.

@@ -40,13 +40,18 @@ def check_ports(state: RunState, report: Report, tables: SocketTables | None = N
     """Check the sockets of all processes of a run on this machine."""
     tables = tables or SocketTables()
     unread = []
-    for process in _processes(state):
+    processes = _processes(state)
+    has_found_any = False
+    for process in processes:
         try:
             listeners = tables.listeners_of(process.pid)
         except OSError:
             unread += [process.name] if look_up(process.pid) else []
         else:
+            has_found_any |= bool(listeners)
             judge(state, process, listeners, report)
+    if not has_found_any and alive(state.launcher):  # it listens, so the list is incomplete
+        unread = [process.name for process in processes]
     if unread:
         report.unchecked.append(
             f"ports of {', '.join(unread)}: the system does not show their sockets"
