@@ -38,6 +38,11 @@ class SocketTables:
         self._proc = proc
         self._tables: dict[str, dict[int, Listener]] = {}
 
+    @property
+    def may_omit_sockets(self) -> bool:
+        """Whether a process can seem to have no sockets without an error, as under Wine."""
+        return not has_proc()
+
     def listeners_of(self, pid: int) -> list[Listener]:
         """Return the sockets of a process in its own namespace. Raises ``OSError``."""
         if not has_proc():

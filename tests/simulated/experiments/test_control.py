@@ -151,6 +151,23 @@ def test_the_runs_do_not_share_a_file_that_a_policy_keeps_open(tmp_path):
     alone(run_with_a_policy, write_experiment(tmp_path, datacenter, faults, "25s", **keys))
 
 
+def lose_the_first_control(file):
+    measure = control._Work._measure
+
+    def dies_in_the_copy(work, datacenter):
+        if datacenter is work.datacenter:
+            signal.raise_signal(signal.SIGKILL)
+        return measure(work, datacenter)
+
+    with patch.object(control._Work, "_measure", dies_in_the_copy):
+        evidence = carry_out(load(file))
+    assert_like_separate_launches(load(file), evidence)
+
+
+def test_a_lost_control_is_repeated_without_the_faults_that_have_run_meanwhile(file):
+    alone(lose_the_first_control, file)
+
+
 LOST = "the control has no result: the process that ran it died (signal 9)."
 
 

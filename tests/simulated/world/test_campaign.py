@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import signal
 import sys
+import threading
 import time
 from dataclasses import replace
 from functools import partial
@@ -81,7 +82,33 @@ def test_many_seeds_share_a_process(by_seed: dict[int, RunOutcome]) -> None:
     assert worker != os.getpid()
 
 
-def test_a_worker_that_dies_costs_its_seed_alone(by_seed: dict[int, RunOutcome]) -> None:
+def dies_at_first(folder: Path, request: RunRequest) -> RunOutcome:
+    """Kill the process as often as the number of the seed says."""
+    attempts = folder / str(request.seed)
+    with attempts.open("a") as file:
+        file.write("x")
+    if len(attempts.read_text()) <= request.seed:
+        os.kill(os.getpid(), signal.SIGKILL)
+    return quick(request)
+
+
+def lose_workers(folder: Path, has_thread: bool) -> None:
+    if has_thread:
+        threading.Thread(target=threading.Event().wait, daemon=True).start()
+    campaign = Campaign(REQUEST.with_seed, range(4), 2, partial(dies_at_first, folder))
+    assert sorted((each.seed, each.sound) for each in campaign.outcomes()) == [
+        *((0, True), (1, True)),
+        *((2, False), (3, False)),
+    ]
+    assert [len((folder / str(seed)).read_text()) for seed in range(4)] == [1, 2, 2, 2]
+
+
+@pytest.mark.parametrize("has_thread", [False, True], ids=["copies", "new-processes"])
+def test_a_seed_whose_worker_dies_is_repeated_once(tmp_path: Path, has_thread: bool) -> None:
+    alone(lose_workers, tmp_path, has_thread)
+
+
+def test_a_worker_that_dies_twice_costs_its_seed_alone(by_seed: dict[int, RunOutcome]) -> None:
     failure = by_seed[3].failure
     assert failure is not None
     assert failure.text == "the process that ran it died (signal 9)"

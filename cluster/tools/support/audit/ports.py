@@ -50,7 +50,7 @@ def check_ports(state: RunState, report: Report, tables: SocketTables | None = N
         else:
             has_found_any |= bool(listeners)
             judge(state, process, listeners, report)
-    if not has_found_any and alive(state.launcher):  # it listens, so the list is incomplete
+    if not has_found_any and tables.may_omit_sockets:  # every datacenter has some
         unread = [process.name for process in processes]
     if unread:
         report.unchecked.append(

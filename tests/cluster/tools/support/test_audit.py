@@ -69,6 +69,13 @@ def test_nothing_is_found_and_nothing_is_connected_to(state, fusion, monkeypatch
     assert (result.code, result.out[:19]) == (0, "no findings in shop")
 
 
+def test_ports_count_as_unchecked_if_the_system_shows_none(state, fusion, monkeypatch):
+    monkeypatch.setattr(SocketTables, "may_omit_sockets", True)
+    document = fusion("audit", "--json").document
+    assert "ports" not in document["checked"]
+    assert [each.partition(":")[0] for each in document["unchecked"]] == ["ports of launcher"]
+
+
 def test_files_of_commands_are_private_with_any_umask(run, state, findings):
     fault, before = Fault(FaultKind.HOST_CRASH, 1.0, 0.0, ("cna-01",)), os.umask(0)
     try:

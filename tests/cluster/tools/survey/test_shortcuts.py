@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import signal
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -13,6 +14,7 @@ from unittest.mock import patch
 
 import pytest
 
+from cluster.cli.chaos.survey_runs import exit_code
 from cluster.files import datacenter as datacenter_file
 from cluster.roles.storage.channels import Channels
 from cluster.simulated.network.wires import Quality
@@ -21,6 +23,7 @@ from cluster.tools.survey.findings.confirmation import agree, confirmed_weak_spo
 from cluster.tools.survey.result import SurveyResult, surveyed
 from cluster.tools.survey.simulation import shortcuts
 from cluster.tools.survey.simulation.shortcuts import deviation_s, quickest_method
+from cluster.tools.survey.simulation.trial import Trial
 from cluster.tools.survey.simulation.trials import Trials, trials
 from cluster.tools.survey.survey import Survey
 from cluster.tools.survey.terminal.text import lines
@@ -221,6 +224,28 @@ def _deaths_of_racks(run: Trials) -> Survey:
     survey = Survey(run)
     survey.classes = [group for group in survey.classes if group[0].part.role == "rack"]
     return survey
+
+
+def test_a_confirmation_that_is_lost_twice_neither_replaces_nor_refutes(tmp_path: Path) -> None:
+    alone(lose_the_confirmation, _load(tmp_path, "plain"))
+
+
+def lose_the_confirmation(datacenter: Datacenter) -> None:
+    with trials(datacenter, "design.yaml", 1) as run:
+        survey = _deaths_of_racks(run)
+        survey.try_singles()
+        measured = dict(run.known)
+        with patch.object(Trial, "__call__", lambda *_: signal.raise_signal(signal.SIGKILL)):
+            result = _result(survey)
+        assert run.known == measured
+
+    lost = "rack r2 loses power (the process that ran it died (signal 9))"
+    assert [(spot.failure, spot.confirmed) for spot in result.weak_spots] == [
+        ("rack r2 loses power", False)
+    ]
+    assert (result.refuted_runs, result.failed_repetitions) == (0, (lost,))
+    assert any(lost in sentence for sentence in extent(result))
+    assert exit_code([replace(result, services=())], stopped=False) == 3
 
 
 @pytest.mark.planted
