@@ -17,6 +17,11 @@ def python_command(module: str, *arguments: object) -> tuple[str, ...]:
     return (sys.executable, "-P", "-m", module, *map(str, arguments))
 
 
+def import_path() -> str:
+    """Return a ``PYTHONPATH`` with which a child, in any folder, imports what this process does."""
+    return os.pathsep.join(map(os.path.abspath, sys.path))
+
+
 def set_own_variable(name: str, value: str) -> None:
     """Set a variable for this process and our children, but not for users' programs."""
     os.environ.setdefault(_BEFORE + name, f"={os.environ[name]}" if name in os.environ else "")

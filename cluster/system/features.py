@@ -56,7 +56,9 @@ def obstacle_to_ray() -> str:
     """Return why Ray cannot run here, as the beginning of a sentence; empty if it can."""
     found = find_spec("ray")
     if found is None:
-        return "Ray is not installed (it has no release for Intel Macs)"
+        return "Ray is not installed" + (
+            " (Intel Macs have none)" if sys.platform == "darwin" else ""
+        )
     if sys.platform == "win32":
         for path in (sys.executable, found.origin or "", tempfile.gettempdir()):
             if not path_for_ray(path).isascii():
@@ -67,7 +69,7 @@ def obstacle_to_ray() -> str:
 def require_ray() -> None:
     """Raise ``Refused`` unless Ray can run here."""
     if obstacle := obstacle_to_ray():
-        raise Refused(f"{obstacle}, and this needs it; use the simulated world on this machine")
+        raise Refused(f"{obstacle}, and the live world needs Ray; choose --world simulated")
 
 
 def path_for_ray(path: str) -> str:

@@ -17,7 +17,7 @@ from cluster.system.features import system_title
 from fusion.errors import Refused
 
 #: Names that are devices on Windows, in any folder and with any ending.
-_DEVICE = re.compile(r"(con|prn|aux|nul|com\d|lpt\d)(\..*)?", re.IGNORECASE)
+_DEVICE = re.compile(r"(con|prn|aux|nul|com[1-9]|lpt[1-9])(\..*)?", re.IGNORECASE)
 
 
 def has_separator(written: str) -> bool:

@@ -21,5 +21,10 @@ def quote(word: str) -> str:
     return '"' + word.replace('"', '""') + '"'
 
 
+def escape_characters() -> str:
+    """Return the characters that escape the next one; on Windows, backslashes belong to paths."""
+    return "" if sys.platform == "win32" else "\\"
+
+
 def join(words: Iterable[str]) -> str:
     return " ".join(map(quote, words))

@@ -32,7 +32,7 @@ def ticking(first_s: float, then_s: float, tick: Callable[[], None]) -> Iterator
         yield
     finally:
         _set_timer(0.0, 0.0)
-        signal.signal(_SIGNAL, before)
+        signal.signal(_SIGNAL, before or signal.SIG_DFL)  # None stands for one of faulthandler
 
 
 if sys.platform == "win32":

@@ -40,6 +40,7 @@ _PROCESS_SET_QUOTA = 0x100
 
 _DUPLICATE_SAME_ACCESS = 0x2
 _WAIT_OBJECT_0 = 0
+_SYSTEM_TIME_OF_DAY = 3
 _ENABLE_VIRTUAL_TERMINAL_PROCESSING = 0x4
 
 # Kinds of information on a job, and its limits.
@@ -77,6 +78,17 @@ class _JobProcesses(ctypes.Structure):
     )
 
 
+class _TimeOfDay(ctypes.Structure):
+    """``SYSTEM_TIMEOFDAY_INFORMATION``, in steps of 100 ns."""
+
+    _fields_ = (
+        ("boot", ctypes.c_int64),
+        ("now_and_time_zone", ctypes.c_int64 * 3),
+        ("corrections_of_boot", ctypes.c_int64),
+        ("sleep", ctypes.c_int64),
+    )
+
+
 def _full_name(name: str) -> str:
     """Return the name under which all logins of the user find an object."""
     return f"Global\\fusion-{name}"
@@ -111,6 +123,18 @@ def short_path(path: str) -> str:
     """Return the short name of an existing file or folder; ``path`` itself if it has none."""
     found = ctypes.create_unicode_buffer(_LONGEST_PATH)
     return found.value if _KERNEL.GetShortPathNameW(path, found, len(found)) else path
+
+
+def boot_time() -> int:
+    """Return the instant of the boot, which stays the same when the clock is set.
+
+    psutil has only one that moves with the clock, and by a second from call to call.
+    """
+    times = _TimeOfDay()
+    ctypes.WinDLL("ntdll").NtQuerySystemInformation(
+        _SYSTEM_TIME_OF_DAY, ctypes.byref(times), ctypes.sizeof(times), None
+    )
+    return int(times.boot - times.corrections_of_boot)
 
 
 def enable_escape_sequences(descriptor: int) -> None:

@@ -87,14 +87,17 @@ def test_workers_end_with_a_command_that_is_killed(laptop):
     laptop.wait_until_nothing_runs()
 
 
-@pytest.mark.parametrize("kept", ["None", "threading.Lock()"])
+@pytest.mark.parametrize("kept", ["None", "threading.Lock()", "loaded.Hidden"])
 def test_a_script_compares_its_own_classes_in_several_processes(laptop, kept):
     """It has no guard against being run again, and a thread, as notebooks have."""
     source = f"""
-import threading
+import sys, threading, types
 from cluster.studies.comparing import compare
 from cluster.studies.estates import load_estate
 from fusion.studies.initial import InitialPlacement
+
+loaded = sys.modules["loaded"] = types.ModuleType("loaded")  # no other process can import it
+loaded.Hidden = type("Hidden", (), {{"__module__": "loaded"}})
 
 class Mine(InitialPlacement):
     kept = {kept}
@@ -105,4 +108,5 @@ decisions = {{"mine": Mine, "moved": "thr-mmt"}}
 one, two = (compare(estate, 3600.0, decisions, jobs=jobs) for jobs in (1, 2))
 print([each.measures for each in one] == [each.measures for each in two])
 """
+    laptop.variables["PYTHONWARNINGS"] = "error::ResourceWarning"
     assert laptop.python(source) == "True\n"

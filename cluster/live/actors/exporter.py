@@ -15,6 +15,7 @@ from prometheus_client import ProcessCollector
 from prometheus_client.registry import Collector
 
 from cluster.live.network.tls import Tls
+from cluster.system.sockets import ignore_closed_connections
 from cluster.telemetry.metrics import exposition
 from cluster.telemetry.metrics.failures import CollectorGuard
 from fusion.errors import FusionError
@@ -83,7 +84,7 @@ class Exporter:
 class _Server(HTTPServer):
     """Has a thread for each connection."""
 
-    allow_reuse_address = True
+    allow_reuse_address = False
     allow_reuse_port = False
 
     def __init__(self, address: tuple[str, int], handler: type[BaseHTTPRequestHandler]) -> None:
@@ -101,6 +102,7 @@ class _Server(HTTPServer):
         thread.start()
 
     def server_bind(self) -> None:
+        ignore_closed_connections(self.socket)
         # The inherited method looks up the host name, which can take seconds.
         TCPServer.server_bind(self)
 

@@ -12,7 +12,7 @@ import grpc
 
 from cluster.live.launch import ray_token
 from cluster.live.run.machine import is_here
-from cluster.system.features import Feature, require_ray
+from cluster.system.features import Feature, obstacle_to_ray
 from fusion.errors import InvalidInput, Refused
 
 #: Time limits for a connection, and for the answer of the program that listens there: Ray may be
@@ -60,7 +60,8 @@ def resolve(option: str | None) -> RayAddress | None:
     if not given or given == "local":
         return None
     Feature.RAY_CLUSTERS.require(origin)
-    require_ray()
+    if obstacle := obstacle_to_ray():
+        raise Refused(f"{origin}: {obstacle}; leave it out")
     found = given == "auto"
     if found:
         file = address_file()

@@ -13,7 +13,6 @@ from contextlib import suppress
 from logging.handlers import RotatingFileHandler
 from pathlib import Path
 
-from cluster.system.files import replace
 from cluster.system.processes import listed
 
 #: Size at which a log is full.
@@ -36,14 +35,19 @@ class RotatedLog(RotatingFileHandler):
 
     def __init__(self, file: Path) -> None:
         super().__init__(file, backupCount=1, encoding="utf-8")
+        self._extra_bytes = 0
 
     def rotate(self, source: str, dest: str) -> None:
-        if Path(source).exists():
-            replace(Path(source), Path(dest))
+        try:
+            super().rotate(source, dest)
+        except PermissionError:  # Windows renames no log that a viewer has open
+            self._extra_bytes += MOST_BYTES
+        else:
+            self._extra_bytes = 0
 
     def shouldRollover(self, record: logging.LogRecord) -> bool:
         # The usual way formats each line twice.
-        return self.stream is not None and self.stream.tell() >= MOST_BYTES
+        return self.stream is not None and self.stream.tell() >= MOST_BYTES + self._extra_bytes
 
 
 async def keep_outputs_short(logs: Path, ray_logs: Path | None) -> None:

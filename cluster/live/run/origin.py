@@ -13,9 +13,10 @@ from cluster.runtime import wall_clock
 class Origin:
     """An instant on two clocks: the monotonic one of a machine, and the calendar clock.
 
-    Processes on that machine use the monotonic clock, which stops while the machine sleeps. So they
-    agree after a sleep or a correction of the calendar. Other machines get an origin on their
-    own clock from the supervisor, since their calendars may be wrong.
+    Processes on that machine use the monotonic clock, so they agree after a sleep of the machine
+    or a correction of the calendar. Except on Windows, that clock stops during a sleep. Other
+    machines get an origin on their own clock from the supervisor, since their calendars may be
+    wrong.
     """
 
     clock: str  # identity of the monotonic clock

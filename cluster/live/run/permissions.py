@@ -25,8 +25,8 @@ def create_private(file: Path) -> None:
 def write_private(file: Path, text: str) -> None:
     """Write a file for its owner only; commands have the umask of their user."""
     descriptor = os.open(file, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
-    with os.fdopen(descriptor, "w", encoding="utf-8") as opened:
-        opened.write(text)
+    with os.fdopen(descriptor, "wb") as opened:
+        opened.write(text.encode())
 
 
 def make_private(file: Path) -> None:

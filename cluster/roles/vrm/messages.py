@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from operator import attrgetter
 from typing import Any, NamedTuple
@@ -188,7 +189,7 @@ def cluster_answer(inventory: Inventory, cluster: ClusterSpec) -> vrm_pb2.Cluste
     answer = cluster_to_message(cluster)
     # The store has no policies, since a resume may name other files.
     policies = {each.name: each.policy for each in inventory.datacenter.clusters}
-    answer.policy = policies.get(cluster.name, "").rpartition("/")[2]
+    answer.policy = re.split(r"[/\\]", policies.get(cluster.name, ""))[-1]
     answer.hosts = len(rows)
     answer.hosts_normal = int((figures.state[rows] == HOST_STATES[HostState.NORMAL]).sum())
     answer.hosts_standby = sum(host.standby for host in inventory.hosts_of(cluster.name))

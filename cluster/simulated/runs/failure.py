@@ -20,6 +20,10 @@ class RunFailure:
     traceback: str = ""
 
 
+class UnsentWork(RunFailure):
+    """Failure of a seed whose work could not be sent to a new process, or not be read there."""
+
+
 def failure_of(error: BaseException, at_s: float) -> RunFailure:
     """Return the message of ``error``, and its place in the project's code."""
     cause = error

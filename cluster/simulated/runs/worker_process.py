@@ -24,19 +24,14 @@ from contextlib import suppress
 from multiprocessing.connection import wait
 from typing import Any, Protocol
 
-from cluster.runtime.children import python_command
-from cluster.simulated.runs.failure import RunFailure
+from cluster.runtime.children import import_path, python_command
+from cluster.simulated.runs.failure import RunFailure, UnsentWork
 from cluster.system.lifetime import call_at_end_of_input, exit_at_once
 from cluster.system.pipes import Connection, pipe_to_parent, start_with_pipe
 from cluster.system.signals import interrupts_blocked
-from fusion.errors import FusionError
 
 #: Function that returns the outcome of a seed.
 Job = Callable[[int], Any]
-
-
-class UnsendableWork(FusionError):
-    """Work cannot be sent to a new process."""
 
 
 class WorkerProcess(Protocol):
@@ -81,12 +76,11 @@ class NewProcess:
     """New process of Python with the import path of this one. It inherits ``descriptors``."""
 
     def __init__(self, descriptors: Sequence[int]) -> None:
-        paths = os.pathsep.join(os.path.abspath(path) for path in sys.path)  # noqa: PTH100 - texts
         self._process, self.pipe = start_with_pipe(
             python_command("cluster.simulated.runs.worker_process"),
             descriptors,
             stdin=subprocess.PIPE,  # it closes with this process, however that ends
-            env={**os.environ, "PYTHONPATH": paths},
+            env={**os.environ, "PYTHONPATH": import_path()},
         )
 
     def terminate(self) -> None:
@@ -98,17 +92,19 @@ class NewProcess:
     def wait(self, within_s: float) -> int | None:
         with suppress(subprocess.TimeoutExpired):
             self._process.wait(within_s)
+            assert self._process.stdin is not None
+            self._process.stdin.close()
         return self._process.returncode
 
 
 def packed(job: Job) -> bytes:
-    """Return the first message to a ``NewProcess``. Raises ``UnsendableWork``."""
+    """Return the first message to a ``NewProcess``."""
     import cloudpickle  # copies do without it
 
     try:
         message: bytes = cloudpickle.dumps(job)
-    except (pickle.PicklingError, TypeError) as error:
-        raise UnsendableWork(f"the work cannot be sent to another process: {error}") from error
+    except Exception as error:  # objects of users can raise anything
+        message = cloudpickle.dumps(_failing_job(error))
     return message
 
 
@@ -121,12 +117,14 @@ def main() -> None:
         try:
             job = pickle.loads(message)
         except Exception as error:
-            failure = _failure_of(error)
-            _serve(pipe, lambda _: failure)
-        else:
-            _serve(pipe, job)
-    sys.stdout.flush()
+            job = _failing_job(error)
+        _serve(pipe, job)
     exit_at_once(0)  # the parent would wait while all modules are unloaded
+
+
+def _failing_job(error: Exception) -> Job:
+    failure = UnsentWork(0.0, f"it cannot be sent to another process ({error!r})")
+    return lambda _: failure
 
 
 def _run_copy(pipe: Connection, job: Job, inherited: Sequence[Connection]) -> None:
@@ -154,12 +152,10 @@ def _serve(pipe: Connection, job: Job) -> None:
         try:
             outcome = job(seed)
         except Exception as error:
-            outcome = _failure_of(error)
+            outcome = RunFailure(0.0, f"{type(error).__name__}: {error}", traceback.format_exc())
+        with suppress(OSError, ValueError):
+            sys.stdout.flush()  # policies of users may print, and this process may be killed
         pipe.send(outcome)
-
-
-def _failure_of(error: Exception) -> RunFailure:
-    return RunFailure(0.0, f"{type(error).__name__}: {error}", traceback.format_exc())
 
 
 if __name__ == "__main__":

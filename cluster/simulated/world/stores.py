@@ -55,8 +55,6 @@ class SimulatedStore(sqlite3.Connection):
 
     def __init__(self, place: str, name: str, disk: MemoryDisk) -> None:
         super().__init__(place, check_same_thread=False)
-        # Copies of a store enter the digest, and some builds of SQLite leave deleted bytes in them.
-        self.execute("PRAGMA secure_delete = ON")
         self._disk = disk
         self.name = name
         self.is_open = True

@@ -37,7 +37,7 @@ _INSTALL = {
     "alpine": "sudo apk add",
     "darwin": "brew install",
 }
-#: Pages with archives of the programs, for systems without a package manager of their own.
+#: Pages with archives of the programs, for systems whose package manager is not known.
 _DOWNLOADS = {
     PROMETHEUS: "https://prometheus.io/download/",
     GRAFANA: "https://grafana.com/grafana/download",
@@ -96,10 +96,9 @@ def is_here(name: str) -> bool:
 def how_to_get(name: str) -> str:
     """Return how ``name`` is installed on this system."""
     system = next((each for each in system_families() if each in _INSTALL), None)
-    if system_families() == ["win32"]:
-        return f"unpack it from {_DOWNLOADS[name]}, and add the folder of {name}.exe to PATH"
     if system is None:
-        return f"install the package '{name}'"
+        archive = f"unpack it from {_DOWNLOADS[name]} and add its folder to PATH"
+        return f"install the package '{name}', or {archive}"
     command = f"install the package '{name}' with '{_INSTALL[system]} {name}'"
     if (name, system) == (GRAFANA, "debian"):
         return f"{command}, after adding the repository of Grafana Labs ({_GRAFANA_ON_DEBIAN})"

@@ -10,6 +10,7 @@ import pytest
 
 from cluster.system import children, processes, sessions, signals
 from cluster.system.listeners import SocketTables
+from cluster.system.machine import boot_identity
 from cluster.system.pipes import start_with_pipe
 from cluster.system.shared_memory import SharedMemory
 from cluster.system.sockets import ignore_closed_connections
@@ -110,6 +111,13 @@ memory.bytes[1] = memory.bytes[0] + 1
         with pytest.raises((EOFError, BrokenPipeError)):
             pipe.recv()
     assert memory.bytes[1] == 42
+
+
+def test_all_processes_have_one_identity_of_the_boot():
+    source = "from cluster.system.machine import boot_identity; print(boot_identity(), flush=True)"
+    with running(source) as process:
+        assert process.stdout.readline().decode().split() == [boot_identity()]
+    assert boot_identity() not in (sys.platform, f"{sys.platform}-0")
 
 
 def test_ticks_interrupt_work_that_never_waits():

@@ -4,8 +4,9 @@
 
 writes those of this system. ``FUSION_TEST_DIGESTS`` names that file to the tests on another one.
 
-The C libraries of two systems differ in the last bit of functions such as the sine. These runs
-round that bit away, so that any other difference shows.
+The C libraries of two systems differ in the last bit of functions such as the sine. And the nodes of
+a pair send each other databases, whose unused bytes differ between versions of SQLite. These runs
+leave out both, so that any other difference shows.
 """
 
 from __future__ import annotations
@@ -36,6 +37,17 @@ def round_functions():
             setattr(library, name, without_last_bits(getattr(library, name)))
 
 
+def leave_out_databases():
+    from cluster.simulated.time.trace import Trace
+
+    note = Trace.note
+
+    def note_without_database(trace, now_s, what, payload=b""):
+        note(trace, now_s, what, b"" if what.endswith("/AddPart") else payload)
+
+    Trace.note = note_without_database
+
+
 def digest_of(scenario):
     from cluster.cli.main import run
 
@@ -47,4 +59,5 @@ def digest_of(scenario):
 
 if __name__ == "__main__":
     round_functions()
+    leave_out_databases()
     print(json.dumps({scenario: digest_of(scenario) for scenario in sys.argv[1:] or SCENARIOS}))

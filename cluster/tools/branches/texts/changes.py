@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from cluster.api.orders.reading import begins_order
 from cluster.simulated.runs.changes import Change
+from cluster.system import shell
 from cluster.tools.branches.texts.faults import added_fault, faults_of, left_out_faults
 from cluster.tools.branches.texts.requests import OF_HOSTS, OF_VMS, SYNONYMS, commands, requests
 from cluster.tools.branches.texts.scene import Scene
@@ -63,6 +64,7 @@ def _split(text: str) -> Iterator[list[str]]:
     """Yield the words of each change. Quotes keep spaces and semicolons."""
     lexer = shlex.shlex(text.translate(_TYPOGRAPHY), posix=True, punctuation_chars=";")
     lexer.whitespace_split, lexer.commenters = True, ""
+    lexer.escape = shell.escape_characters()
     words: list[str] = []
     try:
         for word in lexer:
