@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from cluster.runtime.policies.loading import all_sources
+from cluster.system.features import system_title
 from fusion.spec import Datacenter, Trace
 
 #: Libraries that could affect arithmetic, messages or the order of events.
@@ -88,8 +89,8 @@ def _source_files(folder: str, name: str) -> Iterator[tuple[str, str]]:
 
 
 def library_versions() -> dict[str, str]:
-    """Return the versions of Python and of all ``LIBRARIES``."""
-    versions = {"python": platform.python_version()}
+    """Return the versions of Python and of all ``LIBRARIES``, and the name of the system."""
+    versions = {"python": platform.python_version(), "system": system_title()}
     for library in LIBRARIES:
         try:
             versions[library] = metadata.version(library)

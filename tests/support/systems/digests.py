@@ -4,9 +4,9 @@
 
 writes those of this system. ``FUSION_TEST_DIGESTS`` names that file to the tests on another one.
 
-The C libraries of two systems differ in the last bit of functions such as the sine. And the nodes of
-a pair send each other databases, whose unused bytes differ between versions of SQLite. These runs
-leave out both, so that any other difference shows.
+The C libraries of two systems differ in the last bit of functions such as the sine. And the nodes
+of a pair send each other databases, whose unused bytes differ between versions of SQLite. These
+runs leave out both, so that any other difference shows.
 """
 
 from __future__ import annotations
