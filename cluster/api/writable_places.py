@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from pathlib import Path
 
+from cluster.system.file_names import check_output_path
 from fusion.errors import InvalidInput
 
 
@@ -12,6 +13,7 @@ def check_folder(folder: Path | None, option: str) -> None:
     """Create ``folder``, if given. Raises ``InvalidInput`` where it cannot be written to."""
     if folder is None:
         return
+    check_output_path(folder)
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as error:
@@ -28,6 +30,7 @@ def check_file(file: Path | None, option: str) -> None:
     """
     if file is None:
         return
+    check_output_path(file)
     if file.is_dir():
         raise InvalidInput(f"{option}: {file} is a folder; name a file")
     check_folder(file.parent, option)

@@ -16,6 +16,7 @@ from cluster.cli.terminal.options import Datasets, Json, Junit, Speed
 from cluster.cli.terminal.text import paragraph
 from cluster.files.junit import Status, verdict_suite
 from cluster.files.output_files import write_new_files
+from cluster.system.file_names import check_output_path
 from fusion.errors import InvalidInput, Refused
 from fusion.units import format_count, format_mhz, format_size
 
@@ -211,6 +212,7 @@ def traces(
         raise InvalidInput(
             f"--count times --samples: {count * samples:,} is too many; at most {MAX_SAMPLES:,}"
         )
+    check_output_path(folder)
     if folder.exists() and not folder.is_dir():
         raise InvalidInput(f"{folder}: not a folder; name an empty or a new one")
     if folder.is_dir() and any(folder.iterdir()):

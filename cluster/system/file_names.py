@@ -14,15 +14,33 @@ from contextlib import suppress
 from pathlib import Path
 
 from cluster.system.features import system_title
-from fusion.errors import Refused
+from fusion.errors import InvalidInput, Refused
 
 #: Names that are devices on Windows, in any folder and with any ending.
 _DEVICE = re.compile(r"(con|prn|aux|nul|com[1-9]|lpt[1-9])(\..*)?", re.IGNORECASE)
+
+#: Characters that no name has on Windows. After a colon, NTFS would write a hidden stream.
+_FORBIDDEN = re.compile(r'[<>:"|?*]')
 
 
 def has_separator(written: str) -> bool:
     """Return whether a user has written a path, and not a bare name."""
     return "/" in written or os.sep in written
+
+
+def written_from(folder: Path, path: Path) -> str:
+    """Return ``path`` for a file in ``folder`` to refer to, in the form that all systems read."""
+    with suppress(ValueError):  # no relative path leads to another drive of Windows
+        path = Path(os.path.relpath(path, folder))
+    return path.as_posix()
+
+
+def check_output_path(path: Path) -> None:
+    """Raise ``InvalidInput`` unless this system can have a file or a folder at ``path``."""
+    names = path.parts[1:] if path.anchor else path.parts
+    for name in names:
+        if name != ".." and (problem := _problem_of(name)):
+            raise InvalidInput(f"{path} cannot be written, since {problem}; choose another name")
 
 
 def check_file_names(folder: Path, owners: Iterable[tuple[str, str]]) -> None:
@@ -55,6 +73,8 @@ def _problem_of(name: str) -> str:
     if sys.platform == "win32":
         if device := _DEVICE.fullmatch(name):
             return f"{device[1]} is a device on {system_title()}"
+        if forbidden := _FORBIDDEN.search(name):
+            return f"{system_title()} allows no {forbidden[0]} in a name"
         if name.endswith("."):
             return f"{system_title()} drops a dot at the end of a name"
     return ""

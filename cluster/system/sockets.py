@@ -13,6 +13,9 @@ from cluster.system.processes import PROC
 #: Linux assigns ports from here on unless it is set up otherwise; other systems begin later.
 _USUAL_EPHEMERAL_START = 32768
 
+#: State of a TCP connection in ``TCP_INFO`` of Linux.
+_TCP_CLOSED = 7
+
 
 def ephemeral_start() -> int:
     """Return the first port that the system assigns to outgoing connections."""
@@ -36,6 +39,14 @@ def end_unread_connections(server: socket.socket, after_s: int) -> None:
     """Have Linux end the connections of ``server`` whose peers read nothing for so long."""
     if sys.platform == "linux":
         server.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, after_s * 1000)
+
+
+def is_known_to_be_open(connection: socket.socket) -> bool:
+    """Return whether one side still waits for the other's acknowledgement. Only Linux tells."""
+    is_open = False
+    if sys.platform == "linux":
+        is_open = connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1)[0] != _TCP_CLOSED
+    return is_open
 
 
 def unix_socket() -> socket.socket:

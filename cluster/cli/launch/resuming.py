@@ -9,7 +9,7 @@ from cluster.cli.terminal import output
 from cluster.live.run.ending import end_of
 from cluster.live.run.launch_record import launch_record
 from cluster.live.run.run_folder import last_launched
-from cluster.live.run.run_state import RunState
+from cluster.live.run.run_state import SIMULATED, RunState
 from cluster.live.run.site_record import other_site
 from cluster.system import shell
 from fusion.errors import InvalidInput
@@ -23,6 +23,12 @@ def resume_arguments(*, resume: bool, state: str | None) -> list[str]:
     if state == "":
         raise InvalidInput("--state: name a state of 'fusion state list', or its folder")
     return [f"--resume={state or ''}"] if resume else []
+
+
+def resume_command(run: RunState) -> str:
+    """Return the command that continues the datacenter of ``run`` in the same world."""
+    world = " --world simulated" if run.world == SIMULATED else ""
+    return f"fusion up {run.datacenter} --resume{world}"
 
 
 def report_origin(run: RunState) -> dict[str, Any]:

@@ -61,7 +61,7 @@ def roll_hosts(
     This rolling maintenance is one task. If a host dies, or after 'fusion task cancel', it puts
     its present host back in use, and names the hosts that remain.
 
-    Example: fusion host maintenance roll 'cna-*' --work 10m
+    Example: fusion host maintenance roll "cna-*" --work 10m
     """
     how: dict[str, Any] = {
         "hosts": names or (),

@@ -49,9 +49,9 @@ def add_rule(
 
     Examples:
 
-    fusion net firewall add cna-01 'refuse management from cna-*'
+    fusion net firewall add cna-01 "refuse management from cna-*"
 
-    fusion net firewall add 'cna-*' 'allow migration,storage to any' --number 1
+    fusion net firewall add "cna-*" "allow migration,storage to any" --number 1
     """
     changed = ask(datacenter, lambda it: operations.add_rule(it, host, rule, number))
     _print_changed(changed, "rule added", json=json)

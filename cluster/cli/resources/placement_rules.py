@@ -89,11 +89,11 @@ def add_rule(
 
     Examples:
 
-    fusion drs rule add spread --keep-apart 'db-*'
+    fusion drs rule add spread --keep-apart "db-*"
 
-    fusion drs rule add tiers --keep-apart 'web-*' --across racks --should
+    fusion drs rule add tiers --keep-apart "web-*" --across racks --should
 
-    fusion drs rule add licence --vms 'db-*' --must-run-on cna-01 --must-run-on cna-02
+    fusion drs rule add licence --vms "db-*" --must-run-on cna-01 --must-run-on cna-02
     """
     _change(
         datacenter,

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import math
-import os
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -16,6 +15,7 @@ from cluster.files.importers.yaml_text import escaped, mapping, scalar, size
 from cluster.files.traces.formats import Format, has_one_column, read, recognised, trace_files
 from cluster.files.traces.selection import Selection
 from cluster.files.traces.trace_set import CLIPPED, TracedVm, TraceSet
+from cluster.system.file_names import written_from
 from fusion.availability.platforms import NO_PLATFORM
 from fusion.availability.timers import default_timers
 from fusion.base.valid_names import NAME
@@ -122,9 +122,9 @@ def _lines(
     path: Path, target: Path, form: Format, found: TraceSet, peak: Peak, *, platform: str
 ) -> Iterator[str]:
     """Yield the lines of the file."""
-    folder = os.path.relpath(path.absolute(), target.absolute().parent)
+    folder = written_from(target.absolute().parent, path.absolute())
     if folder.startswith("../.."):
-        folder = str(path.absolute())
+        folder = path.absolute().as_posix()
     name = path.absolute().name.partition(".")[0]
     yield f"# Made from the traces in {escaped(folder)}: {_summary(found, peak)}."
     yield f"datacenter: {scalar(name) if NAME.fullmatch(name) else 'traces'}"

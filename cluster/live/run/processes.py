@@ -34,6 +34,7 @@ __all__ = [
     "myself",
     "processes_of",
     "remove_leftovers",
+    "remove_ray_folder",
     "shut_down",
     "shut_down_by_ray",
     "stop",
@@ -99,14 +100,19 @@ def remove_leftovers(state: RunState) -> None:
         _stop_all(lambda: processes_of(state), _ASK_S)
     except TimeoutError as error:
         raise FusionError(f"datacenter {state.datacenter}: {error}; end them by hand") from error
-    folder = Path(state.ray_folder)
-    if folder.name.startswith(RAY_FOLDER_PREFIX):
-        shutil.rmtree(folder, ignore_errors=True)
+    remove_ray_folder(state)
     if state.libvirt is not None:
         state.libvirt.remove()
     _close_folder(state)
     if state.file.exists() and read(state.file).launcher == state.launcher:
         state.remove()
+
+
+def remove_ray_folder(state: RunState) -> None:
+    """Remove the folder of the launcher's own Ray. On Windows, files that are open remain."""
+    folder = Path(state.ray_folder)
+    if folder.name.startswith(RAY_FOLDER_PREFIX):
+        shutil.rmtree(folder, ignore_errors=True)
 
 
 def _close_folder(state: RunState) -> None:

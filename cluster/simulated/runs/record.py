@@ -15,11 +15,13 @@ from cluster.simulated.runs.provenance import Provenance
 from cluster.simulated.runs.run import RunObserver, RunRequest, never, run
 from cluster.simulated.runs.state_history import HistoryObserver
 from cluster.simulated.runs.tables import Tables
+from cluster.system.file_names import check_output_path
 from fusion.errors import InvalidInput, Refused
 
 
 def new_folder(folder: Path) -> None:
     """Create ``folder``. Raises ``Refused`` where it is not empty: nothing is overwritten."""
+    check_output_path(folder)
     if folder.exists() and not folder.is_dir():
         raise InvalidInput(f"{folder}: not a folder; name an empty or new folder")
     if folder.is_dir() and any(folder.iterdir()):

@@ -8,6 +8,7 @@ import time
 from codecs import BOM_UTF8
 from datetime import UTC, datetime
 
+from cluster.system import sockets
 from cluster.telemetry.notifications.notification import Change, Notification
 from cluster.telemetry.notifications.receiver import TIME_LIMIT_S, NotDelivered
 from fusion.availability.alarm_rules.receivers import SYSLOG_PORTS, syslog_address
@@ -18,10 +19,6 @@ _SEVERITIES = {"critical": 2, "major": 3, "minor": 4, "warning": 5}
 
 #: RFC 5424 reserves this enterprise number for examples; the emulator has none of its own.
 _ENTERPRISE = 32473
-
-
-#: State of a TCP connection that has ended, in Linux' TCP_INFO.
-_CLOSED = 7
 
 #: Interval between two looks at a connection that is about to close.
 _POLL_S = 0.01
@@ -68,7 +65,7 @@ def _wait_until_read(connection: socket.socket) -> None:
     while connection.recv(4096):
         _check(deadline)
     # A receiver that closed too early resets the connection when the bytes arrive.
-    while _is_open(connection):
+    while sockets.is_known_to_be_open(connection):
         _check(deadline)
         time.sleep(_POLL_S)
     if code := connection.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
@@ -78,13 +75,6 @@ def _wait_until_read(connection: socket.socket) -> None:
 def _check(deadline: float) -> None:
     if time.monotonic() > deadline:
         raise TimeoutError("timed out")
-
-
-def _is_open(connection: socket.socket) -> bool:
-    """Return whether one side still waits for the other's acknowledgement, where that is known."""
-    if not hasattr(socket, "TCP_INFO"):
-        return False
-    return connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1)[0] != _CLOSED
 
 
 def syslog_message(notification: Notification, now: datetime) -> bytes:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -12,6 +11,7 @@ from typing import Any
 import yaml
 
 from cluster.files.output_files import write_text
+from cluster.system.file_names import written_from
 from cluster.tools.chaos.file.writing import fault_entry, service_entry
 from cluster.tools.survey.simulation.trials import SETTLE_S
 from cluster.tools.survey.survey import Finding
@@ -65,7 +65,7 @@ class Origin:
 
 def _relative(path: Path, folder: Path) -> str:
     # A link to the file stays one: traces are looked for beside it.
-    return os.path.relpath(path.absolute().parent.resolve() / path.name, folder.resolve())
+    return written_from(folder.resolve(), path.absolute().parent.resolve() / path.name)
 
 
 def write(

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from cluster.system import file_names, files, locks, shell
-from fusion.errors import Refused
+from fusion.errors import InvalidInput, Refused
 
 
 @pytest.fixture
@@ -111,6 +111,32 @@ def test_names_that_a_system_confuses_are_refused(system, tmp_path, platform, na
     else:
         with pytest.raises(Refused, match=cause):
             file_names.check_file_names(tmp_path, owners)
+
+
+@pytest.mark.parametrize(
+    ("platform", "path", "cause"),
+    [
+        ("win32", "db 12:30.vm", "allows no :"),
+        ("win32", "what?/report.html", r"allows no \?"),
+        ("win32", "reports/con.html", "con is a device"),
+        ("win32", "../my café/console.html", None),
+        ("darwin", "con/db 12:30?.vm", None),
+    ],
+)
+def test_an_output_needs_a_name_that_the_system_can_have(system, tmp_path, platform, path, cause):
+    system(platform)
+    if cause is None:
+        assert file_names.check_output_path(tmp_path / path) is None
+    else:
+        with pytest.raises(InvalidInput, match=cause):
+            file_names.check_output_path(tmp_path / path)
+
+
+def test_a_file_refers_to_another_one_with_slashes(tmp_path):
+    estate = tmp_path / "my estates" / "shop.yaml"
+    assert file_names.written_from(tmp_path / "report", estate) == "../my estates/shop.yaml"
+    if sys.platform == "win32":
+        assert file_names.written_from(Path("Y:/report"), Path("X:/shop.yaml")) == "X:/shop.yaml"
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="other systems are not asked")

@@ -15,6 +15,7 @@ from cluster.files.datacenter.schema.workload_schema import TracesLoad
 from cluster.files.traces.formats import Format, is_planetlab, read, recognised, trace_files
 from cluster.files.traces.selection import Selection
 from cluster.files.traces.whole_percents import read_whole_percents
+from cluster.system import shell
 from fusion.errors import InvalidInput
 from fusion.spec import Trace
 from fusion.units import format_count, format_duration
@@ -173,7 +174,8 @@ def _part_of(trace: Trace, load: TracesLoad) -> Trace:
 
 
 def _way_out(written: str, count: int | None) -> str:
-    return f"make synthetic ones with: fusion traces {written} --count {count or 1052}"
+    command = f"fusion traces {shell.quote(written)} --count {count or 1052}"
+    return f"make synthetic ones with: {command}"
 
 
 def _files_in(folder: Path) -> list[Path]:

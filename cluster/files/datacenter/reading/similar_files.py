@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -30,6 +31,8 @@ def similar_file(path: Path) -> Path | None:
 def hint_for_missing(source: str, packaged: Sequence[str], error: OSError) -> str:
     """Return the end of a sentence about ``source``, which could not be opened; often empty."""
     path = Path(source)
+    if error.errno == errno.EINVAL and "*" in source:
+        return "; the shells of Windows do not expand *, so name each file, or their folder"
     if not isinstance(error, FileNotFoundError):
         return ""
     if path.name == source and path.stem in packaged:
