@@ -124,6 +124,9 @@ class _Absent:
 
     unary_stream = stream_unary = stream_stream = unary_unary
 
+    def check_new_host(self, name: str) -> None:
+        """Accept any name, since only launched datacenters have files for their hosts."""
+
     def __getattr__(self, name: str) -> NoReturn:
         raise _Reached
 

@@ -47,7 +47,7 @@ def test_groups_name_only_options_that_exist(commands: dict[str, Any]) -> None:
 def test_the_commonest_commands_come_first(fusion: Fusion) -> None:
     text = fusion("--help").out
     assert re.findall(r"─ (Commands [\w ]+) ─", text) == list(COMMAND_GROUPS["fusion"])
-    assert re.findall(r"│ ([a-z]+)  ", text)[:3] == ["up", "status", "console"]
+    assert re.findall(r"│ ([a-z]+)  ", text)[:4] == ["demo", "up", "status", "console"]
 
 
 @pytest.mark.parametrize(

@@ -129,7 +129,7 @@ def test_new_launches_beyond_their_budget_take_turns_as_a_whole():
 def test_launches_take_turns_but_for_those_of_the_short_suite():
     assert all((Path(__file__).parents[3] / file).exists() for file in SHORT_LAUNCHES)
     cases = [Case(f"{file}::x", 1.0, live=True) for file in (*SHORT_LAUNCHES, "tests/live/a.py")]
-    assert places(*cases, short_s=9.0) == [SHORT, SHORT, SLICE]
+    assert places(*cases, short_s=9.0) == [SHORT, SHORT, SHORT, SLICE]
 
 
 def test_the_cases_of_a_launch_are_in_one_slice():
