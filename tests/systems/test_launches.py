@@ -96,7 +96,7 @@ def test_a_hang_ends_with_the_last_of_its_faults(laptop):
     laptop.fusion("up", "tiny.yaml", "--policy", policy, "--detach")
     assert laptop.json("vm", "show", "db")["host"] == "h2"
     for _ in range(2):
-        laptop.fusion("chaos", "inject", "host_hang", "h2", "--detach")
+        laptop.fusion("chaos", "inject", "host_hang", "h2")
     assert wait_for_database(laptop, away_from="h2") == "h1"
     laptop.fusion("chaos", "heal", "--all")
     until(lambda: laptop.json("host", "show", "h2")["state"] == "normal", "the return of h2")
