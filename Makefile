@@ -50,7 +50,7 @@ test-long: .venv/installed
 test-nightly: .venv/installed
 	@$(suite) nightly $(if $(MINUTES),--minutes '$(MINUTES)')
 
-# The tests of tests/systems in a Windows build of Python, under Wine. TESTS=PATH runs only these.
+# The README's commands in a Windows build of Python, under Wine. TESTS=tests/systems runs all.
 test-windows: .venv/installed
 	@./scripts/wine/test.sh $(if $(filter command line,$(origin TESTS)),$(TESTS))
 
