@@ -98,7 +98,7 @@ def test_a_hang_ends_with_the_last_of_its_faults(laptop):
     for _ in range(2):
         laptop.fusion("chaos", "inject", "host_hang", "h2")
     assert wait_for_database(laptop, away_from="h2") == "h1"
-    laptop.fusion("chaos", "heal", "--all")
+    laptop.fusion("chaos", "heal")
     until(lambda: laptop.json("host", "show", "h2")["state"] == "normal", "the return of h2")
     shut_down(laptop)
 
