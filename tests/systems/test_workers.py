@@ -76,8 +76,7 @@ def test_ctrl_c_leaves_nothing_running(laptop, name):
     command = laptop.start("fusion", *COMMANDS[name][0].split())
     busy_worker(laptop, command)
     command.press_ctrl_c()
-    command.end(code=None)
-    assert command.process.returncode == (4 if name in ("chaos-seeds", "remedies") else 130)
+    command.end(code=4 if name in ("chaos-seeds", "remedies") else 130)
     laptop.wait_until_nothing_runs()
 
 

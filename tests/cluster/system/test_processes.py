@@ -5,13 +5,13 @@ import socket
 import subprocess
 import sys
 from contextlib import contextmanager
+from multiprocessing import Pipe
 
 import pytest
 
-from cluster.system import children, processes, sessions, signals
+from cluster.system import children, pipes, processes, sessions, signals
 from cluster.system.listeners import SocketTables
 from cluster.system.machine import boot_identity
-from cluster.system.pipes import start_with_pipe
 from cluster.system.shared_memory import SharedMemory
 from cluster.system.sockets import ignore_closed_connections
 from cluster.system.ticks import ticking
@@ -105,12 +105,20 @@ memory.bytes[1] = memory.bytes[0] + 1
 """
     memory = SharedMemory(2)
     memory.bytes[0] = 41
-    process, pipe = start_with_pipe([sys.executable, "-c", source], memory.descriptors)
+    process, pipe = pipes.start_with_pipe([sys.executable, "-c", source], memory.descriptors)
     with process, pipe:
         pipe.send_bytes(pickle.dumps(memory))
         with pytest.raises((EOFError, BrokenPipeError)):
             pipe.recv()
     assert memory.bytes[1] == 42
+
+
+def test_more_pipes_are_awaited_than_windows_takes_at_once():
+    ours, theirs = zip(*(Pipe() for _ in range(70)), strict=True)
+    assert pipes.readable(ours, 0.0) == []
+    for number in (3, 69):
+        pipes.send_whole(theirs[number], b"done")
+    assert pipes.readable(ours, 60.0) == [ours[3], ours[69]]
 
 
 def test_all_processes_have_one_identity_of_the_boot():
