@@ -55,7 +55,7 @@ def readable(pipes: Sequence[Connection], within_s: float) -> list[Connection]:
                 share_s = 0.0 if found else within_s / len(starts)
                 found += wait(pipes[first : first + _MOST_IN_ONE_WAIT], share_s)
     else:
-        found = wait(pipes, within_s)
+        found += wait(pipes, within_s)
     return found
 
 
