@@ -28,7 +28,8 @@ from tests.support.suites.selection import COMMON, ONLY, SLICE_NAMES, SLICE_NUMB
 MODEL, LIVE = PARTS = ("model", "live")
 #: The run of listed live tests that have failed.
 AGAIN = "again"
-TESTS = {MODEL: ["tests", "-m", "not live"], LIVE: ["tests/live", "tests/browser", "-m", "live"]}
+LIVE_FOLDERS = ("tests/live", "tests/browser", "tests/systems")
+TESTS = {MODEL: ["tests", "-m", "not live"], LIVE: [*LIVE_FOLDERS, "-m", "live"]}
 SUCCESS = (pytest.ExitCode.OK, pytest.ExitCode.NO_TESTS_COLLECTED)
 
 

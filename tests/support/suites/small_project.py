@@ -41,7 +41,7 @@ class Project:
     def __init__(self, root):
         self.root = root
         self.output = ""
-        for folder in ("live", "browser"):
+        for folder in ("live", "browser", "systems"):
             (root / "tests" / folder).mkdir(parents=True)
         (root / "pytest.ini").write_text("[pytest]\nmarkers =\n live\n nightly\n seeds\n")
         (root / repetition.FILE).write_text("")
