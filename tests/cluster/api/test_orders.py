@@ -16,7 +16,7 @@ from fusion.errors import InvalidInput
 
 #: Commands that work without a datacenter, or on its launch or its time.
 ABOUT_RUNS = {
-    *("up", "down", "state", "time", "console", "observe", "collect", "audit", "chaos"),
+    *("up", "down", "state", "time", "console", "observe", "collect", "audit", "chaos", "demo"),
     *("sim", "study", "replay", "validate", "import", "traces", "docs", "example", "schema"),
 }
 #: Last words of commands that change nothing.
