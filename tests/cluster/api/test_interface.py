@@ -28,7 +28,7 @@ CLASSES = [kind for name in cluster.__all__ if inspect.isclass(kind := getattr(c
 
 #: Commands that do nothing to a running datacenter, or work with its files.
 WITHOUT_COUNTERPART = (
-    r"(study|import|docs|example|schema|collect|audit|sim|replay|validate|traces|observe)\b.*"
+    r"(demo|study|import|docs|example|schema|collect|audit|sim|replay|validate|traces|observe)\b.*"
     r"|chaos (run|random|survey|compare|list)|state export"
 )
 
