@@ -1,1 +1,1 @@
-"""What users do on their laptops, on every system. On Linux, these tests imitate macOS."""
+"""Tests of what users do on their laptops, on every system. On Linux, they imitate macOS."""

@@ -1,4 +1,4 @@
-"""What a system cannot do is refused before anything starts, in one line with the way out."""
+"""Refusals of what a system cannot do: before anything starts, in one line with the way out."""
 
 import sys
 
