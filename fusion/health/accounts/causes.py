@@ -65,6 +65,8 @@ class CauseSpec(NamedTuple):
     ending: Ending
     words: str
     key: str = ""
+    #: Words without the subject, where that is the VM itself. They fit a group of VMs.
+    brief: str = ""
 
 
 _TIMER = Ending.TIMER
@@ -73,7 +75,11 @@ _REPAIR = Ending.REPAIR
 
 _SPECS = {
     Cause.TAKEOVER: CauseSpec(_TIMER, "takeover from {}", "services.needs.takeover"),
-    Cause.STANDBY_TAKEOVER: CauseSpec(_TIMER, "failover of the fault-tolerant pair of {}"),
+    Cause.STANDBY_TAKEOVER: CauseSpec(
+        _TIMER,
+        "failover of the fault-tolerant pair of {}",
+        brief="failover of the fault-tolerant pair",
+    ),
     Cause.MEMBER_TAKEOVER: CauseSpec(
         _TIMER, "takeover in guest cluster {}", "guest_clusters.takeover"
     ),
@@ -87,33 +93,49 @@ _SPECS = {
         _TIMER, "HA's delay after {} lost storage", "clusters.storage_fault_delay"
     ),
     Cause.MANAGEMENT: CauseSpec(_TIMER, "management down, which HA needs", "vrm.takeover"),
-    Cause.QUEUE: CauseSpec(_TIMER, "other restarts before {}", "clusters.restarts_per_host"),
+    Cause.QUEUE: CauseSpec(
+        _TIMER,
+        "other restarts before {}",
+        "clusters.restarts_per_host",
+        brief="other restarts come first",
+    ),
     Cause.HOST_BOOT: CauseSpec(_TIMER, "boot of host {}", "hosts.boot"),
-    Cause.GUEST_BOOT: CauseSpec(_TIMER, "boot of {}", "vms.boot"),
+    Cause.GUEST_BOOT: CauseSpec(_TIMER, "boot of {}", "vms.boot", brief="booting"),
     Cause.POOL_STALL: CauseSpec(_TIMER, "stall of pool {}", "storage.pools.stall"),
     Cause.SITE_RECOVERY: CauseSpec(_TIMER, "recovery at site {}"),
-    Cause.HA_OFF: CauseSpec(_SETTING, "no HA for {}", "vms.ha"),
-    Cause.GUEST_FAULT: CauseSpec(_SETTING, "failed guest of {}", "vms.on_guest_fault"),
+    Cause.HA_OFF: CauseSpec(_SETTING, "no HA for {}", "vms.ha", brief="no HA"),
+    Cause.GUEST_FAULT: CauseSpec(
+        _SETTING, "failed guest of {}", "vms.on_guest_fault", brief="failed guest"
+    ),
     Cause.ISOLATED: CauseSpec(
         _SETTING, "{} isolated, with its VMs left running", "clusters.isolation_response"
     ),
     Cause.HOST_DOWN: CauseSpec(_REPAIR, "host {} down"),
     Cause.SITE_DOWN: CauseSpec(_REPAIR, "site {} down"),
     Cause.VRM_DOWN: CauseSpec(_REPAIR, "HA waits for the VRM"),
-    Cause.NO_ROOM: CauseSpec(_REPAIR, "no host with room for {}"),
-    Cause.NO_HOST: CauseSpec(_REPAIR, "no host for {}"),
+    Cause.NO_ROOM: CauseSpec(_REPAIR, "no host with room for {}", brief="no host has room"),
+    Cause.NO_HOST: CauseSpec(_REPAIR, "no host for {}", brief="no suitable host"),
     Cause.NO_QUORUM: CauseSpec(_REPAIR, "{} without quorum"),
     Cause.NO_MAJORITY: CauseSpec(_REPAIR, "{} split, with no majority on any side"),
-    Cause.NO_NETWORK: CauseSpec(_REPAIR, "network fault on the way to {}"),
+    Cause.NO_NETWORK: CauseSpec(
+        _REPAIR, "network fault on the way to {}", brief="cut off from users"
+    ),
     Cause.NO_STORAGE: CauseSpec(_REPAIR, "no answer from storage {}"),
     Cause.DATASTORE_FULL: CauseSpec(_REPAIR, "datastore {} full"),
     Cause.POOL_BLOCKED: CauseSpec(_REPAIR, "pool {} blocked"),
-    Cause.VOLUME_LOST: CauseSpec(_REPAIR, "lost volume of {}"),
+    Cause.VOLUME_LOST: CauseSpec(_REPAIR, "lost volume of {}", brief="lost volume"),
     Cause.DISK_TIMEOUT: CauseSpec(
-        _REPAIR, "disk timeout of {}, which needs a reboot", "vms.disk_timeout"
+        _REPAIR,
+        "disk timeout of {}, which needs a reboot",
+        "vms.disk_timeout",
+        brief="disk timeout",
     ),
-    Cause.ORDER: CauseSpec(_REPAIR, "{} stopped, paused or deleted by order"),
-    Cause.NO_ANSWER: CauseSpec(Ending.UNKNOWN, "unexplained: no answer from {}"),
+    Cause.ORDER: CauseSpec(
+        _REPAIR, "{} stopped, paused or deleted by order", brief="stopped by an order"
+    ),
+    Cause.NO_ANSWER: CauseSpec(
+        Ending.UNKNOWN, "unexplained: no answer from {}", brief="unexplained"
+    ),
 }
 
 #: Causes that only delay a restart. They explain nothing if the guest goes on without one.

@@ -1,0 +1,110 @@
+"""The words for what became of VMs, for all answers and forecasts."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Mapping, Sequence
+
+from fusion.base.names import some_of
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
+from fusion.health.vm_fates.fates import FateKind, Until, VmFate
+from fusion.units import format_count, format_duration
+
+NONE_DOWN = "no VM went down"
+
+#: Reasons that a sentence lists; the VMs of further ones are counted.
+MOST_REASONS = 4
+
+_UNTIL = {
+    Until.REPAIR: "until the repair",
+    Until.REBUILD: "until the repair or the rebuild",
+    Until.OPERATOR: "until an operator intervenes",
+    Until.NEVER: "for good",
+}
+
+
+def format_fates(fates: Sequence[VmFate]) -> str:
+    """Return ``2 VMs returned within 37s; 1 VM is still down: wiki (no HA)``."""
+    clauses = [format_returned(fates), format_still_down(fates)]
+    if not any(clauses):
+        clauses = [NONE_DOWN]
+    return "; ".join(filter(None, (*clauses, _format_paused(fates))))
+
+
+def format_returned(fates: Sequence[VmFate]) -> str:
+    """Return ``49 VMs returned within 40s, 14 of them by a restart``; empty if none returned."""
+    returned = [fate for fate in fates if fate.has_returned]
+    if not returned:
+        return ""
+    text = f"{format_count(len(returned), 'VM')} returned within {format_longest(returned)}"
+    restarts = sum(fate.kind is FateKind.RESTARTED for fate in returned)
+    if restarts == len(returned):
+        return text
+    if not restarts:
+        return f"{text}, without a restart"
+    return f"{text}, {restarts:,} of them by a restart"
+
+
+def format_still_down(fates: Sequence[VmFate]) -> str:
+    """Return ``1 VM is still down: wiki (no HA)``; empty if none is."""
+    reasons = {fate.vm: _with_end(fate) for fate in fates if fate.is_down}
+    if not reasons:
+        return ""
+    verb = "is" if len(reasons) == 1 else "are"
+    return f"{format_count(len(reasons), 'VM')} {verb} still down: {format_by_reason(reasons)}"
+
+
+def format_staying_down(reasons: Mapping[str, str]) -> str:
+    """Return ``1 VM would stay down: wiki (no HA)`` for a forecast; empty without VMs.
+
+    ``reasons`` has a text of ``reason_for`` for each VM.
+    """
+    if not reasons:
+        return ""
+    return f"{format_count(len(reasons), 'VM')} would stay down: {format_by_reason(reasons)}"
+
+
+def format_by_reason(reasons: Mapping[str, str]) -> str:
+    """Return the names of VMs with their reasons, the commonest reason first."""
+    groups: dict[str, list[str]] = {}
+    for vm, reason in reasons.items():
+        groups.setdefault(reason, []).append(vm)
+    ordered = sorted(groups.items(), key=lambda group: -len(group[1]))
+    texts = [f"{some_of(vms)} ({reason})" for reason, vms in ordered[:MOST_REASONS]]
+    if others := sum(len(vms) for _, vms in ordered[MOST_REASONS:]):
+        texts.append(f"{others:,} more for other reasons")
+    return "; ".join(texts)
+
+
+def format_longest(fates: Iterable[VmFate]) -> str:
+    """Return the longest outage. It is rounded up, since it follows the word "within"."""
+    longest_s = max(fate.longest_s for fate in fates)
+    step_s = 1.0 if longest_s > 1.0 else 0.001
+    return format_duration(math.ceil(round(longest_s / step_s, 3)) * step_s)
+
+
+def reason_for(cause: Cause, subject: str = "", key: str = "") -> str:
+    """Return why a VM is down, in words that fit all VMs with that cause.
+
+    ``subject`` and ``key`` are as in a ``Wait``.
+    """
+    if cause is Cause.HA_OFF and key == "clusters.ha":
+        return "HA is off in the cluster"
+    return cause.spec.brief or cause.spec.words.format(subject)
+
+
+def reason_of(wait: Wait) -> str:
+    return reason_for(wait.cause, wait.subject, wait.key)
+
+
+def _with_end(fate: VmFate) -> str:
+    return fate.reason if fate.until is None else f"{fate.reason}, {_UNTIL[fate.until]}"
+
+
+def _format_paused(fates: Sequence[VmFate]) -> str:
+    paused = [fate for fate in fates if fate.kind is FateKind.PAUSED]
+    if not paused:
+        return ""
+    count = format_count(len(paused), "VM")
+    return f"migrations or snapshots paused {count} for up to {format_longest(paused)}"
