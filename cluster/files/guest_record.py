@@ -76,8 +76,9 @@ def _tree_of(entry: Entry) -> list[Any]:
 
 def _entry_of(tree: Any) -> Entry:
     match tree:
-        case ["guest", at_s, source, vm, number, host, epoch, since_s, cause]:
-            return GuestChange(at_s, source, vm, number, host, epoch, since_s, _cause_of(cause))
+        case ["guest", at_s, source, vm, number, host, epoch, since_s, cause, *more]:
+            change = GuestChange(at_s, source, vm, number, host, epoch, since_s, _cause_of(cause))
+            return change._replace(obstacle=more[0]) if more else change  # older ones have none
         case ["process", at_s, source, cause]:
             return ProcessChange(at_s, source, _cause_of(cause))
         case ["gap", at_s, until_s, why]:

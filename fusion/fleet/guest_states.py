@@ -24,6 +24,7 @@ _DOWN_CAUSES = {
     GuestFault.STUN: DownCause.GUEST_STUN,
     GuestFault.DISK_TIMEOUT: DownCause.DISK_TIMEOUT,
 }
+_SUSPENDED = (VmState.PAUSING, VmState.PAUSED, VmState.RESUMING, VmState.HIBERNATING)
 _LEAVING = (VmState.MIGRATING, VmState.HIBERNATING)
 
 
@@ -68,7 +69,11 @@ def down_cause(domains: Domains, host: str, number: int) -> DownCause | None:
             return None
         case Guest.BOOTING:
             return DownCause.BOOTING
-    return DownCause.STOPPED if domains.state_of(row) is VmState.STOPPED else DownCause.PAUSED
+    suspension = domains.suspended.get((host_row, number))
+    state = domains.state_of(row) if suspension is None else suspension.state
+    if state is VmState.STOPPED:
+        return DownCause.STOPPED
+    return DownCause.SUSPENDED if state in _SUSPENDED else DownCause.PAUSED
 
 
 def _state_of(domains: Domains, key: tuple[int, int], row: int) -> tuple[GuestState, str]:

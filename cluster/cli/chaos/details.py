@@ -10,9 +10,10 @@ from cluster.tools.chaos.report.notices import MOST_CHECK_LINES
 from cluster.tools.chaos.report.programs import printable
 from cluster.tools.chaos.report.relevant_findings import relevant_findings
 from cluster.tools.chaos.report.service_lanes import service_notes
-from fusion.chaos.experiment.evidence import RUNNING, Evidence, Judgement, Remark, Run
+from fusion.chaos.experiment.evidence import RUNNING, Evidence, Remark, Run
 from fusion.chaos.experiment.formatting import FigureKey, format_hypothesis, format_seconds
 from fusion.chaos.experiment.quorum_losses import QuorumLosses
+from fusion.chaos.experiment.recovery_times import left_out_vms
 from fusion.chaos.experiment.spec import Hypothesis
 from fusion.chaos.experiment.verdict import explain_waits
 from fusion.chaos.faults.kinds import FailureMode, PartyRole, spec_of
@@ -43,7 +44,9 @@ def _figures(evidence: Evidence) -> Iterator[Remark]:
             "" if finding.control is None else f"; without faults: {key.shown(finding.control)}"
         )
         if finding.value is not None:
-            yield Remark("", f"{name}: {key.shown(finding.value)}{control}")
+            left_out = left_out_vms(key.figure, evidence.run)
+            line = f"{name}: {key.shown(finding.value)}{control}"
+            yield Remark("", f"{line}; {left_out}" if left_out else line)
 
 
 def _accounts(run: Run) -> Iterator[Remark]:
@@ -109,7 +112,7 @@ def _notes(evidence: Evidence, datacenter: Datacenter) -> Iterator[str]:
         yield _DRAWN
     hosts = {host.name for host in datacenter.hosts}
     struck = {name for each in run.faults if _is_surveyed(each.kind) for name in each.targets}
-    if evidence.verdict.judgement is Judgement.PASS and hosts & struck and hosts - struck:
+    if evidence.verdict.judgement.is_success and hosts & struck and hosts - struck:
         yield _OTHERS.format("racks" if any(each.targets.rack for each in faults) else "hosts")
     if run.programs is not None:
         yield from run.programs.remarks()

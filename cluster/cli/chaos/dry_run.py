@@ -46,7 +46,7 @@ def plan_lines(loaded: Loaded, speed: float = math.inf) -> Iterator[str]:
         whom = "VMs" if order.vms else f"{order.role.replace('_', ' ')}s"
         words = [order.action.replace("_", " "), *[whom] * order.has_targets, *order.arguments]
         yield f"  at {format_duration(order.at_s)}: {' '.join(words)}"
-    yield from _epilogue_lines(epilogue_of(loaded), speed)
+    yield from _epilogue_lines(loaded, speed)
     if commands := [*command_lines(loaded)]:
         yield "with --run-programs, it runs:"
         yield from (f"  {line}" for line in commands)
@@ -62,9 +62,13 @@ def epilogue_of(loaded: Loaded) -> float:
     return planned_epilogue_s(loaded.experiment, loaded.datacenter, faults)
 
 
-def _epilogue_lines(epilogue_s: float, speed: float) -> Iterator[str]:
+def _epilogue_lines(loaded: Loaded, speed: float) -> Iterator[str]:
+    epilogue_s = epilogue_of(loaded)
     if why := explain_too_long(epilogue_s, speed):
-        yield from paragraph(f"unless it fails, it will be inconclusive. {why}", "  ", indent=4)
+        result = (
+            "unless it fails, it will be inconclusive. " if loaded.experiment.conditions else ""
+        )
+        yield from paragraph(f"{result}{why}", "  ", indent=4)
     elif epilogue_s:
         line = f"  then, unless it has failed: an epilogue of {format_duration(epilogue_s)}"
         if math.isfinite(speed):

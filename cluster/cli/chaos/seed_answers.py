@@ -12,23 +12,31 @@ from fusion.chaos.experiment.evidence import Judgement, Remark
 from fusion.health.accounts.words import format_causes, main_phase
 
 #: Judgements in the order in which one of them determines the exit code of many runs.
-WORST = (Judgement.ABORTED, Judgement.FAIL, Judgement.INCONCLUSIVE, Judgement.PASS)
+WORST = (
+    Judgement.ABORTED,
+    Judgement.FAIL,
+    Judgement.INCONCLUSIVE,
+    Judgement.OBSERVED,
+    Judgement.PASS,
+)
 
 #: Seeds that did not pass, and notices of other seeds, are listed up to this number.
 MOST_LISTED = 10
 
 
 def telling_seed(outcomes: Sequence[SeedOutcome]) -> SeedOutcome:
-    """Return the first seed with the worst judgement. If all pass, it is the least certain one."""
+    """Return the first seed with the worst judgement. If all succeed, it is the most harmful."""
     first = min(outcomes, key=lambda each: WORST.index(each.verdict.judgement))
-    if first.verdict.judgement is not Judgement.PASS:
+    if not first.verdict.judgement.is_success:
         return first
 
-    def doubt(outcome: SeedOutcome) -> tuple[int, float]:
-        account = outcome.answer.account
-        return len(outcome.answer.caveats), account.lost_s if account else 0.0
+    def doubt(outcome: SeedOutcome) -> tuple[int, int, float]:
+        answer = outcome.answer
+        lost_s = answer.account.lost_s if answer.account else 0.0
+        return len(answer.vms_down), len(answer.caveats), lost_s
 
-    return max(outcomes, key=doubt)
+    alike = (each for each in outcomes if each.verdict.judgement is first.verdict.judgement)
+    return max(alike, key=doubt)
 
 
 def seed_lines(outcomes: Sequence[SeedOutcome]) -> Iterator[str]:
@@ -52,7 +60,7 @@ def seed_lines(outcomes: Sequence[SeedOutcome]) -> Iterator[str]:
 
 def _other_failures(telling: SeedOutcome, others: Sequence[SeedOutcome]) -> Iterator[str]:
     """Yield the seeds that did not pass, with their causes where the main one is new."""
-    failures = [each for each in others if each.verdict.judgement is not Judgement.PASS]
+    failures = [each for each in others if not each.verdict.judgement.is_success]
     listed = failures[: MOST_LISTED - 1]
     known = {main_phase(telling.answer.account).cause} if telling.answer.account else set()
     for outcome in listed:

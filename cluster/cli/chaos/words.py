@@ -15,6 +15,7 @@ COLOURS = {
     Judgement.FAIL: "1;31",
     Judgement.INCONCLUSIVE: "33",
     Judgement.ABORTED: "1;33",
+    Judgement.OBSERVED: "36",
 }
 
 #: Lists of targets name up to this number.

@@ -93,6 +93,7 @@ class Batch:
                 *(_printable(source), code, result.verdict, result.why, suites),
                 document=result.document() if self.json else None,
                 report=folder.name if folder else None,
+                shows_why=result.shows_why,
             )
         except Exception as error:
             problem = error if isinstance(error, FusionError) else unexpected(error)

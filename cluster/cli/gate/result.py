@@ -30,6 +30,8 @@ class Result:
     show: Callable[[], object]
     document: Callable[[], object]
     write_report: Write = lambda _: None
+    #: Whether a summary of many files shows ``why`` although the exit code is 0.
+    shows_why: bool = False
 
     def deliver(self, *, json: bool, report: Path | None = None, junit: Path | None = None) -> int:
         """Print and write the result, and return the exit code."""

@@ -35,6 +35,7 @@ class Row:
     suites: Sequence[Suite]
     document: object = None
     report: str | None = None
+    shows_why: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -125,8 +126,8 @@ class Summary:
 
 
 def _in_brief(row: Row) -> str:
-    """Return the file, with the first reason unless it has passed."""
-    if not row.code:
+    """Return the file, with the first reason unless it has simply passed."""
+    if not (row.code or row.shows_why):
         return row.file
     first, *others = row.why.splitlines() or [""]
     more = f" (and {len(others)} more)" if others else ""

@@ -10,6 +10,7 @@ from cluster.tools.remedies.edits import Weakness
 from cluster.tools.remedies.sorts import Reason, Sort, reason_of
 from fusion.availability.services.spec import ServiceGroup, groups_of
 from fusion.chaos.experiment.deciding import account_for, counted_accounts, deciding_finding
+from fusion.chaos.experiment.downtime_figure import figure_of
 from fusion.chaos.experiment.evidence import Evidence, Finding, Judgement, ObservedFault, Run
 from fusion.chaos.experiment.figures import FIGURES, SERVICE_AVAILABILITY, Downtime
 from fusion.chaos.experiment.margins import margins_of
@@ -96,7 +97,7 @@ def _asked(
     vms: set[str] = set()
     for condition in (finding.condition for finding in findings):
         pattern = condition.pattern or "*"
-        if FIGURES[condition.figure].downtime is Downtime.SERVICES:
+        if figure_of(condition, services).downtime is Downtime.SERVICES:
             names = (each.name for each in services if fnmatchcase(each.name, pattern))
             groups += (group for name in names for group in groups_of(name, services))
         else:

@@ -11,7 +11,8 @@ class DownCause(StrEnum):
 
     BOOTING = "booting"
     STOPPED = "stopped"
-    PAUSED = "paused"  # by an operator, or for a migration, a snapshot or a hibernation
+    SUSPENDED = "suspended"  # paused by an operator, or for a hibernation
+    PAUSED = "paused"  # for a migration or a snapshot, or while it shuts down
     LEFT_HOST = "left-host"  # with its memory, for another host or for an image
 
     GUEST_CRASH = "guest-crash"
@@ -75,6 +76,8 @@ class GuestChange(NamedTuple):
     epoch: int
     since_s: float
     cause: DownCause | None
+    #: Reason why the distributed switch keeps users from the working guest; else empty.
+    obstacle: str = ""
 
 
 class ProcessChange(NamedTuple):

@@ -84,6 +84,10 @@ class GuestOutage:
             return None
         return GuestOutage(self.vm, steps, self.to_s - zero_s if self.to_s <= end_s else math.inf)
 
+    def shifted(self, by_s: float) -> GuestOutage:
+        steps = tuple(OutageStep(it.from_s + by_s, it.cause, it.host) for it in self.steps)
+        return GuestOutage(self.vm, steps, self.to_s + by_s)
+
     def periods(self) -> Iterator[tuple[OutageStep, float]]:
         """Return each step with its end."""
         ends_s = [*(step.from_s for step in self.steps[1:]), self.to_s]

@@ -14,12 +14,13 @@ from fusion.availability.guest_record.entries import (
     RecordGap,
 )
 from fusion.availability.guest_record.outages import GuestOutage, OutageStep
+from fusion.availability.guest_record.places import Place
 
-#: Outages that are kept of each VM. The time of older ones becomes a gap.
+#: Outages that are kept of each VM, and also pauses and places. The time of older ones is missing.
 KEPT_OUTAGES = 2_000
 
-#: Outages of only these causes are dropped when they end: DRS and copies would add them for ever.
-_PAUSES = frozenset({DownCause.PAUSED, DownCause.LEFT_HOST})
+#: Outages of only these causes are kept apart once they end: DRS and copies add them for ever.
+_PAUSES = frozenset({DownCause.PAUSED, DownCause.SUSPENDED, DownCause.LEFT_HOST})
 
 #: Causes that are dated from the last answer of the storage. The guest may have worked after that.
 _DATED_EARLY = frozenset({DownCause.STORAGE_WAIT, DownCause.VOLUME_UNSERVED})
@@ -37,6 +38,12 @@ class GuestRecord:
     hosts_of: dict[str, list[str]] = field(default_factory=dict)
     #: Periods without entries, by their reasons.
     gaps: dict[str, RecordGap] = field(default_factory=dict)
+    #: Ended pauses and places of each VM, oldest first. Only the downtimes in a run need them, so
+    #: saved states leave them out.
+    pauses: dict[str, list[GuestOutage]] = field(default_factory=dict, compare=False)
+    places: dict[str, list[Place]] = field(default_factory=dict, compare=False)
+    #: Instant before which some pauses or places are no longer kept.
+    detailed_since_s: float = field(default=-math.inf, compare=False)
 
     # Questions
 
@@ -84,6 +91,23 @@ class GuestRecord:
             self._end_outage(change.vm, change.at_s)
         self.latest[change.vm] = change
         self._apply(change, change.cause, change.since_s)
+        if change.cause is None:
+            self._add_place(change.vm, Place(change.since_s, change.host, change.obstacle))
+
+    def _add_place(self, vm: str, place: Place) -> None:
+        own = self.places.setdefault(vm, [])
+        if own and (own[-1].host, own[-1].obstacle) == (place.host, place.obstacle):
+            return
+        own.append(place)
+        if len(own) > KEPT_OUTAGES:
+            del own[0]
+            self.detailed_since_s = max(self.detailed_since_s, own[0].from_s)
+
+    def _add_pause(self, pause: GuestOutage) -> None:
+        own = self.pauses.setdefault(pause.vm, [])
+        own.append(pause)
+        if len(own) > KEPT_OUTAGES:
+            self.detailed_since_s = max(self.detailed_since_s, own.pop(0).to_s)
 
     def _change_process(self, change: ProcessChange) -> None:
         for vm, last in self.latest.items():
@@ -121,10 +145,12 @@ class GuestRecord:
         outage = self._open_outage(vm)
         if outage is None:
             return
+        ended = GuestOutage(vm, outage.steps, max(at_s, outage.steps[-1].from_s))
         if all(step.cause in _PAUSES for step in outage.steps):
             self.outages[vm].pop()
+            self._add_pause(ended)
         else:
-            self.outages[vm][-1] = GuestOutage(vm, outage.steps, max(at_s, outage.steps[-1].from_s))
+            self.outages[vm][-1] = ended
 
     def _open_outage(self, vm: str) -> GuestOutage | None:
         own = self.outages.get(vm)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
 #: Periods as (from, to), in seconds. One that lasts ends at infinity.
 Periods = Sequence[tuple[float, float]]
@@ -63,14 +63,3 @@ class ClientSilences:
 
     def _is_silent(self, at_s: float) -> bool:
         return self._fails or at_s - self._due_s > self.limit_s
-
-
-def joined(periods: Iterable[tuple[float, float]]) -> list[tuple[float, float]]:
-    """Return the ``periods`` that are not empty, in order, merging those that touch or overlap."""
-    found: list[tuple[float, float]] = []
-    for from_s, to_s in sorted(period for period in periods if period[0] < period[1]):
-        if found and from_s <= found[-1][1]:
-            found[-1] = found[-1][0], max(found[-1][1], to_s)
-        else:
-            found.append((from_s, to_s))
-    return found

@@ -13,7 +13,8 @@ from bisect import bisect_right, insort
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from fusion.availability.services.silences import LONGEST_WAIT_S, NEVER, Periods, Silences, joined
+from fusion.availability.services.silences import LONGEST_WAIT_S, NEVER, Periods, Silences
+from fusion.base.periods import joined
 
 #: Time after which a new silence towards clients counts, if no sender has had an answer since.
 #: Otherwise, rare requests would miss whole outages.

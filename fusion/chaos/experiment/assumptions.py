@@ -14,7 +14,7 @@ from fusion.chaos.experiment.formatting import FigureKey
 from fusion.chaos.experiment.margins import Margin, margins_of
 from fusion.chaos.faults.kinds import FailureMode, PartyRole, spec_of
 from fusion.health.accounts.causes import Cause, Ending
-from fusion.health.accounts.outage_account import Phase
+from fusion.health.accounts.outage_account import OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_span
 from fusion.spec import Datacenter
@@ -72,6 +72,12 @@ class _AssumedValues:
         values = self._by_key.get(wait.cause.spec.key, {})
         owner = self._cluster_of.get(wait.vm, "") if wait.cause is Cause.QUEUE else wait.subject
         return values.get(owner, values.get(""))
+
+
+def assumed_times(account: OutageAccount | None, run: Run, site: Datacenter) -> str:
+    """Return the assumed values that have timed ``account``: ``vms.boot 10s``; else empty."""
+    leeways = _leeways(list(account.phases), _AssumedValues(site, run)) if account else ()
+    return ", ".join(dict.fromkeys(leeway.setting for leeway in leeways))
 
 
 def explain_assumptions(verdict: Verdict, run: Run, site: Datacenter) -> str:

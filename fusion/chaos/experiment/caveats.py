@@ -1,7 +1,7 @@
 """Assumptions and gaps of the model that could reverse a verdict.
 
-A gap leaves out some harm, so it matters only for a pass, and only for the figures and VMs that it
-concerns. A fact that the file lacks can reverse any verdict.
+A gap leaves out some harm, so it matters only for a pass or an observation, and only for the
+figures and VMs that it concerns. A fact that the file lacks can reverse any verdict.
 """
 
 from __future__ import annotations
@@ -11,7 +11,6 @@ from collections.abc import Iterator, Sequence, Set
 from dataclasses import replace
 from fnmatch import fnmatchcase
 
-from fusion.availability.services.silences import joined
 from fusion.availability.services.spec import (
     GroupKind,
     ServiceGroup,
@@ -21,15 +20,18 @@ from fusion.availability.services.spec import (
 )
 from fusion.availability.timers import timers_and_storage, whose_timers
 from fusion.base.names import some_of
-from fusion.chaos.experiment.assumptions import explain_assumptions
+from fusion.base.periods import joined
+from fusion.chaos.experiment.assumptions import assumed_times, explain_assumptions
 from fusion.chaos.experiment.deciding import account_for
+from fusion.chaos.experiment.downtime_figure import figure_of, is_of_vms
 from fusion.chaos.experiment.evidence import Evidence, Finding, Judgement, Remark, Run
 from fusion.chaos.experiment.figures import FIGURES, Downtime, FigureScope
 from fusion.chaos.experiment.margins import margin_s
+from fusion.chaos.experiment.open_questions import ANY_DOWNTIME
 from fusion.chaos.experiment.spec import Condition, Hypothesis, PlannedFault, When
 from fusion.chaos.faults.drawing import GATEWAY
-from fusion.chaos.faults.kinds import FaultKind, PartyRole
-from fusion.chaos.faults.parameters import LinkFault
+from fusion.chaos.faults.kinds import FaultKind, PartyRole, spec_of
+from fusion.chaos.faults.parameters import BandwidthLimit, LinkFault, LinkImpairment
 from fusion.chaos.faults.scope import scope_of_faults
 from fusion.health.accounts.words import format_span
 from fusion.spec import Datacenter
@@ -55,6 +57,10 @@ _ON_ITS_OWN = (
     "users see, group the VMs under 'services' in the datacenter file, and use the service "
     "figures."
 )
+_POOR_LINKS = (
+    "A VM counts as reached while any request gets through a slow or lossy link. The figure "
+    "availability counts failed requests; it needs 'clients' in the datacenter file."
+)
 
 #: Longest plausible time in which a load balancer or a client notices a failed VM.
 _LONGEST_TAKEOVER_S = 30.0
@@ -69,10 +75,13 @@ def with_caveats(evidence: Evidence, site: Datacenter) -> Evidence:
     verdict = evidence.verdict
     assumed = [explain_assumptions(verdict, evidence.run, site)]
     gaps: list[str] = []
-    if verdict.judgement is Judgement.PASS:
-        assumed.append(_instant_takeovers(evidence, site))
-        assumed.append(_survived_storage_waits(evidence, site))
-        gaps += (gap for each in verdict.findings for gap in _gaps(each.condition, evidence, site))
+    if verdict.judgement is Judgement.OBSERVED:
+        assumed.append(assumed_times(account_for(ANY_DOWNTIME, evidence.run), evidence.run, site))
+    if verdict.judgement.is_success:
+        findings = verdict.findings or (ANY_DOWNTIME,)
+        assumed.append(_instant_takeovers(findings, evidence.run, site))
+        assumed.append(_survived_storage_waits(findings, evidence.run, site))
+        gaps += (gap for each in findings for gap in _gaps(each.condition, evidence, site))
     caveats = [Remark("assumed", text) for text in assumed if text]
     caveats += (Remark("not tested", gap) for gap in dict.fromkeys(gaps))
     if evidence.experiment.random_faults:  # these can strike any part
@@ -108,12 +117,11 @@ def _scope(evidence: Evidence, site: Datacenter) -> Scope:
     return replace(scope, hosts=scope.hosts | hosts, storage=scope.storage | datastores)
 
 
-def _instant_takeovers(evidence: Evidence, site: Datacenter) -> str:
-    run = evidence.run
+def _instant_takeovers(findings: Sequence[Finding], run: Run, site: Datacenter) -> str:
     instant = {service.name: service.instant_takeovers for service in run.services}
     groups = {
         format_group(group): None
-        for finding in evidence.verdict.findings
+        for finding in findings
         if _could_fail_by_takeover(finding, run)
         for asked in _asked_services(finding.condition, site)
         for service in with_needed(asked, site.services)
@@ -124,10 +132,10 @@ def _instant_takeovers(evidence: Evidence, site: Datacenter) -> str:
     return f"requests to {some_of([*groups])} move to another VM at once (services.needs.takeover)"
 
 
-def _survived_storage_waits(evidence: Evidence, site: Datacenter) -> str:
+def _survived_storage_waits(findings: Sequence[Finding], run: Run, site: Datacenter) -> str:
     """Return the assumption on guests without a disk timeout that survived a long wait."""
     asked: set[str] = set()
-    for finding in evidence.verdict.findings:
+    for finding in findings:
         services = _asked_services(finding.condition, site)
         groups = [group for name in services for group in groups_of(name, site.services)]
         asked |= _asked_vms(finding.condition, groups, site)
@@ -135,7 +143,7 @@ def _survived_storage_waits(evidence: Evidence, site: Datacenter) -> str:
         asked -= {program.vm for program in site.programs.vms}
     asked -= {vm.spec.name for vm in site.vms if vm.spec.disk_timeout_s}
     waits: dict[str, list[tuple[float, float]]] = {}
-    for outage in evidence.run.guest_outages:
+    for outage in run.guest_outages:
         if outage.vm in asked:
             waits.setdefault(outage.vm, []).extend(outage.storage_waits_in_place())
     longest_s = {vm: _longest_wait_s(own, site.renewal_s) for vm, own in waits.items()}
@@ -162,7 +170,8 @@ def _longest_wait_s(waits: Sequence[tuple[float, float]], renewal_s: float) -> f
 
 def _could_fail_by_takeover(finding: Finding, run: Run) -> bool:
     is_of_one_instant = isinstance(finding.of, Hypothesis) and finding.of.when not in _OVER_TIME
-    if is_of_one_instant or FIGURES[finding.condition.figure].downtime is not Downtime.SERVICES:
+    is_of_services = figure_of(finding.condition, run.services).downtime is Downtime.SERVICES
+    if is_of_one_instant or not is_of_services:
         return False
     spare_s = margin_s(finding, account_for(finding, run), run)
     return spare_s is None or spare_s <= _LONGEST_TAKEOVER_S
@@ -186,6 +195,8 @@ def _gaps(condition: Condition, evidence: Evidence, site: Datacenter) -> Iterato
         datastores = {volume.datastore for spec in specs for volume in site.volumes_of(spec)}
         yield from _spared_arrays(faults, datastores, site)
     yield from _led_by_minorities(groups, run)
+    if is_of_vms(condition, run.services) and _impairs_links_to_users(run):
+        yield _POOR_LINKS
     if run.programs is not None:
         yield from (f"not applied to the programs: {each}" for each in run.programs.not_applied)
         return
@@ -202,7 +213,7 @@ def _gaps(condition: Condition, evidence: Evidence, site: Datacenter) -> Iterato
 
 def _asked_vms(condition: Condition, groups: Sequence[ServiceGroup], site: Datacenter) -> set[str]:
     """Return the VMs that ``condition`` is about; ``groups`` are those of its services."""
-    if FIGURES[condition.figure].by is FigureScope.SERVICE:
+    if figure_of(condition, site.services).by is FigureScope.SERVICE:
         asked = {vm for group in groups for vm in group.vms}
     else:
         names = [*(vm.spec.name for vm in site.vms), *(it.name for it in site.guest_clusters)]
@@ -249,6 +260,16 @@ def _spared_arrays(
         f"Storage arrays are in no rack, so all stayed up. If {target} stands in "
         f"{loss.targets.rack}, add the fault "
         f"{{kind: {kind}, at: {format_duration(loss.at_s)}{lasts}, targets: {target}}}.{more}"
+    )
+
+
+def _impairs_links_to_users(run: Run) -> bool:
+    """Return whether a fault let only some requests of users through, or delayed them."""
+    return any(
+        spec_of(fault.kind).parameters in (LinkImpairment, BandwidthLimit)
+        and "service" in fault.planes
+        and GATEWAY in (*fault.targets, *fault.peers)
+        for fault in run.faults
     )
 
 

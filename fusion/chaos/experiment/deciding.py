@@ -9,6 +9,8 @@ from fnmatch import fnmatchcase
 from typing import NamedTuple
 
 from fusion.availability.services.clients import own_clients
+from fusion.base.periods import within
+from fusion.chaos.experiment.downtime_figure import figure_of, is_of_vms, matching_vms
 from fusion.chaos.experiment.evidence import (
     RUNNING,
     UNDER_WAY,
@@ -86,18 +88,21 @@ def counted_accounts(finding: Finding, run: Run) -> Iterator[tuple[OutageAccount
     for outage in outages:
         if outage.name in accounts:
             by_name.setdefault(outage.name, []).append(outage)
+    of_vms = is_of_vms(finding.condition, run.services)
     results = {it.name: it for it in run.services} if figure in OF_OUTAGES else {}
     for name, own in by_name.items():
         if FIGURES[figure].is_longest:
             for outage in own:
                 if part := _part_of(accounts[name], [outage]):
                     yield part, outage.length_s
-        elif part := _part_of(accounts[name], own):
+        elif (part := _part_of(accounts[name], own)) and of_vms:
+            yield part, sum(outage.length_s for outage in own)
+        elif part:
             yield part, OF_OUTAGES[figure](results[name], 0.0) if name in results else None
 
 
 def _accounts_by_name(condition: Condition, run: Run) -> dict[str, OutageAccount]:
-    is_of_services = FIGURES[condition.figure].downtime is Downtime.SERVICES
+    is_of_services = figure_of(condition, run.services).downtime is Downtime.SERVICES
     kind = AccountKind.SERVICE if is_of_services else AccountKind.VM
     return {account.name: account for account in run.accounts if account.kind is kind}
 
@@ -143,7 +148,7 @@ def _behind_hypothesis(
 
 def _counted_outages(condition: Condition, run: Run) -> Iterator[_Outage]:
     pattern = condition.pattern or "*"
-    match FIGURES[condition.figure].downtime:
+    match figure_of(condition, run.services).downtime:
         case Downtime.SERVICES:
             yield from _of_services(condition, run)
         case Downtime.CLIENTS:
@@ -154,9 +159,9 @@ def _counted_outages(condition: Condition, run: Run) -> Iterator[_Outage]:
                 if fnmatchcase(pair.sender, pattern):
                     yield from _gaps(pair.receiver, pair)
         case Downtime.GUESTS:
-            for outage in run.guest_outages:
-                if fnmatchcase(outage.vm, pattern):
-                    yield _Outage(outage.vm, outage.from_s, min(outage.to_s, run.lasted_s))
+            yield from _of_guests(pattern, run)
+        case Downtime.VMS:
+            yield from _of_vms(pattern, run)
         case Downtime.FAILOVERS:
             yield from _ended(run)
             yield from _unfinished(run)
@@ -176,6 +181,18 @@ def _of_services(condition: Condition, run: Run) -> Iterator[_Outage]:
         for outage in account.outages():
             harm = outage.lost_s / allowed_s
             yield _Outage(account.name, outage.phases[0].from_s, outage.phases[-1].to_s, harm)
+
+
+def _of_guests(pattern: str, run: Run) -> Iterator[_Outage]:
+    for outage in run.guest_outages:
+        if fnmatchcase(outage.vm, pattern):
+            yield _Outage(outage.vm, outage.from_s, min(outage.to_s, run.lasted_s))
+
+
+def _of_vms(pattern: str, run: Run) -> Iterator[_Outage]:
+    for each in matching_vms(run.downtimes, pattern):
+        for from_s, to_s in within(each.periods, 0.0, run.lasted_s):
+            yield _Outage(each.vm, from_s, to_s, to_s - from_s)
 
 
 def _gaps(vm: str, party: ClientResult | TrafficResult) -> Iterator[_Outage]:

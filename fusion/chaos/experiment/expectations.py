@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import math
+from dataclasses import replace
 
+from fusion.chaos.experiment.downtime_figure import whose_downtime, why_no_downtime
 from fusion.chaos.experiment.evidence import (
     Finding,
     Judgement,
@@ -30,8 +32,8 @@ from fusion.chaos.experiment.missing_requests import (
 from fusion.chaos.experiment.recovery_times import (
     explain_nothing_to_recover,
     had_nothing_to_recover,
+    left_out_vms,
     why_no_recovery_time,
-    without_longer_outages,
 )
 from fusion.chaos.experiment.service_figures import period_of, worst_of
 from fusion.chaos.experiment.service_outages import (
@@ -45,15 +47,24 @@ PASS, FAIL, INCONCLUSIVE = Judgement.PASS, Judgement.FAIL, Judgement.INCONCLUSIV
 
 
 def judge_expectation(condition: Condition, control: Run, run: Run) -> Finding:
+    finding = _judge_figure(condition, control, run)
+    if left_out := left_out_vms(condition.figure, run):
+        return replace(finding, sentence=f"{finding.sentence.removesuffix('.')}; {left_out}.")
+    return finding
+
+
+def _judge_figure(condition: Condition, control: Run, run: Run) -> Finding:
     key, figure = key_of(condition), FigureKey.of(condition)
     value, beside = run.outcomes.get(key), control.outcomes.get(key)
     if value is None and _proves_no_alarm(condition, run):
         value = math.inf
     shown = format_measured(value, condition) if value != math.inf else "no alarm was raised"
+    whose = whose_downtime(condition, run)
+    shown = f"{shown} {whose}".rstrip()
     at_best = worst_of(run.services, figure.figure, figure.pattern) if value is None else None
     if at_best is not None and _decides(condition, at_best):
         limit = "at most" if condition.figure == SERVICE_AVAILABILITY else "at least"
-        value, shown = at_best, f"{limit} {format_measured(at_best, condition)}"
+        value, shown = at_best, f"{limit} {format_measured(at_best, condition)} {whose}".rstrip()
     elif (lasting := lasting_outage(condition, run)) is not None:
         still = f"after {format_seconds(lasting.lasts_s)}, {lasting.sentence}"
         if figure.unit == "s" and (value is None or lasting.lasts_s >= value):
@@ -76,7 +87,7 @@ def judge_expectation(condition: Condition, control: Run, run: Run) -> Finding:
         if not condition.comparison.holds(at_worst, condition.bound):
             sentence = f"{UNMEASURED}: {explain_rare_requests(rare_s)}."
             return Finding(condition, INCONCLUSIVE, sentence, value, beside)
-        sentence += without_pauses(condition, run) + without_longer_outages(condition, run)
+        sentence += without_pauses(condition, run)
         return Finding(condition, PASS, f"{sentence}.", value, beside)
     if beside is not None and not condition.comparison.holds(beside, condition.bound):
         sentence += f", but {format_measured(beside, condition)} without faults."
@@ -93,6 +104,7 @@ def _without_value(condition: Condition, run: Run, beside: float | None) -> Find
         or _problem_of_check(condition, run)
         or why_incomplete(condition, run)
         or why_no_recovery_time(condition, run)
+        or why_no_downtime(condition, run)
         or f"the run has no value for it ({FigureKey.of(condition).meaning})"
     )
     sentence = f"{UNMEASURED}: {missing}."

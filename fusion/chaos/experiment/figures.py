@@ -29,6 +29,7 @@ class Downtime(Enum):
     CLIENTS = auto()  # gaps in the answers of VMs
     TRAFFIC = auto()  # gaps in the answers to other VMs
     GUESTS = auto()
+    VMS = auto()  # all time in which a VM did not work, or users could not reach it
     FAILOVERS = auto()  # outages that HA has ended, or is to end
     UNFINISHED_FAILOVERS = auto()
     DETECTIONS = auto()  # failovers until the failure was detected
@@ -55,6 +56,9 @@ class Figure:
 
 #: End of the meaning of a figure that several services have. It is left out for a single one.
 OF_WORST_SERVICE = ", for the worst service"
+
+#: The only figure that is about services or VMs; see ``downtime_figure``.
+DOWNTIME = "downtime_s"
 
 #: Figure of checks.
 EXIT_CODE = "exit_code"
@@ -168,6 +172,14 @@ FIGURES: dict[str, Figure] = {
             FigureKind.GAUGE,
             "s",
             "age of the oldest copy of a group at the other site",
+        ),
+        Figure(
+            DOWNTIME,
+            FigureKind.OUTCOME,
+            "s",
+            "time in which users had no answer from the worst service, or else from the worst VM",
+            by=FigureScope.SERVICE,
+            downtime=Downtime.SERVICES,
         ),
         Figure(
             "rto_s",

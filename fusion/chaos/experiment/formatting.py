@@ -27,6 +27,7 @@ JUDGEMENTS = {
     Judgement.FAIL: "Fail",
     Judgement.INCONCLUSIVE: "Inconclusive",
     Judgement.ABORTED: "Aborted",
+    Judgement.OBSERVED: "Observed",
 }
 
 MOMENTS = {

@@ -12,6 +12,7 @@ from fnmatch import fnmatchcase
 
 from fusion.availability.alarms import ALARMS
 from fusion.availability.services.clients import frequent
+from fusion.chaos.experiment.downtime_figure import is_of_vms
 from fusion.chaos.experiment.figures import FIGURES, FigureScope
 from fusion.chaos.experiment.missing_requests import is_of_requests
 from fusion.chaos.experiment.spec import Condition, Experiment
@@ -94,6 +95,8 @@ def _turns_s(condition: Condition, datacenter: Datacenter) -> Iterator[float]:
     clients = list(datacenter.clients)
     traffic = list(datacenter.traffic.requests)
     pattern = condition.pattern or "*"
+    if is_of_vms(condition, datacenter.services):
+        return
     if FIGURES[condition.figure].by is FigureScope.SERVICE:
         clients = list(frequent(clients))
     elif is_of_requests(condition):

@@ -8,7 +8,9 @@ from fnmatch import fnmatchcase
 from itertools import chain
 
 from fusion.availability.services.clients import own_clients
+from fusion.chaos.experiment.downtime_figure import is_of_vms, matching_vms
 from fusion.chaos.experiment.evidence import RUNNING, UNDER_WAY, ClientResult, Run, TrafficResult
+from fusion.chaos.experiment.figures import DOWNTIME
 from fusion.chaos.experiment.order_times import least_duration_s
 from fusion.chaos.experiment.service_figures import OF_OUTAGES, matching
 from fusion.chaos.experiment.spec import Condition
@@ -41,6 +43,8 @@ def lasting_outage(condition: Condition, run: Run) -> LastingOutage | None:
             found = _gaps(run, [each for each in run.traffic if fnmatchcase(each.sender, pattern)])
         case "orders_s":
             found = _orders(run, lasts_s)
+        case _ if is_of_vms(condition, run.services):
+            found = _vms(run, pattern)
         case figure if figure in OF_OUTAGES:
             found = _services(run, figure, pattern, lasts_s)
         case _:
@@ -88,13 +92,20 @@ def why_incomplete(condition: Condition, run: Run) -> str:
 
 
 def _services(run: Run, figure: str, pattern: str, lasts_s: float) -> Iterator[LastingOutage]:
+    kind = "service " if figure == DOWNTIME else ""
     for each in matching(run.services, pattern):
         steps, state = each.outages, "down"
         if figure == "service_degraded_s":
             steps, state = each.degraded, "degraded"
         value_s = OF_OUTAGES[figure](each, 0.0) if figure.endswith("_s") else each.lost_s
         if steps and steps[-1].to_s >= lasts_s:
-            yield LastingOutage(value_s, f"{each.name} was still {state}")
+            yield LastingOutage(value_s, f"{kind}{each.name} was still {state}")
+
+
+def _vms(run: Run, pattern: str) -> Iterator[LastingOutage]:
+    for each in matching_vms(run.downtimes, pattern):
+        if each.is_down_at(run.lasted_s):
+            yield LastingOutage(each.total_s(run.lasted_s), f"VM {each.vm} was still down")
 
 
 def _gaps(run: Run, parties: Iterable[ClientResult | TrafficResult]) -> Iterator[LastingOutage]:

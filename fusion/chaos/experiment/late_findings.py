@@ -5,9 +5,11 @@ The run with its epilogue is judged like any run of that length.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from dataclasses import replace
 
+from fusion.base.periods import within
 from fusion.chaos.experiment.deciding import account_for
 from fusion.chaos.experiment.evidence import NO_CONTROL, Finding, Judgement, Run
 from fusion.chaos.experiment.expectations import judge_expectation
@@ -24,6 +26,7 @@ from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis, When
 from fusion.chaos.experiment.unfinished_work import why_copy_ages, without_open_moves
 from fusion.chaos.experiment.verdict import judge
 from fusion.health.accounts.outage_account import OutageAccount
+from fusion.health.vm_fates.fates import VmFate
 
 #: Figures that grow with the duration, whatever happens.
 _TOTALS = frozenset({"energy_kwh"})
@@ -59,6 +62,15 @@ def late_account(late: Finding, run: Run, longer: Run) -> OutageAccount | None:
     else:
         account = account_for(judge_hypothesis(late.of, NO_CONTROL, longer), longer)
     return account if account and account.phases[-1].to_s > run.lasted_s else None
+
+
+def late_fates(run: Run, longer: Run) -> tuple[VmFate, ...]:
+    """Return the fates in the ``longer`` run of the VMs that ``run`` does not show as down."""
+    # A host notices lost storage late, and then dates the outage from before the end.
+    known = {fate.vm for fate in run.fates if fate.is_down}
+    later = (each for each in longer.downtimes if within(each.outages, run.lasted_s, math.inf))
+    went_down = {each.vm for each in later} - known
+    return tuple(fate for fate in longer.fates if fate.vm in went_down)
 
 
 def _doubt_of_hypothesis(hypothesis: Hypothesis, run: Run, longer: Run) -> str:

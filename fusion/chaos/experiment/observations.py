@@ -139,7 +139,7 @@ _BY_FIGURE: dict[str, Callable[[Condition, Run], str]] = {
     **dict.fromkeys(("alarms", "alarm_s"), _first_alarm),
     **dict.fromkeys(("hosts_normal", "hosts_faulty", "hosts_on"), _troubled_hosts),
     "failovers": _restarts,
-    "migration_downtime_s": _pauses,
+    **dict.fromkeys(("migration_downtime_s", "downtime_s"), _pauses),
     **dict.fromkeys(("migrations_moved", "migration_throttle_share", "moves"), _migrations),
     "orders_s": _longest_order,
     "service_degraded_s": _degraded,

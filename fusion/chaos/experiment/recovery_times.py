@@ -1,13 +1,14 @@
-"""Limits on recovery times in a run without a failover, which has no value for them."""
+"""Recovery times cover only failovers: the VMs that they leave out, and runs without a failover."""
 
 from __future__ import annotations
 
 from fusion.availability.services.clients import own_clients
 from fusion.base.names import format_names
 from fusion.chaos.experiment.evidence import ClientResult, Run, TrafficResult
-from fusion.chaos.experiment.formatting import format_outcome, format_seconds
+from fusion.chaos.experiment.formatting import format_count, format_outcome, format_seconds
 from fusion.chaos.experiment.missing_requests import NAMED
 from fusion.chaos.experiment.spec import Condition
+from fusion.health.vm_fates.words import format_longest
 
 OF_RECOVERY = frozenset({"rto_s", "detection_s"})
 
@@ -36,26 +37,33 @@ def first_failure(run: Run) -> str:
 
 def why_no_recovery_time(condition: Condition, run: Run) -> str:
     """Return why a recovery time has no value although a guest has failed; else empty."""
-    if condition.figure not in OF_RECOVERY or not run.guest_outages:
-        return ""
-    outage = run.guest_outages[0]
-    if outage.is_open:
-        return f"{first_failure(run)}, and no failover restarted it"
-    back = f"worked again after {format_seconds(outage.recovery_s)} without a failover"
-    return f"{first_failure(run)}, and {back}"
+    has_failure = condition.figure in OF_RECOVERY and run.guest_outages
+    return "no failover restarted a VM" if has_failure else ""
 
 
-def without_longer_outages(condition: Condition, run: Run) -> str:
-    """Return a clause for a pass of ``rto_s``, on guests that were down for longer."""
-    if condition.figure != "rto_s" or not condition.is_upper_limit:
+def left_out_vms(figure: str, run: Run) -> str:
+    """Return a clause on the VMs whose downtime ``rto_s`` leaves out; empty for other figures."""
+    if figure != "rto_s":
         return ""
-    longer = {
-        outage.vm
-        for outage in run.guest_outages
-        if not condition.holds(min(outage.to_s, run.lasted_s) - outage.down_since_s)
-    }
-    names = format_names(sorted(longer), NAMED)
-    return f"; longer outages without a failover do not count: {names}" if longer else ""
+    covered = set(run.in_rto)
+    recovered = {failover.vm for failover in run.recoveries if failover.has_recovered}
+    awaited = {failover.vm for failover in run.recoveries if not failover.has_recovered}
+    awaited.update(lost.vm for lost in run.lost_vms)
+    fates = run.fates
+    # A VM that HA has restarted may be down again, or out of reach.
+    counted_as_down = covered - (recovered - awaited)
+    down = [fate for fate in fates if fate.is_down and fate.vm not in counted_as_down]
+    returned = [fate for fate in fates if fate.has_returned and fate.vm not in covered]
+    clauses = []
+    if down:
+        verb = "is" if len(down) == 1 else "are"
+        clauses.append(f"{format_count(len(down), 'VM')} that {verb} still down")
+    if returned:
+        count = format_count(len(returned), "VM")
+        clauses.append(
+            f"{count} that returned without a failover, within {format_longest(returned)}"
+        )
+    return f"it leaves out {' and '.join(clauses)}" if clauses else ""
 
 
 def explain_nothing_to_recover(condition: Condition, run: Run) -> str:

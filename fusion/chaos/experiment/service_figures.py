@@ -7,11 +7,12 @@ from fnmatch import fnmatchcase
 
 from fusion.availability.services.error_budget import format_budget, name_budget
 from fusion.chaos.experiment.evidence import Run, ServiceResult
-from fusion.chaos.experiment.figures import ERROR_BUDGET_USED, SERVICE_AVAILABILITY
+from fusion.chaos.experiment.figures import DOWNTIME, ERROR_BUDGET_USED, SERVICE_AVAILABILITY
 from fusion.chaos.experiment.formatting import FigureKey, format_seconds
 
 #: Figures of outages, of a service that was out for some seconds more than was measured.
 OF_OUTAGES: dict[str, Callable[[ServiceResult, float], float]] = {
+    DOWNTIME: lambda it, more_s: it.lost_s + more_s,
     "service_lost_s": lambda it, more_s: it.lost_s + more_s,
     SERVICE_AVAILABILITY: lambda it, more_s: availability(it.lost_s + more_s, it.period_s),
     ERROR_BUDGET_USED: lambda it, more_s: (it.lost_s + more_s) / it.error_budget_s,
@@ -56,7 +57,8 @@ def service_outcomes(results: Sequence[ServiceResult], pattern: str) -> Iterator
     if any(each.unknown or not each.period_s for each in ours):
         return
     for figure in OF_OUTAGES:
-        if (value := worst_of(ours, figure, "")) is not None:
+        # ``downtime_s`` would only repeat ``service_lost_s`` for each service.
+        if figure != DOWNTIME and (value := worst_of(ours, figure, "")) is not None:
             yield str(FigureKey(figure, pattern)), value
 
 

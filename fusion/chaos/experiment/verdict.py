@@ -12,6 +12,8 @@ from fusion.chaos.experiment.evidence import (
     Judgement,
     Measurement,
     ObservedFault,
+    OperatorRequest,
+    OrderOutcome,
     Run,
     Verdict,
 )
@@ -25,6 +27,7 @@ from fusion.chaos.experiment.hypotheses import (
     judge_hypothesis,
     unsteady_hypotheses,
 )
+from fusion.chaos.experiment.open_questions import what_became_of_vms, why_control_is_unhealthy
 from fusion.chaos.experiment.order_times import failure_without_room
 from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis
 
@@ -50,6 +53,11 @@ def judge(experiment: Experiment, control: Run, run: Run) -> Verdict:
     findings = [_with_epilogue(each, run) for each in findings]
     if overruling := _overruling(experiment, control, run, findings, unsteady):
         return Verdict(*overruling, tuple(findings), is_by_findings=False)
+    if not findings:
+        told = what_became_of_vms(run)
+        return Verdict(
+            Judgement.OBSERVED, f"{told[:1].upper()}{told[1:]}.", (), is_by_findings=False
+        )
     return Verdict(*_by_findings(findings), tuple(findings))
 
 
@@ -81,6 +89,9 @@ def _overruling(
         return INCONCLUSIVE, f"There was no steady state before the first fault: {names}."
     if run.violations:
         return FAIL, f"An invariant was violated: {run.violations[0]}"
+    if not findings:
+        doubt = _why_without_effect(experiment, run) or why_control_is_unhealthy(control)
+        return (INCONCLUSIVE, doubt) if doubt else None
     judgements = {finding.judgement for finding in findings}
     if FAIL in judgements:
         return None
@@ -114,25 +125,45 @@ def _reason_for_doubt(experiment: Experiment, run: Run) -> str:
     """Return the reason why ``run`` does not show the effect of its faults as planned; empty if it
     does.
     """
+    problems = (
+        _unseen_fault(experiment, run),
+        *map(explain_unhealed, run.faults),
+        _undone_orders([order for order in run.orders if order.problem]),
+        _unmeasured_abort(experiment, run),
+    )
+    return next(filter(None, problems), "")
+
+
+def _why_without_effect(experiment: Experiment, run: Run) -> str:
+    """Return a sentence on a fault or an order without an effect. One that is under way has one."""
+    ended = (order for order in run.orders if order.outcome is not OrderOutcome.UNDER_WAY)
+    undone = [order for order in ended if order.problem]
+    return _unseen_fault(experiment, run) or _undone_orders(undone)
+
+
+def _unseen_fault(experiment: Experiment, run: Run) -> str:
     begun = {fault.name for fault in run.faults}
     for planned in experiment.faults:
         if planned.name not in begun:
             return f"The fault {planned.name} had no visible effect."
-    if unapplied := explain_unapplied(run.faults):
-        return unapplied
-    for fault in run.faults:
-        if fault.unhealed:
-            return explain_unhealed(fault)
-    undone = [order for order in run.orders if order.problem and not order.may_fail]
-    if undone:
-        first, others = undone[0], len(undone) - 1
-        more = f" ({others} more {'was' if others == 1 else 'were'} not carried out.)"
-        return f"The order to {first} {first.problem}.{more if others else ''}"
+    if experiment.random_faults and not run.faults:
+        return "No fault was generated with this seed."
+    return explain_unapplied(run.faults)
+
+
+def _undone_orders(orders: Sequence[OperatorRequest]) -> str:
+    undone = [order for order in orders if not order.may_fail]
+    if not undone:
+        return ""
+    first, others = undone[0], len(undone) - 1
+    more = f" ({others} more {'was' if others == 1 else 'were'} not carried out.)"
+    return f"The order to {first} {first.problem}.{more if others else ''}"
+
+
+def _unmeasured_abort(experiment: Experiment, run: Run) -> str:
     for condition in experiment.aborts:
         if not any(key_of(condition) in look.values for look in run.looks):
             return f"An abort condition was never measured: {format_condition(condition)}."
-    if experiment.random_faults and not run.faults:
-        return "No fault was generated with this seed."
     return ""
 
 

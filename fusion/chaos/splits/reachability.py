@@ -6,12 +6,12 @@ from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import replace
 from functools import cached_property
 
-from fusion.chaos.faults.kinds import FaultKind, FaultMechanism
+from fusion.chaos.faults.kinds import FaultKind, FaultMechanism, PartyRole
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.shared_planes import plane_cuts
 from fusion.chaos.faults.uplinks import LinkState, link_state, uplinks_of
 from fusion.chaos.splits.ends import besides_hosts, pairs_of, with_added_hosts, with_served_pairs
-from fusion.chaos.splits.lanes import STORAGE, Lanes
+from fusion.chaos.splits.lanes import SERVICE, STORAGE, Lanes
 from fusion.chaos.splits.pools import SplitPool
 from fusion.hosts.chassis import sharing_of
 from fusion.spec import Datacenter
@@ -63,6 +63,11 @@ class Reachability:
     def lanes(self, plane: str) -> Lanes:
         return self._lanes(self.link_faults if plane == STORAGE else self._between_machines, plane)
 
+    def lanes_with_users(self) -> Lanes:
+        """Return the service plane with the gateway of the users, even if there are no clients."""
+        cuts = self._cuts_towards((PartyRole.GATEWAY.value,))
+        return self._lanes([*self._between_machines, *cuts], SERVICE)
+
     @cached_property
     def pools(self) -> dict[str, SplitPool]:
         """The pools by name; none while the storage plane is free of faults."""
@@ -87,7 +92,10 @@ class Reachability:
 
     def cuts_of_cards(self) -> list[Fault]:
         """Return the cuts of the planes whose network cards or physical switches have failed."""
-        cuts = plane_cuts(self._datacenter, besides_hosts(self._datacenter), self.uplinks)
+        return self._cuts_towards(besides_hosts(self._datacenter))
+
+    def _cuts_towards(self, others: tuple[str, ...]) -> list[Fault]:
+        cuts = plane_cuts(self._datacenter, others, self.uplinks)
         return [Fault(FaultKind.PARTITION, 0.0, 0.0, hosts, cut) for hosts, cut in cuts]
 
     @cached_property

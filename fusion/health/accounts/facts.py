@@ -28,6 +28,10 @@ class Facts:
     guests: Mapping[str, Sequence[GuestOutage]] | None = None
     #: Periods in which clients had no answers, by VM. Only the accounts of VMs use them.
     gaps: Mapping[str, Periods] = field(default_factory=dict)
+    #: Downtime of VMs, also without a failure as in a reboot. Only experiments know it.
+    downtimes: Mapping[str, Periods] = field(default_factory=dict)
+    #: The parts of ``downtimes`` in which users could not reach a working guest.
+    cuts: Mapping[str, Periods] = field(default_factory=dict)
     faults: Sequence[InjectedFault] = ()
 
     @property

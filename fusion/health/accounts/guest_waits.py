@@ -14,6 +14,7 @@ from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFaultResponse
 
 OF_DISKS = (DownCause.STORAGE_WAIT, DownCause.VOLUME_UNSERVED)
 _INTERRUPTIONS = (*WITHOUT_STORAGE, DownCause.DATASTORE_FULL, DownCause.HOST_HANG)
+_OF_GUESTS = (DownCause.GUEST_CRASH, DownCause.GUEST_HANG, DownCause.GUEST_STUN)
 _RESTARTING = (GuestFaultResponse.RESTART, GuestFaultResponse.FAILOVER)
 
 #: Key of the wait for a stun that has ended by itself. No setting of the VM gave it its length.
@@ -63,7 +64,7 @@ def _wait_of(
             return replace(wait, cause=Cause.HOST_DOWN, subject=step.host, detail="hung")
         case DownCause.GUEST_STUN if _has_ended_by_itself(outage, step):
             return replace(wait, cause=Cause.GUEST_FAULT, detail="stunned", other_key=STUN_KEY)
-        case DownCause.GUEST_CRASH | DownCause.GUEST_HANG | DownCause.GUEST_STUN:
+        case cause if cause in _OF_GUESTS:
             return _of_failed_guest(replace(wait, cause=Cause.GUEST_FAULT), step.cause, spec)
         case DownCause.DISK_TIMEOUT:
             return replace(wait, cause=Cause.DISK_TIMEOUT)
@@ -75,7 +76,14 @@ def _wait_of(
             return replace(wait, cause=Cause.DATASTORE_FULL, subject=datastores or f"of {vm}")
         case DownCause.STOPPED if all(it.from_s > step.from_s for it in outage.failures):
             return wait
+        case DownCause.STOPPED if spec and _is_stopped_for_fault(outage, spec):
+            return replace(wait, cause=Cause.GUEST_FAULT)
     return None
+
+
+def _is_stopped_for_fault(outage: GuestOutage, spec: VmSpec) -> bool:
+    has_failed_itself = any(step.cause in _OF_GUESTS for step in outage.failures)
+    return has_failed_itself and spec.on_guest_fault is GuestFaultResponse.STOP
 
 
 def _has_ended_by_itself(outage: GuestOutage, stun: OutageStep) -> bool:

@@ -9,8 +9,8 @@ from dataclasses import replace
 from fusion.availability.guest_clusters.spec import HEAD_START_S, GuestClusterSpec
 from fusion.availability.guest_record.entries import DownCause
 from fusion.availability.guest_record.outages import GuestOutage
-from fusion.availability.services.silences import joined
 from fusion.availability.services.states import ServiceState
+from fusion.base.periods import joined
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.guest_waits import OF_DISKS
@@ -65,8 +65,8 @@ class Silences:
 
     @property
     def vms(self) -> list[str]:
-        """The VMs that have failed, or whose clients had gaps."""
-        return sorted({*self._failed, *self._facts.gaps})
+        """The VMs that have failed or had other downtime, or whose clients had gaps."""
+        return sorted({*self._failed, *self._facts.downtimes, *self._facts.gaps})
 
     def at(self, vm: str, at_s: float) -> Silence | None:
         """Return the silence of ``vm`` just before an instant, as services see it."""
@@ -74,11 +74,11 @@ class Silences:
         return next((silence for silence in own if silence.from_s < at_s <= silence.to_s), None)
 
     def of_vm(self, vm: str) -> list[Silence]:
-        """Return the failures of ``vm``, and the gaps of its clients."""
+        """Return the failures of ``vm``, its other downtime, and the gaps of its clients."""
         down = joined(self._down.get(vm, ()))
         # A gap reaches from one answer to the next, so it is up to an interval longer at each end.
         reach_s = self._asked_every_s.get(vm, 0.0) + self._facts.slack_s
-        periods = list(self._failed.get(vm, ()))
+        periods = [*self._failed.get(vm, ()), *self._facts.downtimes.get(vm, ())]
         for from_s, to_s in self._facts.gaps.get(vm, ()):
             inner = [period for period in down if period[0] < to_s and period[1] > from_s]
             began_together = inner and 0.0 < inner[0][0] - from_s <= reach_s
@@ -170,7 +170,7 @@ def _given_up_s(outage: GuestOutage, waits: Sequence[Wait]) -> float:
     last = outage.steps[-1]
     if any(wait.is_open and wait.cause is not Cause.ORDER for wait in waits):
         return math.inf
-    if last.cause in (DownCause.STOPPED, DownCause.PAUSED):
+    if last.cause in (DownCause.STOPPED, DownCause.SUSPENDED, DownCause.PAUSED):
         return last.from_s
     orders = (wait for wait in waits if wait.cause is Cause.ORDER)
     ordered_s = (wait.from_s for wait in orders if wait.is_open or wait.from_s >= last.from_s)

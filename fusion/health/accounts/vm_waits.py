@@ -76,6 +76,8 @@ class VmWaits:
         of_network = list(self._of_network(silence, outages))
         if not isolations:
             decided += self._outlasting(silence, of_network, [*decided, *of_guest])
+        cuts = facts.cuts.get(silence.vm, ())
+        of_cuts = [Wait(silence.vm, Cause.NO_NETWORK, silence.vm, *cut) for cut in cuts]
         unexplained = Wait(silence.vm, Cause.NO_ANSWER, silence.vm, silence.from_s, silence.to_s)
         if facts.guests is not None and silence.vm in self._lasting and not outages:
             unexplained = replace(unexplained, detail="its guest worked")
@@ -85,6 +87,7 @@ class VmWaits:
             of_others,
             isolations,
             of_network,
+            of_cuts,
             [unexplained],
         )
         stretches = timeline(sources, silence.from_s, min(silence.to_s, facts.now_s), facts.slack_s)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterable, Mapping, Sequence
 
 from fusion.base.names import some_of
@@ -12,6 +11,7 @@ from fusion.health.vm_fates.fates import FateKind, Until, VmFate
 from fusion.units import format_count, format_duration
 
 NONE_DOWN = "no VM went down"
+PAUSED = "paused for a migration or a snapshot"
 
 #: Reasons that a sentence lists; the VMs of further ones are counted.
 MOST_REASONS = 4
@@ -21,6 +21,11 @@ _UNTIL = {
     Until.REBUILD: "until the repair or the rebuild",
     Until.OPERATOR: "until an operator intervenes",
     Until.NEVER: "for good",
+}
+_ENDED = {
+    FateKind.RESTARTED: "returned by a restart",
+    FateKind.CONTINUED: "returned without a restart",
+    FateKind.PAUSED: f"was only {PAUSED}",
 }
 
 
@@ -77,11 +82,14 @@ def format_by_reason(reasons: Mapping[str, str]) -> str:
     return "; ".join(texts)
 
 
+def format_state(fate: VmFate) -> str:
+    """Return the fate of one VM for a table: ``still down (no HA)``."""
+    return f"still down ({_with_end(fate)})" if fate.is_down else _ENDED[fate.kind]
+
+
 def format_longest(fates: Iterable[VmFate]) -> str:
-    """Return the longest outage. It is rounded up, since it follows the word "within"."""
     longest_s = max(fate.longest_s for fate in fates)
-    step_s = 1.0 if longest_s > 1.0 else 0.001
-    return format_duration(math.ceil(round(longest_s / step_s, 3)) * step_s)
+    return format_duration(round(longest_s) if longest_s >= 1.0 else round(longest_s, 3))
 
 
 def reason_for(cause: Cause, subject: str = "", key: str = "") -> str:

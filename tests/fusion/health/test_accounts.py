@@ -11,10 +11,10 @@ from hypothesis import strategies as st
 from fusion.availability.guest_record.entries import DownCause
 from fusion.availability.guest_record.outages import GuestOutage, OutageStep
 from fusion.availability.services.outages import Outage
-from fusion.availability.services.silences import joined
 from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
 from fusion.availability.services.states import ServiceState
 from fusion.availability.services.tracker import ServiceTracker
+from fusion.base.periods import joined
 from fusion.health.accounts.accounting import all_accounts
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.facts import Facts

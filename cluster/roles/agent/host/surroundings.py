@@ -9,7 +9,7 @@ from fusion.availability.guest_clusters.spec import GuestClusterSpec
 from fusion.hosts.chassis import chassis_of
 from fusion.networks.switching.config import NetworkConfig
 from fusion.networks.traffic.specification import NO_TRAFFIC, Traffic, TrafficIndex
-from fusion.spec import ClusterSpec, Datacenter, IsolationResponse
+from fusion.spec import SERVICE_PORT, ClusterSpec, Datacenter, IsolationResponse
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,6 +35,7 @@ class Surroundings:
     guest_clusters: tuple[GuestClusterSpec, ...] = ()
     quorums: tuple[ClusterSpec, ...] = ()  # clusters that have one
     paired_arrays: frozenset[str] = frozenset()  # those with a standby
+    client_ports: Mapping[str, int] = field(default_factory=dict)  # by VM, unless the usual one
 
     @staticmethod
     def of(datacenter: Datacenter) -> Surroundings:
@@ -64,7 +65,13 @@ class Surroundings:
             traffic_index=TrafficIndex.of(datacenter.traffic),
             process_of=_processes(datacenter),
             guest_clusters=datacenter.guest_clusters,
+            client_ports=_client_ports(datacenter),
         )
+
+
+def _client_ports(datacenter: Datacenter) -> dict[str, int]:
+    unusual = (client for client in datacenter.clients if client.port != SERVICE_PORT)
+    return {vm: client.port for client in unusual for vm in client.vms}
 
 
 def _processes(datacenter: Datacenter) -> dict[str, str]:

@@ -62,7 +62,8 @@ class HostSwitches:
     ``revision`` is that of the configuration and of all ports here, and ``latest`` the highest one
     received. ``outdated`` is set when changes are missing. Without a ``config``, the datacenter has
     no distributed switch, and everything passes. ``changed`` is called after anything that can
-    change what reaches what; ``version`` rises then, too.
+    change what reaches what; ``version`` rises then, too. ``paths_changed`` is called only after
+    changes of links and settings, and not when VMs come or go.
     """
 
     def __init__(
@@ -79,6 +80,7 @@ class HostSwitches:
         self.outdated = Signal()
         self.version = 0
         self.changed = Event[[]]()
+        self.paths_changed = Event[[]]()
         #: Present configuration.
         self.config = config or NetworkConfig()
         self._host_group = host_group
@@ -116,6 +118,10 @@ class HostSwitches:
         self.version += 1
         self._verdicts.clear()
         self.changed()
+
+    def _change_paths(self) -> None:
+        self._changed()
+        self.paths_changed()
 
     # Requests of clients
 
@@ -193,12 +199,12 @@ class HostSwitches:
     def set_uplink(self, host: str, nic: str, *, up: bool) -> None:
         """Note that an uplink of a host works, or that it failed."""
         self._reachability.set_uplink(host, nic, up=up)
-        self._changed()
+        self._change_paths()
 
     def set_physical_switch(self, name: str, *, up: bool) -> None:
         """Note that a physical switch works, or that it failed."""
         self._reachability.set_physical_switch(name, up=up)
-        self._changed()
+        self._change_paths()
 
     # Ports
 
@@ -266,7 +272,7 @@ class HostSwitches:
         self._inactive.pop(vm, None)
         if not active and vm in self._attached:
             self._inactive[vm] = None
-        self._changed()
+        self._change_paths()
 
     def _port(self, vm: int, vnic: int) -> Port | None:
         return next((port for port in self.ports(vm) if port.vnic == vnic), None)
@@ -325,7 +331,7 @@ class HostSwitches:
         for vm, messages in ports.items():
             if vm in self._attached:
                 self._attached[vm] = self._attached[vm]._replace(ports=tuple(messages))
-        self._changed()
+        self._change_paths()
         self.revision = min(changes.revision, self._arrived)
         self.note_revision(changes.revision)
 

@@ -6,16 +6,22 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from cluster.roles.agent.host.core import AgentCore
+from cluster.roles.agent.networks.host_switches import HostSwitches
 from cluster.roles.agent.vms.build import VmStorage
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import NOT_FROZEN, FreezeCause, VmCopy
 from fusion.availability.guest_record.entries import OFF_HOST, DownCause, GuestChange
+from fusion.networks.switching.trace import Reason
+from fusion.spec import SERVICE_PORT
 
 _FREEZES = {
     FreezeCause.LEASE: DownCause.LEASE_ENDED,
     FreezeCause.SPACE: DownCause.DATASTORE_FULL,
     FreezeCause.MEMORY: DownCause.STORAGE_WAIT,
 }
+
+#: Obstacle of a port that refuses all clients. Other rules may close only the port that is assumed.
+_REFUSES_CLIENTS = "refuses-clients"
 
 
 @dataclass(slots=True)
@@ -26,6 +32,7 @@ class _Written:
     epoch: int
     cause: DownCause | None
     at_s: float
+    obstacle: str
 
 
 class GuestRecorder:
@@ -39,6 +46,8 @@ class GuestRecorder:
         core: AgentCore,
         copies: VmCopies,
         storage: VmStorage,
+        switches: HostSwitches,
+        *,
         source: str,
         write: Callable[[GuestChange], None],
     ) -> None:
@@ -46,6 +55,8 @@ class GuestRecorder:
         self._clock = core.clock
         self._copies = copies
         self._waits = storage.renewals.waits
+        self._switches = switches
+        self._client_ports = core.surroundings.client_ports
         self._source = source
         self._write = write
         self._written: dict[tuple[str, int], _Written] = {}  # by host and number of the VM
@@ -54,6 +65,7 @@ class GuestRecorder:
         copies.reclaimed.follow(lambda copy: self._check(copy.host, copy.vm))
         copies.failed.follow(self._note_failure)
         storage.ledgers.writer.waited.follow(self._note_slow_write)
+        switches.paths_changed.follow(self._check_ports)
 
     def _check_changed(self) -> None:
         for host, number in self._host_group.take_changed_guests():
@@ -62,6 +74,22 @@ class GuestRecorder:
     def _check_all(self) -> None:
         for host, number in list(self._written):
             self._check(host, number)
+
+    def _check_ports(self) -> None:
+        for last in self._written.values():
+            obstacle = self._obstacle(last.copy, last.cause)
+            if obstacle != last.obstacle:
+                last.obstacle = obstacle
+                self._write_entry(last.copy, None, self._clock.now(), obstacle)
+
+    def _obstacle(self, copy: VmCopy, cause: DownCause | None) -> str:
+        """Return why the distributed switch keeps users from a working guest; else empty."""
+        if cause is not None or not self._switches.enabled:
+            return ""
+        reason = self._switches.why_not(copy.vm, self._client_ports.get(copy.name, SERVICE_PORT))
+        if reason is Reason.RULE and self._switches.ports(copy.vm)[0].refuses_clients:
+            return _REFUSES_CLIENTS
+        return reason.value if reason else ""
 
     def _check(self, host: str, number: int) -> None:
         """Write an entry if the guest of a VM has changed since the last one."""
@@ -102,16 +130,22 @@ class GuestRecorder:
         if last is not None and (last.copy, last.epoch, last.cause) == (copy, copy.epoch, cause):
             return
         now_s = self._clock.now()
+        obstacle = self._obstacle(copy, cause)
         if cause in OFF_HOST:
             self._written.pop(key, None)
             self._waits.forget(copy)
         else:
-            self._written[key] = _Written(copy, copy.epoch, cause, now_s)
+            self._written[key] = _Written(copy, copy.epoch, cause, now_s, obstacle)
         since_s = now_s if last is None else max(since_s, last.at_s)
+        self._write_entry(copy, cause, since_s, obstacle)
+
+    def _write_entry(
+        self, copy: VmCopy, cause: DownCause | None, since_s: float, obstacle: str
+    ) -> None:
         skipped_s = self._clock.skipped_s
         self._write(
             GuestChange(
-                at_s=now_s + skipped_s,
+                at_s=self._clock.now() + skipped_s,
                 source=self._source,
                 vm=copy.name,
                 number=copy.vm,
@@ -119,5 +153,6 @@ class GuestRecorder:
                 epoch=copy.epoch,
                 since_s=since_s + skipped_s,
                 cause=cause,
+                obstacle=obstacle,
             )
         )

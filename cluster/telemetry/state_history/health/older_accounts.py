@@ -20,8 +20,8 @@ from cluster.telemetry.state_history.source import (
 )
 from cluster.telemetry.state_history.states import VmDisplayState
 from fusion.availability.services.outages import Step
-from fusion.availability.services.silences import joined
 from fusion.availability.services.spec import format_group
+from fusion.base.periods import joined
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.outage_account import AccountKind
 from fusion.health.faults import likeliest_fault

@@ -13,7 +13,7 @@ from typing import Any
 
 from cluster.telemetry.state_history.source import Row, Source, end_of
 from fusion.availability.services.outages import Step, outages
-from fusion.availability.services.silences import Periods, joined
+from fusion.availability.services.silences import Periods
 from fusion.availability.services.spec import (
     GroupKind,
     ServiceGroup,
@@ -22,6 +22,7 @@ from fusion.availability.services.spec import (
     vms_of,
 )
 from fusion.availability.services.states import State
+from fusion.base.periods import joined
 
 _NEVER: Periods = ((-math.inf, math.inf),)
 

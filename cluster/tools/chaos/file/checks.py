@@ -14,6 +14,7 @@ from cluster.tools.chaos.file.mistakes import TO_THE_END, without_duration
 from fusion.availability.alarms import ALARMS
 from fusion.base.names import some_of, suggestion
 from fusion.chaos.experiment.figures import (
+    DOWNTIME,
     ERROR_BUDGET_USED,
     EXIT_CODE,
     FIGURES,
@@ -157,8 +158,6 @@ def _check_times(experiment: Experiment, mistakes: Mistakes) -> None:
     elif experiment.duration_s / experiment.look_s > MOST_LOOKS:
         least = format_duration(experiment.duration_s / MOST_LOOKS)
         mistakes.add("look", f"too many measurements for this duration; write at least {least}")
-    if not (experiment.hypotheses or experiment.expectations):
-        mistakes.add("hypotheses", "missing; write hypotheses or expectations")
     if not (experiment.faults or experiment.random_faults or experiment.orders):
         mistakes.add("faults", "missing; write faults, orders, or random_faults: true")
 
@@ -350,6 +349,8 @@ class _Conditions:
             return f" needs the name of a check, as in '{EXIT_CODE} of NAME == 1'; {hint}"
         if not pattern:
             return ""
+        if condition.figure == DOWNTIME:
+            return self._of_service_or_vm(pattern)
         match FIGURES[condition.figure].by:
             case None:
                 return (
@@ -378,6 +379,13 @@ class _Conditions:
                     hint += f" (for VMs, write {figure} of {pattern})"
                 return f" of {pattern}: no service has that name; {hint}"
         return ""
+
+    def _of_service_or_vm(self, pattern: str) -> str:
+        names = [*self._services, *self._vms]
+        if any(fnmatchcase(name, pattern) for name in names):
+            return ""
+        hint = suggestion(pattern, self._services, self._meant_vms(pattern))
+        return f" of {pattern}: no service or VM has that name; {hint}"
 
     def _as_service(self, condition: Condition) -> str:
         """Return the correction of a figure of VMs whose pattern names a service, if it does."""

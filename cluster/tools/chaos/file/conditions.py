@@ -36,7 +36,8 @@ WrittenCondition = Annotated[
 
 #: Usual names of figures, which look like those of others.
 _USUAL = {
-    **dict.fromkeys(("downtime", "outage", "gap"), "longest_gap_s"),
+    **dict.fromkeys(("downtime", "outage"), "downtime_s"),
+    "gap": "longest_gap_s",
     **dict.fromkeys(("uptime", "sla"), "availability"),
     **dict.fromkeys(("rto", "recovery_time"), "rto_s"),
     "rpo": "rpo_s",
@@ -57,8 +58,8 @@ _EXPLAINED = "'fusion docs experiment-file#figures' explains all figures"
 _TOPICS = {
     "vms_down(?!time)": _ALWAYS("vms_running_share >= 100%")
     + ", or when: end to check only the end",
-    "vms?_(downtime|outage|recovery)": "write rto_s for the time until HA has restarted all VMs, "
-    "or longest_gap_s for the time without answers",
+    "vms?_(downtime|outage|recovery)": "write downtime_s for all the time in which a VM is down, "
+    "or rto_s for the time until HA has restarted VMs",
     "restart": "did you mean failovers for their number, or rto_s for their time?",
     "(error|success).?(rate|ratio)": "expect availability >= 99% for the requests to VMs, or "
     "service_availability >= 99% for the time in which a service answers",
@@ -72,7 +73,7 @@ _TOPICS = {
     "that no VM runs twice",
     r"^\w+ of \S+ +[^\s<>=≤≥!][^!]*[<>=≤≥]": "after 'of' comes one name or pattern without "
     "spaces, such as db-*",
-    "ceph|osd|vsan|pool": "pools have no figure; their effect shows in longest_gap_s of VMs",
+    "ceph|osd|vsan|pool": "pools have no figure; their effect shows in downtime_s",
 }
 
 #: Figures of VMs, with their counterparts for a service.

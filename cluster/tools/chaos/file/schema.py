@@ -238,8 +238,8 @@ class ExperimentFile(Entry):
     """Conditions that end the experiment as soon as one of them holds, such as
     `hosts_normal <= 2`."""
     expectations: list[Written] = []
-    """Conditions on the outcome, such as `lost_durable_entries == 0`. They are judged at the
-    end."""
+    """Conditions on the outcome, such as `downtime_s <= 1m`. They are judged at the end. Without
+    any conditions, the experiment tells what happened."""
     live_expectations: list[Written] = []
     """Conditions for a launched datacenter, whose processes also wait for a processor. There they
     replace the `expectations` on the same figure and VMs."""

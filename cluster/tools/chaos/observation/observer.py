@@ -41,6 +41,7 @@ from cluster.tools.chaos.observation.service_links import ServiceLinks
 from cluster.tools.chaos.observation.services import ObservedServices
 from cluster.tools.chaos.observation.sites import SecondSiteObserver, SiteMeasurement
 from cluster.tools.chaos.observation.spans import Spans
+from cluster.tools.chaos.observation.user_links import UserLinks
 from cluster.tools.chaos.observation.vm_traffic import Pairs, VmTraffic
 from cluster.tools.chaos.observation.vrm_records import VrmRecords
 from fusion.base.request_counts import Turns
@@ -116,6 +117,7 @@ class Observer:
         loads: HostLoads,
         guests: ObservedGuests,
         links: ServiceLinks,
+        user_links: UserLinks,
         services: Sequence[str] = (),
         client_rows: Sequence[int] | None = None,
         programs: ExperimentPrograms | None = None,
@@ -128,6 +130,7 @@ class Observer:
         self.clients: tuple[ClientSpec, ...] = datacenter.clients
         self.spans = Spans()
         self.guests = guests
+        self.user_links = user_links
         self.cover = HaCover()
         self.loads = loads
         self.requests: list[ClientRequests] = []
@@ -276,6 +279,7 @@ class Observer:
             kinds = self._records.kinds
             await asyncio.gather(*(self._try(each.read(self._limit_s)) for each in kinds))
         await self.waits.follow(states, self._limit_s)
+        self.user_links.read()
         values = {"vrm_up": float(states is not None and not states.management_down)}
         elsewhere = await sites if sites else SiteMeasurement()
         self._elsewhere = frozenset(vm.name for vm in elsewhere.vms)

@@ -28,6 +28,7 @@ from fusion.chaos.experiment.formatting import (
     format_outcome,
 )
 from fusion.chaos.experiment.observations import observed_behind
+from fusion.chaos.experiment.open_questions import ANY_DOWNTIME, what_became_of_vms
 from fusion.chaos.experiment.service_figures import budget_use
 from fusion.chaos.experiment.spec import Comparison, PlannedFault
 from fusion.chaos.faults.kinds import FaultKind
@@ -42,6 +43,8 @@ from fusion.health.accounts.words import (
     format_wait,
     outlook,
 )
+from fusion.health.vm_fates.fates import VmFate
+from fusion.health.vm_fates.words import format_fates, format_still_down
 
 #: Limit of the faults, targets and services that an answer names.
 MOST_NAMED = 4
@@ -54,6 +57,8 @@ class Answer:
     judgement: Judgement
     headline: str
     other_findings: tuple[Remark, ...] = ()
+    #: What became of the VMs, unless the headline says that.
+    effects: tuple[Remark, ...] = ()
     faults: tuple[Remark, ...] = ()
     why: tuple[Remark, ...] = ()
     notices: tuple[Remark, ...] = ()
@@ -61,16 +66,30 @@ class Answer:
     other_services: tuple[Remark, ...] = ()
     #: The account behind ``why``, if it has one.
     account: OutageAccount | None = None
+    #: The VMs that are still down.
+    vms_down: tuple[VmFate, ...] = ()
 
     def remarks(self) -> list[Remark]:
         return [
             *self.other_findings,
+            *self.effects,
             *self.faults,
             *self.why,
             *self.notices,
             *self.caveats,
             *self.other_services,
         ]
+
+    @property
+    def is_more_than_verdict(self) -> bool:
+        """Whether it is an observation, or has VMs that are down, which a verdict would hide."""
+        return self.judgement is Judgement.OBSERVED or bool(self.vms_down)
+
+    def with_vms_down(self, sentence: str) -> str:
+        """Return the ``sentence`` of its verdict for a list of many, which must not hide VMs."""
+        if not self.vms_down or self.judgement is Judgement.OBSERVED:
+            return sentence
+        return f"{sentence} {format_still_down(self.vms_down)}."
 
     def text(self) -> str:
         return "\n  ".join((self.headline, *map(str, self.remarks())))
@@ -79,7 +98,9 @@ class Answer:
 def answer_of(evidence: Evidence) -> Answer:
     run = evidence.run
     finding = deciding_finding(evidence)
-    account = account_for(finding, run)
+    is_observed = evidence.verdict.judgement is Judgement.OBSERVED
+    explained = ANY_DOWNTIME if is_observed else finding
+    account = account_for(explained, run)
     reasons = OrderReasons(run.orders)
     # The first text with a failed order keeps its reason, so the order of these three matters.
     headline = reasons.once(explain_finding(finding) if finding else evidence.verdict.why)
@@ -89,13 +110,25 @@ def answer_of(evidence: Evidence) -> Answer:
         judgement=evidence.verdict.judgement,
         headline=headline,
         other_findings=other_findings,
+        effects=tuple(_effects(run, is_told=is_observed)),
         faults=tuple(_faults(evidence, account)),
-        why=tuple(_why(finding, account, run)) if finding else (),
+        why=tuple(_why(explained, account, run)) if explained else (),
         notices=notices,
         caveats=evidence.caveats,
         other_services=(*_also_down(run, account), *_budgets(run)),
         account=account,
+        vms_down=tuple(fate for fate in run.fates if fate.is_down),
     )
+
+
+def _effects(run: Run, *, is_told: bool) -> Iterator[Remark]:
+    if run.looks and not is_told:
+        yield Remark("effect", what_became_of_vms(run))
+    if run.late_fates:
+        epilogue = f"in the epilogue of {format_span(run.epilogue_s)}"
+        yield Remark("later", f"{epilogue}, {format_fates(run.late_fates)}")
+    if is_told and run.why_no_epilogue:
+        yield Remark("later", run.why_no_epilogue)
 
 
 def account_rows(account: OutageAccount) -> Iterator[Remark]:

@@ -26,6 +26,7 @@ def to_json(evidence: Evidence) -> dict[str, Any]:
     for run in (facts["control"], facts["run"]):
         del run["accounts"]
         del run["late_accounts"]
+        del run["in_rto"]
         if run["programs"] is None:
             del run["programs"]
     return {
@@ -38,6 +39,7 @@ def to_json(evidence: Evidence) -> dict[str, Any]:
         "recovered_after_s": recovered_after_s(evidence.run),
         "epilogue_s": evidence.run.epilogue_s,
         "findings": plain(findings),
+        "vms": plain([asdict(fate) for fate in evidence.run.fates]),
         "accounts": [account_to_json(each) for each in evidence.run.accounts],
         **plain(facts),
     }

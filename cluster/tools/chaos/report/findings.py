@@ -25,6 +25,7 @@ _SHAPES = {
     Judgement.FAIL: "M6.5 6.5l11 11M17.5 6.5l-11 11",
     Judgement.INCONCLUSIVE: "M9 9.5a3 3 0 1 1 4.4 2.6c-.9.5-1.4 1-1.4 2v.4M12 17.6v.1",
     Judgement.ABORTED: "M6 6h12v12H6z",
+    Judgement.OBSERVED: "M3 12c5-8 13-8 18 0c-5 8-13 8-18 0zM12 11.9v.2",
 }
 
 

@@ -7,7 +7,11 @@ from cluster.tools.chaos.report.answer import Answer, answer_of
 from fusion.chaos.experiment.evidence import Evidence, Judgement
 from fusion.chaos.experiment.spec import Hypothesis
 
-_STATUS = {Judgement.PASS: Status.PASSED, Judgement.FAIL: Status.FAILURE}
+_STATUS = {
+    Judgement.PASS: Status.PASSED,
+    Judgement.FAIL: Status.FAILURE,
+    Judgement.OBSERVED: Status.SKIPPED,
+}
 _PROPERTIES = ("command", "digest", "timers", "seed")
 
 
@@ -28,7 +32,7 @@ def _suite(evidence: Evidence, answer: Answer) -> Suite:
     for finding in verdict.findings:
         of = finding.of
         name = f"{of.name}: {of.condition}" if isinstance(of, Hypothesis) else str(of)
-        text = "\n  ".join([finding.sentence, *map(str, answer.caveats)])
+        text = "\n  ".join([finding.sentence, *map(str, (*answer.effects, *answer.caveats))])
         cases.append(_case(name, finding.judgement, finding.sentence, text))
     return Suite(
         name=f"{experiment.name}[{evidence.world}, seed {evidence.seed}]",
@@ -37,7 +41,7 @@ def _suite(evidence: Evidence, answer: Answer) -> Suite:
         cases=cases,
         properties=[(name, str(getattr(evidence, name))) for name in _PROPERTIES],
         time_s=experiment.duration_s,
-        output=answer.text() if verdict.judgement is Judgement.PASS else "",
+        output=answer.text() if verdict.judgement.is_success else "",
     )
 
 

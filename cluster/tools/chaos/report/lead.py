@@ -9,21 +9,23 @@ from cluster.tools.chaos.report.account_lanes import account_bar
 from cluster.tools.chaos.report.answer import Answer
 from cluster.tools.chaos.report.findings import badge
 from fusion.chaos.experiment.deciding import deciding_finding
-from fusion.chaos.experiment.evidence import Evidence, Judgement, Remark
-from fusion.chaos.experiment.figures import FIGURES
+from fusion.chaos.experiment.downtime_figure import whose_downtime
+from fusion.chaos.experiment.evidence import Evidence, Judgement, Remark, Run
+from fusion.chaos.experiment.figures import DOWNTIME, FIGURES
 from fusion.chaos.experiment.formatting import (
     FigureKey,
     format_bound,
     format_measured,
     format_seconds,
 )
+from fusion.chaos.experiment.lasting_outages import lasting_outage
+from fusion.chaos.experiment.open_questions import ANY_DOWNTIME
 from fusion.chaos.experiment.reaction_times import alarmed_after_s, alerted_after_s, first_alert
+from fusion.chaos.experiment.recovery_times import left_out_vms
 from fusion.health.accounts.words import format_need
+from fusion.health.vm_fates.words import format_returned
 
 _MOST_WARNINGS = 6  # the others are folded
-
-#: Figures that mostly measure the same outage. Only the first one with a value gets a tile.
-_DOWNTIMES = ("service_lost_s", "longest_gap_s", "rto_s")
 
 
 def lead(answer: Answer, remedies: Sequence[str] = ()) -> list[Child]:
@@ -35,6 +37,8 @@ def lead(answer: Answer, remedies: Sequence[str] = ()) -> list[Child]:
         class_=f"verdict {answer.judgement}",
         role="status",
     )
+    kind = "effect harmful" if answer.vms_down else "effect"
+    effects = [element("p", _sentence(each.text), class_=kind) for each in answer.effects]
     why = answer.why
     bar = None
     if (account := answer.account) is not None:
@@ -46,11 +50,16 @@ def lead(answer: Answer, remedies: Sequence[str] = ()) -> list[Child]:
     code = element("code", "\n".join(remedies))
     return [
         verdict,
+        effects,
         bar,
         element("dl", pairs, class_="remarks") if pairs else None,
         element("pre", code, tabindex="0") if remedies else None,
         _warnings(answer.notices) if answer.notices else None,
     ]
+
+
+def _sentence(clause: str) -> str:
+    return f"{clause[:1].upper()}{clause[1:].removesuffix('.')}."
 
 
 def _warnings(notices: Sequence[Remark]) -> Markup:
@@ -63,7 +72,7 @@ def _warnings(notices: Sequence[Remark]) -> Markup:
 
 def measures(evidence: Evidence) -> Markup | None:
     """Return tiles with figures. A run without an answer has none, since they would read as one."""
-    has_answer = evidence.verdict.judgement in (Judgement.PASS, Judgement.FAIL)
+    has_answer = evidence.verdict.judgement not in (Judgement.INCONCLUSIVE, Judgement.ABORTED)
     tiles = list(_tiles(evidence)) if has_answer else []
     if not tiles:
         return None
@@ -72,25 +81,43 @@ def measures(evidence: Evidence) -> Markup | None:
 
 def _tiles(evidence: Evidence) -> Iterator[Markup]:
     run = evidence.run
-    downtime = next((figure for figure in _DOWNTIMES if figure in run.outcomes), "")
-    others = [downtime, "lost_durable_entries", "given_up"]
+    others = [DOWNTIME, "lost_durable_entries"]
     finding = deciding_finding(evidence)
     if finding is not None and finding.value is not None:
         condition = finding.condition
         value = format_measured(finding.value, condition)
         note = [badge(finding.judgement), f" bound {format_bound(condition)}"]
+        if left_out := left_out_vms(condition.figure, run):
+            note.append(f"; {left_out}")
         yield _tile(FigureKey.of(condition).title, value, note, f"decided {finding.judgement}")
         asked = FIGURES[condition.figure]
+        # Most figures of time measure the same outage.
         is_downtime = asked.downtime is not None and asked.unit == "s"
-        others = [it for it in others if it != (downtime if is_downtime else asked.name)]
+        others = [it for it in others if it != (DOWNTIME if is_downtime else asked.name)]
     for key in (FigureKey(figure) for figure in others if figure in run.outcomes):
-        yield _tile(key.title, key.shown_bare(run.outcomes[key.figure]), key.meaning)
+        note_of_key = _whose_downtime(run) if key.figure == DOWNTIME else key.meaning
+        yield _tile(key.title, key.shown_bare(run.outcomes[key.figure]), note_of_key)
+    if run.looks and not run.unrecorded:
+        yield _vms_down(run)
     if (alarm_s := alarmed_after_s(run)) is not None:
         since = "from the first fault to the platform's first error"
         yield _tile("Time to alarm", format_seconds(alarm_s), since)
     if (alert := first_alert(run)) and (alert_s := alerted_after_s(run)) is not None:
         until = f"until {alert.name} of {alert.of} fired"
         yield _tile("Time to alert", format_seconds(alert_s), until)
+
+
+def _whose_downtime(run: Run) -> str:
+    condition = ANY_DOWNTIME.condition
+    whose = whose_downtime(condition, run)
+    return f"so far, {whose}" if lasting_outage(condition, run) else whose
+
+
+def _vms_down(run: Run) -> Markup:
+    fates = run.fates
+    down = sum(fate.is_down for fate in fates)
+    note = format_returned(fates) or "at the end of the experiment"
+    return _tile("VMs still down", f"{down:,}", note, "decided fail" if down else None)
 
 
 def _tile(name: str, value: str, note: Child, style: str | None = None) -> Markup:

@@ -20,6 +20,7 @@ from fusion.chaos.experiment.statistics import Difference, Distribution
 
 #: Figures that come first.
 _FIRST = (
+    "downtime_s",
     "service_lost_s",
     "service_availability",
     "service_error_budget_used",
@@ -146,7 +147,7 @@ def _verdicts(campaign: ReportedCampaign) -> Markup:
 
 def _not_passed(trials: Trials, campaign: ReportedCampaign) -> str:
     """Return a sentence with the seeds that did not pass."""
-    troubled = [s for s, each in sorted(trials.judgements.items()) if each is not Judgement.PASS]
+    troubled = [s for s, each in sorted(trials.judgements.items()) if not each.is_success]
     if not troubled:
         return ""
     of = f"{trials.name} did" if len(campaign.trials) > 1 else "Did"

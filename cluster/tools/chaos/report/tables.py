@@ -19,7 +19,9 @@ from fusion.chaos.experiment.formatting import (
     format_seconds,
     format_share,
 )
+from fusion.chaos.experiment.recovery_times import left_out_vms
 from fusion.chaos.experiment.service_figures import availability, budget_use, matching
+from fusion.health.vm_fates.words import format_state
 
 _FOLDED = 12
 
@@ -31,6 +33,7 @@ def tables(evidence: Evidence) -> list[Markup]:
         _table("Faults", "fault", _FAULTS, _faults(run)),
         _table("Orders", "order", ORDERS, order_cells(run.orders)),
         _table("Outcomes", "figure", _OUTCOMES, _outcomes(evidence)),
+        _table("VMs that were down", "VM", _VMS, _vms(run)),
         _table("Services", "service", _SERVICES, _services(evidence)),
         _table("Clients", "client", _CLIENTS, _clients(run)),
         _table("Requests between VMs", "pair", _TRAFFIC, _traffic(run)),
@@ -46,6 +49,7 @@ def tables(evidence: Evidence) -> list[Markup]:
 
 # A heading that begins with # is that of a numeric column.
 _FAULTS = ("Fault", "Kind", "Targets", "Peers", "#Began", "#Until", "Observed", "Healed")
+_VMS = ("VM", "#Downtime", "#Longest outage", "At the end")
 _OUTCOMES = ("Figure", "#This run", "#Without faults", "Meaning")
 _SERVICES = ("Service", "#Downtime", "#Longest outage", "#Degraded", "#Availability", "Remarks")
 _CLIENTS = (
@@ -95,8 +99,20 @@ def _outcomes(evidence: Evidence) -> list[Cells]:
     if not _with_budget(evidence):
         keys = [key for key in keys if key.figure != ERROR_BUDGET_USED]
     return [
-        (key.title, key.shown(run[str(key)]), key.shown(control.get(str(key))), key.meaning)
+        (
+            key.title,
+            key.shown(run[str(key)]),
+            key.shown(control.get(str(key))),
+            "; ".join(filter(None, (key.meaning, left_out_vms(key.figure, evidence.run)))),
+        )
         for key in keys
+    ]
+
+
+def _vms(run: Run) -> list[Cells]:
+    return [
+        (it.vm, format_seconds(it.downtime_s), format_seconds(it.longest_s), format_state(it))
+        for it in run.fates
     ]
 
 

@@ -9,19 +9,26 @@ from dataclasses import replace
 from cluster.tools.chaos.observation.observer import Observer
 from fusion.availability.guest_record.outages import GuestOutage
 from fusion.availability.guest_record.record import GuestRecord
+from fusion.base.periods import Period, without
 from fusion.chaos.experiment.evidence import Run
 from fusion.health.accounts.accounting import all_accounts
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.facts import Facts
+from fusion.health.accounts.guest_waits import OF_DISKS
 from fusion.health.accounts.site_waits import with_site_waits
 from fusion.health.accounts.waits import Wait
 from fusion.health.faults import InjectedFault
 
 
+def recorded_waits(observer: Observer, lasts_s: float) -> list[Wait]:
+    """Return the waits that the VRM has recorded during a run of ``lasts_s``."""
+    waits = (wait.within(observer.vrm_zero_s, lasts_s) for wait in observer.waits.waits)
+    return [wait for wait in waits if wait is not None]
+
+
 def with_accounts(run: Run, observer: Observer, record: GuestRecord) -> Run:
     """Return ``run`` with its waits and accounts. ``record`` is that of the first site."""
     lasts_s = run.lasted_s
-    recorded = (wait.within(observer.vrm_zero_s, lasts_s) for wait in observer.waits.waits)
     faults = [
         InjectedFault(
             it.kind,
@@ -33,7 +40,7 @@ def with_accounts(run: Run, observer: Observer, record: GuestRecord) -> Run:
         for it in run.faults
     ]
     failed_vms = dict.fromkeys(outage.vm for outage in run.guest_outages)
-    waits = [wait for wait in recorded if wait is not None]
+    waits = recorded_waits(observer, lasts_s)
     waits = with_site_waits(waits, [*_site_recoveries(run)], faults, failed_vms)
     states = observer.services.final_states() if observer.services else {}
     gaps: dict[str, list[tuple[float, float]]] = {}
@@ -49,9 +56,20 @@ def with_accounts(run: Run, observer: Observer, record: GuestRecord) -> Run:
         waits=waits,
         guests=None if run.unrecorded else _guests(run, record, observer.vrm_zero_s),
         gaps=gaps,
+        downtimes=_without_disk_waits(run),
+        cuts={each.vm: each.cuts for each in run.downtimes},
         faults=faults,
     )
     return replace(run, waits=tuple(waits), accounts=all_accounts(facts))
+
+
+def _without_disk_waits(run: Run) -> dict[str, list[Period]]:
+    """Return the outages of each VM apart from mere waits for disks, which clients date better."""
+    waits: dict[str, list[Period]] = {}
+    for outage in run.guest_outages:
+        if all(step.cause in OF_DISKS for step in outage.steps):
+            waits.setdefault(outage.vm, []).append((outage.from_s, outage.to_s))
+    return {it.vm: without(it.outages, waits.get(it.vm, ())) for it in run.downtimes}
 
 
 def _guests(run: Run, record: GuestRecord, zero_s: float) -> dict[str, list[GuestOutage]]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from operator import attrgetter
@@ -14,12 +14,13 @@ from cluster.tools.chaos.observation.client_results import client_results
 from cluster.tools.chaos.observation.observer import ONCE_S, Observer, Snapshot
 from cluster.tools.chaos.observation.sites import recovery_outcomes
 from cluster.tools.chaos.observation.vm_traffic import traffic_outcomes
-from cluster.tools.chaos.results.accounts import with_accounts
+from cluster.tools.chaos.results.accounts import recorded_waits, with_accounts
 from cluster.tools.chaos.results.balancing_outcomes import (
     move_outcomes,
     recommendation_of,
     woken_hosts,
 )
+from cluster.tools.chaos.results.downtimes import downtimes_in
 from cluster.tools.chaos.results.outcomes import (
     alarms,
     client_outcomes,
@@ -41,6 +42,7 @@ from fusion.chaos.experiment.classes import (
     requested_services,
     service_classes,
 )
+from fusion.chaos.experiment.downtime_figure import downtime_outcomes
 from fusion.chaos.experiment.evidence import (
     ClientResult,
     Measurement,
@@ -59,6 +61,7 @@ from fusion.chaos.experiment.service_outages import (
 from fusion.chaos.experiment.spec import Experiment
 from fusion.errors import FusionError
 from fusion.health.host_vms import is_part_of_host_failure, unwatched_vms
+from fusion.health.vm_fates.downtime import SiteGuests
 
 R = TypeVar("R")
 
@@ -85,7 +88,8 @@ async def collect_run(
     moves = await ask_vrm(observer.recommendations)
     events = await ask_vrm(observer.events)
     record, missing = await observer.guests.read_checked()
-    of_guests = await _of_guests(observer, snapshot, failovers, record, missing)
+    guests = await _guests_of_sites(observer, record, lasts_s)
+    of_guests = _of_guests(observer, snapshot, failovers, guests, missing)
     events, site_recoveries, has_both_sites = await _of_sites(observer, clock, events)
     traffic = snapshot.traffic or await ask_vrm(lambda: observer.traffic_results(lasts_s)) or ()
     clients, outcomes = await _clients(experiment, observer, clock, snapshot)
@@ -137,17 +141,34 @@ async def collect_run(
     if has_vrm:
         await observer.waits.read(ONCE_S)
     run = replace(run, looks=looks, outcomes=outcomes, services=services)
+    waits = recorded_waits(observer, lasts_s)
+    downtimes = [] if run.unrecorded else downtimes_in(run, guests, waits, observer.datacenter)
+    outcomes.update(downtime_outcomes(experiment, run, downtimes))
+    run = replace(run, downtimes=tuple(each for each in downtimes if each.periods))
     return with_accounts(run, observer, record)
 
 
-async def _of_guests(
+async def _guests_of_sites(
+    observer: Observer, record: GuestRecord, lasts_s: float
+) -> list[SiteGuests]:
+    """Return the guests of the first site, which has ``record``, and those of any second one."""
+    zero_s = observer.vrm_zero_s
+    found = [SiteGuests(record, zero_s, observer.user_links.cut_hosts(zero_s, lasts_s))]
+    if (sites := observer.sites) is not None:
+        second = await observer.guests.read_site(sites.sites[1])
+        found.append(SiteGuests(second, sites.second_zero_s))
+    return found
+
+
+def _of_guests(
     observer: Observer,
     snapshot: Snapshot,
     failovers: list[vrm_pb2.Failover] | None,
-    record: GuestRecord,
+    guests: Sequence[SiteGuests],
     missing: str,
 ) -> Run:
     """Return a run with only the evidence on outages of guests; ``failovers`` may be unknown."""
+    record = guests[0].record
     recoveries = Recoveries(
         datacenter=observer.datacenter,
         record=record,
@@ -161,9 +182,11 @@ async def _of_guests(
     zero_s = observer.vrm_zero_s
     lasts_s = snapshot.lasts_s
     outages = failures_in(record, zero_s, lasts_s)
-    if (sites := observer.sites) is not None:
-        second = await observer.guests.read_site(sites.sites[1])
-        second_s = sites.second_zero_s
+    if any(site.record.detailed_since_s > site.zero_s for site in guests):
+        missing = missing or "old moves of VMs are no longer kept"
+    for site in guests[1:]:
+        second = site.record
+        second_s = site.zero_s
         missing = missing or second.why_incomplete(second_s, second_s + lasts_s)
         there = failures_in(second, second_s, lasts_s)
         outages = [ended_by_other_site(each, second, second_s, lasts_s) for each in outages]
@@ -181,6 +204,7 @@ async def _of_guests(
         looks=(),
         outcomes=outcomes,
         recoveries=recoveries.observed(),
+        in_rto=tuple(sorted(recoveries.covered_vms(lost))),
         lost_vms=tuple(sorted(lost, key=attrgetter("vm"))),
         guest_outages=tuple(sorted(outages, key=attrgetter("down_since_s"))),
         unrecorded=missing and f"the guest record is incomplete ({missing})",

@@ -105,6 +105,19 @@ class Recoveries:
             # The VRM detects an isolated host while its guests still work.
             yield "detection_s", max(0.0, *detections_s)
 
+    def covered_vms(self, lost: Sequence[LostVm]) -> set[str]:
+        """Return the VMs whose outages ``rto_s`` counts, or would count once they have ended."""
+        failovers = (each for each in self.failovers if self._is_owed_restart(each))
+        ended_alone = (outage for outage in self._without_failover() if not outage.is_open)
+        return {
+            *(each.vm_name for each in failovers),
+            *(outage.vm for outage in ended_alone),
+            *(each.vm for each in lost),
+        }
+
+    def _is_owed_restart(self, failover: vrm_pb2.Failover) -> bool:
+        return failover.outcome in (UNDER_WAY, RUNNING) or self._given_up_s(failover) is not None
+
     def _without_failover(self) -> Iterator[GuestOutage]:
         """Yield the outages that were long enough for HA to act, and got no failover.
 

@@ -6,8 +6,9 @@ from math import inf
 
 import pytest
 
-from fusion.availability.services.silences import NEVER, ClientSilences, Periods, joined
+from fusion.availability.services.silences import NEVER, ClientSilences, Periods
 from fusion.availability.services.traffic import TrafficSilences
+from fusion.base.periods import joined
 
 
 def by_clients() -> ClientSilences:

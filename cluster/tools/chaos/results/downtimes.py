@@ -1,0 +1,53 @@
+"""The downtimes of all VMs in a run."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Sequence
+
+from fusion.chaos.experiment.evidence import OrderOutcome, Run
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
+from fusion.health.host_vms import unwatched_vms
+from fusion.health.vm_fates.downtime import SiteGuests, VmDowntime, downtime_of
+from fusion.health.vm_fates.switched_off import Intentions, Procedure
+from fusion.spec import Datacenter
+
+
+def downtimes_in(
+    run: Run, sites: Sequence[SiteGuests], waits: Sequence[Wait], datacenter: Datacenter
+) -> list[VmDowntime]:
+    """Return the downtime of each VM that was meant to run, also if it has none.
+
+    ``waits`` are those of the VRM of the first site.
+    """
+    procedures: dict[str, list[Procedure]] = {}
+    for procedure in _procedures(run):
+        procedures.setdefault(procedure.vm, []).append(procedure)
+    given_up_s: dict[str, list[float]] = {}
+    for wait in waits:
+        if wait.cause is Cause.ORDER:
+            given_up_s.setdefault(wait.vm, []).append(wait.from_s)
+    deleted_s = {vm.spec.name: vm.deleted_s - sites[0].zero_s for vm in datacenter.vms}
+    unwatched = unwatched_vms(datacenter)
+    found = []
+    for vm in sorted({vm for site in sites for vm in site.record.hosts_of}):
+        intentions = Intentions(
+            procedures=[*procedures.get(vm, ()), *procedures.get("", ())],
+            given_up_s=given_up_s.get(vm, ()),
+            deleted_s=deleted_s.get(vm, math.inf),
+        )
+        found.append(downtime_of(vm, sites, run.lasted_s, intentions, unwatched))
+    return [downtime for downtime in found if downtime is not None]
+
+
+def _procedures(run: Run) -> Iterator[Procedure]:
+    for order in run.orders:
+        if order.outcome is not OrderOutcome.REFUSED:
+            to_s = math.inf if order.ended_s is None else order.ended_s
+            yield Procedure(order.vm, order.at_s, to_s, order.outcome is OrderOutcome.DONE)
+    for recovery in run.site_recoveries:
+        to_s = math.inf if recovery.ended_s is None else recovery.ended_s
+        for step in recovery.steps:
+            # A recovery never means to leave a VM off.
+            yield from (Procedure(vm, recovery.began_s, to_s, False) for vm in step.vms)

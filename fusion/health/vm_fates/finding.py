@@ -1,0 +1,59 @@
+"""The fates of VMs at an instant of a run, from their downtimes and their accounts."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from fusion.base.periods import within
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.outage_account import AccountKind, OutageAccount
+from fusion.health.accounts.waits import Wait
+from fusion.health.vm_fates.downtime import VmDowntime
+from fusion.health.vm_fates.fates import FateKind, VmFate
+from fusion.health.vm_fates.words import PAUSED, reason_for, reason_of
+
+
+def fates_at(
+    at_s: float, downtimes: Iterable[VmDowntime], accounts: Iterable[OutageAccount]
+) -> tuple[VmFate, ...]:
+    """Return the fate of each VM that has been down by ``at_s``. Those still down come first."""
+    of_vms = {account.name: account for account in accounts if account.kind is AccountKind.VM}
+    fates = [_fate(each, at_s, of_vms.get(each.vm)) for each in downtimes if each.total_s(at_s)]
+    # Times are rounded, so that VMs that have failed together stay in the order of their names.
+    return tuple(sorted(fates, key=lambda it: (not it.is_down, -round(it.downtime_s), it.vm)))
+
+
+def wait_at(at_s: float, account: OutageAccount | None) -> Wait | None:
+    """Return the wait that kept a VM down at ``at_s``."""
+    phases = account.phases if account else ()
+    return next((it.wait for it in reversed(phases) if it.from_s < at_s <= it.to_s), None)
+
+
+def _fate(downtime: VmDowntime, at_s: float, account: OutageAccount | None) -> VmFate:
+    periods = within(downtime.periods, 0.0, at_s)
+    kind = _kind(downtime, at_s)
+    return VmFate(
+        vm=downtime.vm,
+        kind=kind,
+        downtime_s=downtime.total_s(at_s),
+        longest_s=max(to_s - from_s for from_s, to_s in periods),
+        reason=_reason(downtime, at_s, account) if kind is FateKind.STILL_DOWN else "",
+    )
+
+
+def _kind(downtime: VmDowntime, at_s: float) -> FateKind:
+    if downtime.is_down_at(at_s):
+        return FateKind.STILL_DOWN
+    if within(downtime.restarts, 0.0, at_s):
+        return FateKind.RESTARTED
+    if within((*downtime.stalls, *downtime.cuts), 0.0, at_s):
+        return FateKind.CONTINUED
+    return FateKind.PAUSED
+
+
+def _reason(downtime: VmDowntime, at_s: float, account: OutageAccount | None) -> str:
+    wait = wait_at(at_s, account)
+    if wait is not None and wait.cause is not Cause.NO_ANSWER:
+        return reason_of(wait)
+    is_paused = any(from_s <= at_s < to_s for from_s, to_s in downtime.pauses)
+    return PAUSED if is_paused else reason_for(Cause.NO_ANSWER)
