@@ -14,11 +14,10 @@ from cluster.cli.manual.markup import anchor_of
 from cluster.cli.manual.pages import pages
 from cluster.files.datacenter.editors.keys import OF_ITS_KEYS, Key, keys_of
 from cluster.files.datacenter.editors.quantities import QUANTITIES, WITH_UNITS
-from cluster.files.datacenter.loader import LATER_NAMES
 from cluster.files.datacenter.schema import fault_schema, values, written
 from cluster.files.datacenter.schema.entry import Entry, entry_class
 from cluster.files.datacenter.schema.readers import Before, Limits, Parsed
-from cluster.files.datacenter.schema.schema import DatacenterFile
+from cluster.files.datacenter.schema.schema import LATER_NAMES, DatacenterFile
 from cluster.files.datacenter.schema.unknown_keys import entries_of
 from cluster.tools.chaos.file.conditions import WrittenCondition
 from cluster.tools.chaos.file.schema import ExperimentFile

@@ -199,12 +199,12 @@ class Guest:
         if self._last_machine is not None:
             await self._last_machine.gone.wait()
         values = {"VM": self.name, "DATA": DATA, "ADDRESS": self.address}
-        values["FOLDER"] = supervisor.programs.folder
+        values["FOLDER"] = self.spec.folder or supervisor.programs.folder
         machine = Machine(self.name, values, self.spec.environment)
         settings = VmSettings(
             data=str(self.data),
             mount_point=str(supervisor.places.mount_point),
-            kept=needed_below_run(supervisor.programs.folder),
+            kept=needed_below_run(values["FOLDER"]),
             is_root=self.spec.root,
             delays_syncs=supervisor.delays_syncs and self.spec.intercept_syncs,
         )

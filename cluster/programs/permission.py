@@ -101,15 +101,15 @@ def is_installed(command: Sequence[str], folder: str, path: str | None = None) -
 
 def _check_installed(programs: Programs) -> None:
     of_clients = dict(programs.environment).get("PATH")
-    commands = [(f"probe {it.name}", it.contact.run, of_clients) for it in programs.probes]
-    with_paths: list[tuple[str, tuple[str, ...], str | None]] = [
-        (f"VM {spec.vm}", command, dict(spec.environment).get("PATH"))
+    commands = [(f"probe {it.name}", it.contact.run, "", of_clients) for it in programs.probes]
+    with_paths: list[tuple[str, tuple[str, ...], str, str | None]] = [
+        (f"VM {spec.vm}", command, spec.folder, dict(spec.environment).get("PATH"))
         for spec in programs.vms
         for command in (spec.run, spec.ready.run if spec.ready else ())
     ]
     missing: dict[str, str] = {}
-    for owner, command, path in (*with_paths, *commands):
-        if command and not is_installed(command, programs.folder, path):
+    for owner, command, folder, path in (*with_paths, *commands):
+        if command and not is_installed(command, folder or programs.folder, path):
             missing.setdefault(command[0], f"{owner} needs the program {quoted(command[:1])}")
     if missing:
         raise Refused(

@@ -54,6 +54,7 @@ class ProgramSpec:
     files: tuple[tuple[str, str], ...] = ()
     root: bool = False  # whether it may configure the network of its VM
     intercept_syncs: bool = True  # whether its syncs wait for the emulated storage
+    folder: str = ""  # of the base that names the program, if it is not that of ``Programs``
 
 
 @dataclass(frozen=True, slots=True)

@@ -39,6 +39,12 @@ def expand(text: str, values: Mapping[str, str]) -> str:
     return _WORD.sub(lambda found: "${" if found[1] is None else values[found[1]], text)
 
 
+def with_value(text: str, word: str, value: str) -> str:
+    """Return a checked ``text`` with ``value`` in place of one word, for ``expand`` to finish."""
+    plain = value.replace("${", "$${")
+    return _WORD.sub(lambda found: plain if found[1] == word else found[0], text)
+
+
 def words_in(text: str) -> set[str]:
     """Return the words of a checked ``text``."""
     return {found[1] for found in _WORD.finditer(text) if found[1]}

@@ -14,10 +14,11 @@ from pathlib import Path
 import yaml
 
 from cluster.cli.terminal import output
-from cluster.files.datacenter.loader import MAX_FILE_BYTES
+from cluster.files.datacenter.loader import MAX_FILE_BYTES, scenarios
 from cluster.files.datacenter.reading import document
 from cluster.files.datacenter.reading.similar_files import SUFFIXES
 from cluster.files.datacenter.reading.text import read_text
+from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.tools.chaos.recognition import is_experiment
 from fusion.errors import InvalidInput
 
@@ -119,10 +120,17 @@ def _kind_of(source: str) -> _Kind:
         tree, _ = document.parse(text, source)
     except (InvalidInput, OSError):
         tree = None
-    if isinstance(tree, dict) and ("hosts" in tree or "resolved" in tree):
+    if isinstance(tree, dict) and ("hosts" in tree or "resolved" in tree or _has_base(tree)):
         return _Kind.DATACENTER
     keys = _top_keys(text)
     return _Kind.FOREIGN if keys and keys.isdisjoint(_TYPICAL_KEYS) else _Kind.EXPERIMENT_OR_BROKEN
+
+
+def _has_base(tree: dict[object, object]) -> bool:
+    """Return whether ``tree`` builds on a datacenter. Files of other tools have a base too."""
+    base = str(tree.get("base", ""))
+    names_datacenter = Path(base).suffix in SUFFIXES or base in scenarios()
+    return names_datacenter or ("base" in tree and tree.keys() <= DatacenterFile.key_names())
 
 
 def _top_keys(text: str) -> set[str]:

@@ -3,7 +3,7 @@
 A mistake in a file should be reported with its place before anything starts. ``loader`` is the
 entry, and takes a file through four steps: ``reading`` parses the text, ``schema`` checks single
 values, ``checks`` compares entries with each other, and ``expansion`` turns groups into single
-hosts and VMs.
+hosts and VMs. If the file builds on another, ``bases`` merges them after the first step.
 """
 
 from cluster.files.datacenter.checks.checks import (
@@ -12,7 +12,8 @@ from cluster.files.datacenter.checks.checks import (
     check_speed,
 )
 from cluster.files.datacenter.checks.fault_tolerance_checks import check_pair_speed
-from cluster.files.datacenter.loader import load, scenarios
+from cluster.files.datacenter.loader import load
+from cluster.files.datacenter.reading.sources import scenarios
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 
 __all__ = [

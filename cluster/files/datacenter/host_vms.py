@@ -21,10 +21,13 @@ def with_own_hosts(
     owners = _given_hosts(file, plan)
     if not owners:
         owners = [name for each in hosts if each.cluster == plan.cluster for name in each.names]
-        if len(owners) != len(plan.names):
+        span = plan.span_of("belongs_to_host")
+        if len(owners) == span.total:
+            owners = span.in_turn(owners)
+        else:
             mistakes.add(
                 f"{plan.place}.belongs_to_host",
-                f"the group has {format_count(len(plan.names), 'VM')}, and its cluster "
+                f"the group has {format_count(span.total, 'VM')}, and its cluster "
                 f"{format_count(len(owners), 'host')}; name their hosts in initial_host, or give "
                 "the group one VM for each host",
             )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from pathlib import Path
 
 from cluster.files.datacenter.expansion.plan import Mistakes
@@ -12,9 +13,12 @@ from cluster.runtime.policies.loading import is_reference, resolve
 from fusion.errors import InvalidInput
 from fusion.policy.balancing.packaged import PACKAGED
 
+#: Returns the folder of the file that has the value at a place.
+FolderAt = Callable[[str], Path]
+
 
 def with_policies(
-    file: DatacenterFile, folder: Path, policy: str | None, mistakes: Mistakes
+    file: DatacenterFile, folder_at: FolderAt, policy: str | None, mistakes: Mistakes
 ) -> DatacenterFile:
     """Return ``file`` with resolved paths of policies; ``policy`` replaces those for placement."""
     clusters = []
@@ -24,12 +28,14 @@ def with_policies(
             if policy is not None:
                 reference = resolve(policy, [Path.cwd()])
             elif reference is not None:
+                folder = folder_at(f"clusters[{index}].policy")
                 reference = resolve(reference, [folder.absolute(), Path.cwd()])
         except InvalidInput as error:
             if policy is not None:
                 raise InvalidInput(f"--policy: {error}") from None
             mistakes.add(f"clusters[{index}].policy", str(error))
-        balancing = _with_planner_policies(cluster.drs, folder, f"clusters[{index}].drs", mistakes)
+        place = f"clusters[{index}].drs"
+        balancing = _with_planner_policies(cluster.drs, folder_at(place), place, mistakes)
         clusters.append(cluster.changed(policy=reference, drs=balancing))
     return file.changed(clusters=clusters)
 

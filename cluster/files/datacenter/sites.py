@@ -14,13 +14,16 @@ from fusion.availability.guest_clusters.spec import without_guest_clusters
 from fusion.networks.traffic.specification import Traffic
 from fusion.spec import Datacenter
 
+#: Returns the datacenter of a file, and whether that names a second site too.
+SiteLoader = Callable[[str], tuple[Datacenter, bool]]
+
 
 def with_second_site(
     first: Datacenter,
     site: SecondSite,
     groups: Sequence[SiteGroup],
     folder: Path,
-    load: Callable[[str], Datacenter],
+    load: SiteLoader,
 ) -> Datacenter:
     """Return ``first`` with its second site, whose file is searched for in ``folder``.
 
@@ -30,12 +33,12 @@ def with_second_site(
         second = _equal_site(first, site.name or "")
     else:
         beside = folder / site.file
-        second = _loaded(str(beside) if beside.is_file() else site.file, load)
+        second, has_further_site = _loaded(str(beside) if beside.is_file() else site.file, load)
         if second.name == first.name:
             raise DatacenterFileError(
                 [f"second_site.file: {site.file} is also called {first.name}; rename one of them"]
             )
-        if second.second_site is not None:
+        if has_further_site:
             raise DatacenterFileError(
                 [f"second_site.file: {site.file} has a second site itself; leave that out there"]
             )
@@ -60,7 +63,7 @@ def with_second_site(
     )
 
 
-def _loaded(source: str, load: Callable[[str], Datacenter]) -> Datacenter:
+def _loaded(source: str, load: SiteLoader) -> tuple[Datacenter, bool]:
     try:
         return load(source)
     except DatacenterFileError as error:

@@ -35,7 +35,7 @@ class LaunchInputs:
     """Inputs of a launch besides its resolved datacenter. Files have their SHA-256, by path."""
 
     options: LaunchOptions = LaunchOptions()
-    source: Mapping[str, str] = field(default_factory=dict)  # the datacenter file, if there was one
+    source: Mapping[str, str] = field(default_factory=dict)  # the datacenter file, then its bases
     policies: Mapping[str, str] = field(default_factory=dict)
 
     @staticmethod

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
+from cluster.files.datacenter.loader import source_files
 from cluster.files.saved_states.folder import digest_of
 from cluster.files.saved_states.manifest import LaunchInputs, LaunchOptions
 from cluster.runtime.policies.loading import references
@@ -14,7 +15,14 @@ from fusion.spec import Datacenter
 
 def inputs_of(source: str, datacenter: Datacenter, options: LaunchOptions) -> LaunchInputs:
     """Return the inputs of a launch of the file or the scenario ``source``."""
-    return LaunchInputs(options, digests_of([Path(source)]), digests_of(policy_files(datacenter)))
+    return LaunchInputs(options, source_digests(source), digests_of(policy_files(datacenter)))
+
+
+def source_digests(source: str) -> dict[str, str]:
+    """Return the digests of the file ``source`` and then of its bases; scenarios have none."""
+    if not Path(source).is_file():
+        return {}
+    return digests_of(Path(file.name) for file in source_files(source) if file.folder is not None)
 
 
 def policy_files(datacenter: Datacenter) -> list[Path]:

@@ -12,7 +12,7 @@ from cluster.files.datacenter.schema.present import present_date
 from cluster.files.saved_states.folder import MANIFEST, SavedState, read_manifest, read_state
 from cluster.files.saved_states.manifest import LaunchInputs
 from cluster.live.resume import runs
-from cluster.live.resume.inputs import check_policies, digests_of
+from cluster.live.resume.inputs import check_policies, source_digests
 from cluster.live.resume.places import KEPT, find_state, kept_datacenters, state_folder, states_of
 from cluster.live.resume.saving import check_single_site
 from cluster.live.run.launch_record import launch_record
@@ -151,10 +151,12 @@ def _check_unchanged(source: str, written: Datacenter, origin: ResumeOrigin) -> 
         return
     # The same bytes are enough: options of the launch, or another version, may have made a
     # different datacenter from them.
-    if set(digests_of([Path(source)]).values()) & set(origin.inputs.source.values()):
+    digests = list(source_digests(source).values())
+    if digests and digests == list(origin.inputs.source.values()):
         return
+    changed = f"{source} or its base" if len(digests) > 1 else source
     raise Refused(
-        f"{source} has changed since {launched.name} was launched, and a resume cannot change a "
+        f"{changed} has changed since {launched.name} was launched, and a resume cannot change a "
         f"datacenter; continue it as it was with 'fusion up {launched.name} --resume', or launch "
         "the file without --resume"
     )

@@ -13,6 +13,8 @@ from operator import attrgetter
 from pathlib import Path
 from typing import Any
 
+from cluster.files.datacenter.loader import source_files
+from cluster.files.datacenter.reading.sources import Source
 from cluster.runtime.policies.loading import all_sources
 from cluster.system.features import system_title
 from fusion.spec import Datacenter, Trace
@@ -100,17 +102,15 @@ def library_versions() -> dict[str, str]:
 
 
 def inputs_of(source: str, datacenter: Datacenter, datasets: Path | None) -> list[dict[str, str]]:
-    """Return path and SHA-256 of the datacenter file, and of its traces and policies."""
-    file = Path(source)
-    text = file.read_bytes() if file.is_file() else _scenario(source)
-    found = [_entry(source, text)]
-    folder = file.parent if file.is_file() else None
-    places = [place for place in (folder, datasets, Path()) if place is not None]
+    """Return path and SHA-256 of the datacenter file, of its bases, traces and policies."""
+    files = source_files(source)
+    found = [_entry(file.name, _content(file)) for file in files]
+    folders = [file.folder for file in files if file.folder is not None]
     traces = [vm.spec.workload for vm in datacenter.vms if isinstance(vm.spec.workload, Trace)]
     for written in dict.fromkeys(trace.source for trace in traces):
-        path = next(_files(places, written), None)
-        if path is not None:
-            found.append(_entry(written, path.read_bytes()))
+        paths = _trace_files(written, folders, datasets)
+        # Files in different folders can name different traces by the same words.
+        found += [_entry(str(it) if paths[1:] else written, it.read_bytes()) for it in paths]
     for policy in all_sources(datacenter).values():
         found += [
             _entry(str(policy.path.parent / name), content) for name, content in policy.contents()
@@ -118,12 +118,22 @@ def inputs_of(source: str, datacenter: Datacenter, datasets: Path | None) -> lis
     return found
 
 
+def _trace_files(written: str, folders: Sequence[Path], datasets: Path | None) -> list[Path]:
+    """Return the files that ``written`` names in any of ``folders``, or else in the usual ones."""
+    beside = {path.resolve(): path for path in _files(folders, written)}
+    elsewhere = [place for place in (datasets, Path()) if place is not None]
+    return [*beside.values()] or [*_files(elsewhere, written)][:1]
+
+
 def _files(places: Sequence[Path], written: str) -> Iterator[Path]:
     return (place / written for place in places if (place / written).is_file())
 
 
-def _scenario(name: str) -> bytes:
-    return (resources.files("cluster.files.scenarios") / f"{name}.yaml").read_bytes()
+def _content(file: Source) -> bytes:
+    """Return a file as it is stored, which its text is not if it has other line ends."""
+    if file.folder is None:
+        return (resources.files("cluster.files.scenarios") / f"{file.name}.yaml").read_bytes()
+    return Path(file.name).read_bytes()
 
 
 def _entry(path: str, content: bytes) -> dict[str, str]:

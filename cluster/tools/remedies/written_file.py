@@ -40,7 +40,7 @@ class WrittenDatacenter:
     def __init__(self, loaded: Loaded) -> None:
         self._loaded = loaded
         self._source = loaded.experiment.scenario
-        self._text = loader.source_text(self._source)
+        self._text = loader.source_files(self._source)[0].text
         own, _ = document.parse(self._text, self._source)
         assert isinstance(own, dict)
         self._sections: dict[str, Any] = own | loaded.replaced

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from cluster.files.datacenter.editors.base_rules import allow_base
 from cluster.files.datacenter.editors.builder import Builder, Schema
-from cluster.files.datacenter.loader import LATER_NAMES
-from cluster.files.datacenter.schema.schema import DatacenterFile
+from cluster.files.datacenter.schema.schema import LATER_NAMES, DatacenterFile
 from cluster.files.datacenter.schema.vm_schema import VmGroup
 
 
@@ -15,6 +15,7 @@ def datacenter_schema() -> Schema:
     for later, first in LATER_NAMES.items():
         found["properties"][later] = found["properties"][first]
     require_sizes(builder)
+    allow_base(builder, found)
     return found
 
 

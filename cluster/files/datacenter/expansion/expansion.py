@@ -20,7 +20,7 @@ from cluster.files.datacenter.expansion.disk_expansion import disk_load
 from cluster.files.datacenter.expansion.fault_tolerance_expansion import pair_settings
 from cluster.files.datacenter.expansion.hibernation_expansion import hibernation_plan
 from cluster.files.datacenter.expansion.migration_expansion import file_profile, memory, migration
-from cluster.files.datacenter.expansion.plan import HostPlan, VmPlan
+from cluster.files.datacenter.expansion.plan import HostPlan, VmPlan, group_names
 from cluster.files.datacenter.expansion.platform_expansion import guest_fault_response
 from cluster.files.datacenter.expansion.storage_expansion import (
     admission,
@@ -185,7 +185,7 @@ def notes_of(vms: VmPlans) -> tuple[str, ...]:
 
     Each note begins with the key of its group in the file, such as ``vms[2].workload``.
     """
-    return tuple(f"{plan.place}.workload: {note}" for plan in vms for note in plan.notes)
+    return tuple(f"{plan.load_place}: {note}" for plan in vms for note in plan.notes)
 
 
 def manager_of(file: schema.DatacenterFile) -> spec.Manager:
@@ -290,7 +290,7 @@ def vms_of(plan: VmPlan, file: schema.DatacenterFile) -> Iterator[spec.PlannedVm
     memories = {size.memory: memory(file, group, size.memory) for _, size in plan.sizes}
     cluster = next(each for each in file.clusters if each.name == plan.cluster)
     cards = _vnics(group)
-    group_names = _group_names(plan)
+    groups = plan.group_names or group_names(plan.names, plan.created_s)
     initial_hosts = group.initial_host or [""]
     plain_fields = _plain_fields(group)
     for index, name in enumerate(plan.names):
@@ -329,7 +329,7 @@ def vms_of(plan: VmPlan, file: schema.DatacenterFile) -> Iterator[spec.PlannedVm
         )
         yield spec.PlannedVm(
             spec=vm,
-            group=group_names[index % len(group_names)],
+            group=groups[index % len(groups)],
             start=group.start,
             initial_host=initial_host,
             created_s=plan.created_s[index % len(plan.created_s)],
@@ -369,22 +369,6 @@ def _vnics(group: vm_schema.VmGroup) -> tuple[spec.Vnic, ...]:
     )
 
 
-def _group_names(plan: VmPlan) -> Sequence[str]:
-    """Return the group of each VM, or of all: those that are created at once are one."""
-    if len(plan.created_s) == 1:
-        return [name_of_group(plan.names)]
-    members: dict[float, list[str]] = {}
-    for name, created_s in zip(plan.names, plan.created_s, strict=True):
-        members.setdefault(created_s, []).append(name)
-    called = {created_s: name_of_group(names) for created_s, names in members.items()}
-    return [called[created_s] for created_s in plan.created_s]
-
-
-def name_of_group(names: Sequence[str]) -> str:
-    """Return the name of a group in tasks and events: that of its VM, or the first and last one."""
-    return names[0] if len(names) == 1 else f"{names[0]}..{names[-1]}"
-
-
 def _cpu(cpu: vm_schema.CpuQos, vcpus: int) -> spec.CpuQos:
     return spec.CpuQos(
         shares=spec.SHARES_PER_VCPU * vcpus if cpu.shares is None else cpu.shares,
@@ -400,8 +384,8 @@ def workloads_of(plan: VmPlan) -> Sequence[spec.Workload]:
         case workload_schema.ConstantLoad() as load:
             return [spec.Constant(load.percent)]
         case workload_schema.SineLoad() as load:
-            count = len(plan.names)
-            spread = [load.period * index / count for index in range(count)]
+            span = plan.span_of("workload")
+            spread = [load.period * index / span.total for index in span.indices]
             phases = spread if load.phase == "spread" else [load.phase]
             return [spec.Sine(load.mean, load.amplitude, load.period, phase) for phase in phases]
         case workload_schema.StepLoad() as load:

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
+from itertools import cycle, islice
+from typing import TypeVar
 
+from cluster.files.datacenter.expansion.group_parts import GroupPart, GroupParts, Span
 from cluster.files.datacenter.expansion.trace_group import GroupTraces, MissingSize, sizes_of
 from cluster.files.datacenter.expansion.traces import TraceFinder
 from cluster.files.datacenter.reading.totals import MOST, too_many
@@ -23,6 +26,11 @@ from fusion.units import format_duration
 
 #: Keys of a size, with examples.
 _SIZE = {"vcpus": "2", "mhz": "2000", "memory": "4GiB"}
+
+#: Keys of hosts and VMs with lists whose values the members of a group take in turn.
+_IN_TURN = frozenset({"mhz", "power", "initial_host"})
+
+_Group = TypeVar("_Group", HostGroup, VmGroup)
 
 
 class Mistakes:
@@ -65,6 +73,16 @@ class VmPlan:
     assumed_mhz: float = 0.0  # of the sizes that have no clock speed in the file
     #: Host of the local volumes of each VM, empty until it is chosen; none without such volumes.
     disk_hosts: Sequence[str] = ()
+    part: GroupPart | None = None
+    #: For a part of a group: the name that the group of each VM has in tasks and events.
+    group_names: Sequence[str] = ()
+    #: Place of the workload as users find it, if there are notes.
+    load_place: str = ""
+
+    def span_of(self, key: str) -> Span:
+        """Return the position of its VMs among those that share the value of ``key``."""
+        count = len(self.names)
+        return Span(0, count, count) if self.part is None else self.part.span_of(key)
 
     @property
     def distinct_sizes(self) -> list[tuple[str, Flavour]]:
@@ -87,7 +105,9 @@ class VmPlan:
         return self.sizes[block_of(index, len(self.names), len(self.sizes))][1]
 
 
-def host_plans(file: DatacenterFile, mistakes: Mistakes) -> list[HostPlan]:
+def host_plans(
+    file: DatacenterFile, mistakes: Mistakes, parts: GroupParts | None = None
+) -> list[HostPlan]:
     """Return the plans of valid host groups; the others are added to ``mistakes``."""
     plans = []
     for index, group in enumerate(file.hosts):
@@ -95,20 +115,32 @@ def host_plans(file: DatacenterFile, mistakes: Mistakes) -> list[HostPlan]:
         cluster = _cluster(group.cluster, place, file, mistakes)
         names = _names(group.name, group.count, group.first, place, mistakes)
         if cluster is not None and names:
-            plans.append(HostPlan(place, group, cluster, names))
+            part = None if parts is None else parts.of_groups.get(place)
+            plans.append(HostPlan(place, _own_turns(group, part), cluster, names))
     return plans
 
 
 def vm_plans(
-    file: DatacenterFile, hosts: Sequence[HostPlan], finder: TraceFinder, mistakes: Mistakes
+    file: DatacenterFile,
+    hosts: Sequence[HostPlan],
+    finder_at: Callable[[str], TraceFinder],
+    mistakes: Mistakes,
+    parts: GroupParts,
 ) -> list[VmPlan]:
-    """Return the plans of valid VM groups; the others are added to ``mistakes``."""
+    """Return the plans of valid VM groups; the others are added to ``mistakes``.
+
+    ``finder_at`` returns the finder for the workload at a place.
+    """
     plans, total, slowest = [], 0, _slowest_mhz(hosts)
     for index, group in enumerate(file.vms):
         place = f"vms[{index}]"
         cluster = _cluster(group.cluster, place, file, mistakes)
-        traces = _traces(group, place, finder, mistakes)
-        sizes = _sizes(group, place, file, traces, mistakes)
+        part = parts.of_groups.get(place)
+        traces = _traces(group, place, finder_at, part, mistakes)
+        if place in parts.resized:
+            sizes = _resized(_flavours(group, place, file, mistakes), group, place)
+        else:
+            sizes = _sizes(group, place, file, traces, mistakes)
         if cluster is None or not sizes or traces is None:
             continue
         count = len(traces.workloads) if isinstance(group.workload, TracesLoad) else group.count
@@ -120,8 +152,64 @@ def vm_plans(
             lifetimes = _lifetimes(group, place, traces, mistakes)
             loads, notes = traces.workloads, traces.notes
             plan = VmPlan(place, group, cluster, names, sizes, loads, *lifetimes, notes)
-            plans.append(_with_mhz(plan, slowest.get(cluster, DEFAULT_MHZ)))
-    return plans
+            plans.append(_with_mhz(_as_part(plan, part), slowest.get(cluster, DEFAULT_MHZ)))
+    return _with_group_names(plans) if parts.of_groups else plans
+
+
+def _own_turns(group: _Group, part: GroupPart | None) -> _Group:
+    """Return a part of a group with lists that give its members the values that they had."""
+    if part is None:
+        return group
+    turns = {}
+    for key in _IN_TURN & group.given:
+        values = getattr(group, key)
+        if isinstance(values, list | tuple) and values:
+            turns[key] = type(values)(part.span_of(key).in_turn(values))
+    return group.changed(**turns)
+
+
+def _as_part(plan: VmPlan, part: GroupPart | None) -> VmPlan:
+    """Return the plan of a part, whose VMs have the hosts and flavours that they had."""
+    if part is None:
+        return plan
+    sizes = plan.sizes
+    if plan.group.flavours is not None:
+        span = part.span_of("flavours")
+        sizes = [sizes[block_of(index, span.total, len(sizes))] for index in span.indices]
+    return replace(plan, group=_own_turns(plan.group, part), sizes=sizes, part=part)
+
+
+def _with_group_names(plans: Sequence[VmPlan]) -> list[VmPlan]:
+    """Return ``plans`` with names that keep the parts of each group together.
+
+    The launch places one VM of each group in turn, so further groups would get other hosts.
+    """
+    parts_of_groups: dict[str, list[VmPlan]] = {}
+    for plan in plans:
+        parts_of_groups.setdefault(plan.part.group if plan.part else plan.place, []).append(plan)
+    named: list[VmPlan] = []
+    for parts in parts_of_groups.values():
+        names = [name for plan in parts for name in plan.names]
+        created_s = [it for plan in parts for it in islice(cycle(plan.created_s), len(plan.names))]
+        called = iter(group_names(names, created_s))
+        named += (replace(it, group_names=[*islice(called, len(it.names))]) for it in parts)
+    return named
+
+
+def group_names(names: Sequence[str], created_s: Sequence[float]) -> Sequence[str]:
+    """Return the group of each VM, or of all: those that are created at once are one."""
+    if len(created_s) == 1:
+        return [name_of_group(names)]
+    members: dict[float, list[str]] = {}
+    for name, at_s in zip(names, created_s, strict=True):
+        members.setdefault(at_s, []).append(name)
+    called = {at_s: name_of_group(together) for at_s, together in members.items()}
+    return [called[at_s] for at_s in created_s]
+
+
+def name_of_group(names: Sequence[str]) -> str:
+    """Return the name of a group in tasks and events: that of its VM, or the first and last one."""
+    return names[0] if len(names) == 1 else f"{names[0]}..{names[-1]}"
 
 
 def _slowest_mhz(hosts: Sequence[HostPlan]) -> dict[str, float]:
@@ -252,15 +340,29 @@ def _flavours(
     return [] if unknown else [(where, file.flavours[name]) for where, name in written]
 
 
+def _resized(
+    flavours: Sequence[tuple[str, Flavour]], group: VmGroup, place: str
+) -> list[tuple[str, Flavour]]:
+    """Return ``flavours`` with the sizes that a change has given the group."""
+    own = {key: getattr(group, key) for key in _SIZE if getattr(group, key) is not None}
+    return [(place, flavour.changed(**own)) for _, flavour in flavours]
+
+
 def _traces(
-    group: VmGroup, place: str, finder: TraceFinder, mistakes: Mistakes
+    group: VmGroup,
+    place: str,
+    finder_at: Callable[[str], TraceFinder],
+    part: GroupPart | None,
+    mistakes: Mistakes,
 ) -> GroupTraces | None:
     load = group.workload
     try:
         if isinstance(load, TraceLoad):
-            return GroupTraces([finder.trace(load.file, load.interval)])
+            return GroupTraces([finder_at(f"{place}.workload").trace(load.file, load.interval)])
         if isinstance(load, TracesLoad):
-            found = finder.group(load, group.count)
+            span = None if part is None else part.span_of("workload")
+            count = group.count if span is None else span.total
+            found = finder_at(f"{place}.workload").group(load, count)
             if len(found.workloads) > MAX_COUNT:
                 mistakes.add(
                     f"{place}.count",
@@ -268,7 +370,7 @@ def _traces(
                     f"{MAX_COUNT:,}",
                 )
                 return None
-            return found
+            return found if span is None else found.part(span)
     except InvalidInput as error:
         key = "file" if isinstance(load, TraceLoad) else "folder"
         mistakes.add(f"{place}.workload.{key}", str(error))

@@ -4,27 +4,39 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from pathlib import Path
 
 from cluster.files.datacenter.expansion.plan import VmPlan
+from cluster.files.datacenter.reading.origins import Origins
 from cluster.files.datacenter.schema.program_schema import Probe, Program, Ready
+from cluster.files.datacenter.schema.schema import DatacenterFile
+from fusion.programs import words
 from fusion.programs.measured import probed
 from fusion.programs.spec import Contact, ProbeSpec, Programs, ProgramSpec, Restart
 from fusion.spec import Datacenter
 
 
-def programs(probes: Sequence[Probe], vms: Sequence[VmPlan], folder: Path) -> Programs:
-    """Return the programs and probes that a file in ``folder`` would run."""
-    return Programs(
-        tuple(
-            _program(name, plan.group.program, plan.group.shutdown)
-            for plan in vms
-            if plan.group.program is not None
-            for name in plan.names
-        ),
-        tuple(map(_probe, probes)),
-        str(folder.absolute()),
+def programs(file: DatacenterFile, vms: Sequence[VmPlan], origins: Origins) -> Programs:
+    """Return the programs and probes that ``file`` would run."""
+    folder = str(origins.top.programs_folder.absolute())
+
+    def other_folder(place: str) -> str:
+        """Return the folder of the base that has ``place``, unless it is that of the file."""
+        own = str(origins.origin_of(place).file.programs_folder.absolute())
+        return "" if own == folder else own
+
+    specs: list[ProgramSpec] = []
+    for plan in vms:
+        if (program := plan.group.program) is not None:
+            own = other_folder(f"{plan.place}.program")
+            specs += (_program(name, program, plan.group.shutdown, own) for name in plan.names)
+    probes = (
+        _probe(probe, other_folder(f"probes[{row}].run")) for row, probe in enumerate(file.probes)
     )
+    environment = (
+        (name, _in_folder(value, other_folder(f"client_environment.{name}")))
+        for name, value in file.client_environment.items()
+    )
+    return Programs(tuple(specs), tuple(probes), folder, tuple(environment))
 
 
 def with_programs(datacenter: Datacenter, found: Programs) -> Datacenter:
@@ -44,7 +56,7 @@ def with_programs(datacenter: Datacenter, found: Programs) -> Datacenter:
     )
 
 
-def _program(vm: str, entry: Program, shutdown_s: float) -> ProgramSpec:
+def _program(vm: str, entry: Program, shutdown_s: float, folder: str) -> ProgramSpec:
     return ProgramSpec(
         vm=vm,
         run=tuple(entry.run),
@@ -56,6 +68,7 @@ def _program(vm: str, entry: Program, shutdown_s: float) -> ProgramSpec:
         stop_timeout_s=shutdown_s if entry.stop_timeout is None else entry.stop_timeout,
         environment=tuple(entry.environment.items()),
         files=tuple(entry.files.items()),
+        folder=folder,
     )
 
 
@@ -64,6 +77,16 @@ def _ready(entry: Ready) -> Contact:
     return Contact(tuple(entry.run or ()), tcp, entry.http or "")
 
 
-def _probe(entry: Probe) -> ProbeSpec:
-    contact = Contact(tuple(entry.run or ()), entry.tcp or "", entry.http or "")
+def _probe(entry: Probe, folder: str) -> ProbeSpec:
+    """Return a probe. All probes share one machine, so another ``folder`` goes into the command."""
+    command = list(entry.run or ())
+    is_relative = bool(command) and "/" in command[0] and not command[0].startswith(("/", "${"))
+    if folder and is_relative:
+        command[0] = f"${{FOLDER}}/{command[0]}"
+    run = tuple(_in_folder(word, folder) for word in command)
+    contact = Contact(run, entry.tcp or "", entry.http or "")
     return ProbeSpec(entry.name, contact, entry.every, entry.timeout)
+
+
+def _in_folder(text: str, folder: str) -> str:
+    return words.with_value(text, "FOLDER", folder) if folder else text

@@ -35,6 +35,7 @@ class TraceFinder:
     def __init__(self, places: Sequence[Path]) -> None:
         self._places = tuple(dict.fromkeys(places))
         self._read: dict[Path, Trace] = {}
+        self._groups: dict[object, GroupTraces] = {}
 
     def trace(self, written: str, interval_s: float) -> Trace:
         """Return the trace in the file ``written``. Raises ``InvalidInput``."""
@@ -50,6 +51,13 @@ class TraceFinder:
 
         Raises ``InvalidInput``.
         """
+        keys = frozenset(vars(load).items())
+        if (keys, count) not in self._groups:
+            found = self._group(load, count)
+            self._groups[keys, count] = self._groups[keys, len(found.workloads)] = found
+        return self._groups[keys, count]
+
+    def _group(self, load: TracesLoad, count: int | None) -> GroupTraces:
         path = self._find(load.folder, _way_out(load.folder, count))
         try:
             written = Format(load.format) if load.format else None

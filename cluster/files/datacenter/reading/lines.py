@@ -7,10 +7,10 @@ would slow down every reading, so the text is parsed again once there are mistak
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Collection, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from functools import cache
+from functools import cached_property
 from typing import Any, NamedTuple
 
 import yaml
@@ -20,12 +20,12 @@ from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 
 _INDEX = re.compile(r"\[([0-9]+)\]")
 #: Possible ends of a key in a place. A key can contain them too, as the flavour m1.small does.
-_END_OF_KEY = re.compile(r"[.\[]|: ")
+END_OF_KEY = re.compile(r"[.\[]|: ")
 #: Length from which a text takes a noticeable time to parse.
 _LONG = 100_000
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class WrittenFile:
     """File by the name that the user gave.
 
@@ -42,14 +42,14 @@ class WrittenFile:
         try:
             yield
         except DatacenterFileError as error:
-            root = cache(lambda: _root(self.text))
             for mistake in error.mistakes if self.text else ():
-                if mistake not in error.located and (line := self._line(mistake, root)):
+                if mistake not in error.located and (line := self.line_of(mistake)):
                     error.located[mistake] = f"{self.name}, {line}: {mistake}"
             raise
 
-    def _line(self, mistake: str, root: Callable[[], _Node]) -> str:
-        end = _END_OF_KEY.search(mistake)
+    def line_of(self, mistake: str) -> str:
+        """Return words on the line of the place with which ``mistake`` begins, if it has one."""
+        end = END_OF_KEY.search(mistake)
         key = mistake[: end.start()] if end else ""
         if key in self.replaced or mistake.startswith((f"{self.name} ", f"{self.name},")):
             return ""
@@ -57,8 +57,12 @@ class WrittenFile:
             first, *others = self.text.split(f"\n{key}:")
             if len(others) == 1:
                 return _words(first.count("\n") + 2)
-        node, alias_line = _follow(mistake, root())
+        node, alias_line = _follow(mistake, self._root_node)
         return _words(node.line, alias_line)
+
+    @cached_property
+    def _root_node(self) -> _Node:
+        return _root(self.text)
 
 
 class _Node(NamedTuple):
@@ -102,7 +106,7 @@ def _step(place: str, node: _Node) -> tuple[_Node, str] | None:
     if isinstance(parts, list):
         return None
     place = place.removeprefix(".")
-    for end in reversed([each.start() for each in _END_OF_KEY.finditer(place)]):
+    for end in reversed([each.start() for each in END_OF_KEY.finditer(place)]):
         if place[:end] in parts:
             return parts[place[:end]], place[end:]
     return None

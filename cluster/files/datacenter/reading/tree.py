@@ -252,6 +252,20 @@ class Tree:
             self._twice.append((mark.index, f"{place}: written twice, {where}; keep one"))
 
 
+def count_values(tree: object) -> int:
+    """Return the number of values in ``tree``; above ``MAX_ALIASED``, counting stops.
+
+    A tree can contain itself.
+    """
+    count, waiting = 0, [tree]
+    while waiting and count + len(waiting) <= MAX_ALIASED:
+        value = waiting.pop()
+        count += 1 + (len(value) // _VALUE_CHARACTERS if isinstance(value, str) else 0)
+        if isinstance(value, dict | list):
+            waiting += value.values() if isinstance(value, dict) else value
+    return count + len(waiting)
+
+
 def _too_long(event: Any, number: str) -> BadValue:
     sentence = f"a number of {len(number):,} digits is too long; at most {MAX_DIGITS:,}"
     return BadValue(event, sentence)

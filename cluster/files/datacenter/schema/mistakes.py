@@ -127,7 +127,12 @@ def sentences(
     top: type[Entry] | None = None,
 ) -> list[str]:
     """Return a sentence for each of the ``flaws`` of ``document``, whose class is ``top``."""
-    return [_sentence(each, document, examples, top) for each in flaws]
+    return [_sentence(it, document, examples, top) for it in flaws if not _is_left_to_base(it)]
+
+
+def _is_left_to_base(flaw: Flaw) -> bool:
+    """Return whether a key is missing in an entry with ``match``, which is refused itself."""
+    return flaw.kind == "missing" and isinstance(flaw.value, dict) and "match" in flaw.value
 
 
 #: Meaning of the key that selects those of an entry.

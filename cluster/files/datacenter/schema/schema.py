@@ -187,9 +187,18 @@ class Vrm(Entry):
     """Time until another of `vms` has taken over from one that is lost."""
 
 
+#: Later names of keys, which mean the same.
+LATER_NAMES = {"hosts_per_process": "hosts_per_actor"}
+
+
 class DatacenterFile(Entry):
+    base: Annotated[str, Limits(1)] = ""
+    """Datacenter file or packaged scenario that this file builds on. A path is relative to the
+    folder of this file. In lists whose entries require a `name`, an entry with `match` in its place
+    changes entries of the base. See `fusion docs datacenter-file`."""
     datacenter: Name
-    """Name of the datacenter. Default: the name of the file without its ending."""
+    """Name of the datacenter. Default: that of the base, or else the name of the file without its
+    ending."""
     platform: Annotated[Literal["none", "vsphere", "proxmox", "fusioncompute"], Before(lower)] = (
         "none"
     )

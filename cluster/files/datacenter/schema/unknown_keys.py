@@ -103,9 +103,23 @@ _MIRRORED = (
     f"{_COPIED}; see 'fusion docs array-pairs' and 'fusion docs sites'"
 )
 
+_MATCH_INSIDE = (
+    "match does not work inside an entry, and a value under match replaces the old one whole; "
+    "write the whole list"
+)
+
 #: Advice on keys of other programs that no single key replaces. A place, or the section of the
 #: file, may precede the dot; with ``[]``, the advice is not for the entries inside of it.
 _ADVICE = {
+    **dict.fromkeys(("clusters.rules.match", "hosts.nics.match"), _MATCH_INSIDE),
+    "match": (
+        "match changes the entries of a base, so it needs a datacenter file with base: FILE, and a "
+        "list whose entries require a name; other lists are written whole"
+    ),
+    **dict.fromkeys(
+        (".extends", ".include", ".includes", ".import", ".inherits"),
+        "a datacenter file builds on another one with base: FILE",
+    ),
     **dict.fromkeys(("id", "vmid", "uuid"), "IDs are assigned at the launch, so leave it out"),
     **dict.fromkeys(("vms.spread", "vms.topology_spread"), _APART),
     **dict.fromkeys(

@@ -9,10 +9,10 @@ from typing import Any, NamedTuple
 
 from cluster.files import datacenter as datacenter_file
 from cluster.files.datacenter.expansion.plan import Mistakes
-from cluster.files.datacenter.loader import LATER_NAMES, MAX_FILE_BYTES, scenarios
+from cluster.files.datacenter.loader import MAX_FILE_BYTES, is_path, scenarios, source_files
 from cluster.files.datacenter.reading import document
 from cluster.files.datacenter.reading.lines import WrittenFile
-from cluster.files.datacenter.reading.similar_files import SUFFIXES, hint_for_missing, with_ending
+from cluster.files.datacenter.reading.similar_files import hint_for_missing, with_ending
 from cluster.files.datacenter.reading.text import read_text
 from cluster.files.datacenter.schema.mistakes import (
     DatacenterFileError,
@@ -20,8 +20,7 @@ from cluster.files.datacenter.schema.mistakes import (
     sentences,
 )
 from cluster.files.datacenter.schema.readers import Flaw, Unreadable
-from cluster.files.datacenter.schema.schema import DatacenterFile
-from cluster.system.file_names import has_separator
+from cluster.files.datacenter.schema.schema import LATER_NAMES, DatacenterFile
 from cluster.tools.chaos.experiments import experiments, packaged_folder
 from cluster.tools.chaos.file.checks import check
 from cluster.tools.chaos.file.expansion import checks_of, expand
@@ -125,9 +124,10 @@ def _checked(
         datacenter = datacenter.with_hosts(inside.present.hosts)
         datacenter = replace(datacenter, network=inside.present.network)  # it has their cables
     sources = {Path(source).name: _sha256(text)}
-    if Path(datacenter_source).is_file():
-        written = read_text(Path(datacenter_source), MAX_FILE_BYTES)
-        sources[Path(datacenter_source).name] = _sha256(written)
+    for each in source_files(datacenter_source):
+        if each.folder is not None:
+            name = Path(each.name).name
+            sources[each.name if name in sources else name] = _sha256(each.text)
     experiment = expand(file, datacenter_source, sources, mistakes)
     before = len(mistakes.sentences)
     checks = checks_of(file, str((folder or Path(str(packaged_folder()))).absolute()))
@@ -222,7 +222,7 @@ def has_own_keys(tree: dict[Any, Any]) -> bool:
 def _validate(text: str, source: str, found: Mistakes) -> ExperimentFile:
     """Return the experiment in ``text``, with stand-ins for what was added to ``found``."""
     tree, mistakes = document.parse(text, source)
-    if isinstance(tree, dict) and "hosts" in tree and not has_own_keys(tree):
+    if isinstance(tree, dict) and {"hosts", "base"} & tree.keys() and not has_own_keys(tree):
         raise ExperimentFileError(
             [f"{source} is a datacenter file; an experiment names it by datacenter: {source}"]
         )
@@ -256,7 +256,7 @@ def _read(source: str) -> tuple[str, Path | None]:
     """Return the text of ``source``, and its folder if it is a file."""
     path = Path(source)
     try:
-        if path.is_file() or has_separator(source) or path.suffix in SUFFIXES:
+        if is_path(source):
             return read_text(path, MAX_FILE_BYTES), path.parent
     except InvalidInput as error:
         raise ExperimentFileError([f"{source} {error}"]) from None

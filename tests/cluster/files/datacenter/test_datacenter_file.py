@@ -508,7 +508,8 @@ def test_huge_values_from_aliases_are_shown_briefly(write: Write) -> None:
     text += "tick: *a5\nspeed: *a5\nself: &self [*self]\n"
     found = write.mistakes(text)
     assert any(each.startswith("tick: a list is not a duration") for each in found)
-    assert max(map(len, found)) < 400
+    all_keys = ", ".join(schema.DatacenterFile.key_names())
+    assert max(len(each.replace(all_keys, "")) for each in found) < 110
 
 
 # Mistakes in single values

@@ -1,0 +1,119 @@
+"""The file and the place in which each value of a datacenter was written.
+
+Checks see one tree, and name places in it. If that tree was merged from a file and its bases,
+users need the place in the file that has the value, and paths count from the folder of that file.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Iterator
+from contextlib import contextmanager
+from typing import NamedTuple
+
+from cluster.files.datacenter.reading.lines import END_OF_KEY, WrittenFile
+from cluster.files.datacenter.reading.sources import Source
+from cluster.files.datacenter.schema.mistakes import DatacenterFileError
+
+#: Entry that a sentence refers to, as in "is also a name in vms[3]".
+_OTHER_ENTRY = re.compile(r"(?<= )[a-z_.]+\[[0-9]+\]")
+
+
+class Origin(NamedTuple):
+    """Place in a file, such as ``vms[2].boot``."""
+
+    file: Source
+    place: str
+
+    def at_key(self, key: object) -> Origin:
+        return Origin(self.file, f"{self.place}.{key}" if self.place else str(key))
+
+    def at_row(self, row: int) -> Origin:
+        return Origin(self.file, f"{self.place}[{row}]")
+
+
+class Origins:
+    """Origins by places in the tree. What has none is at the same place in the file ``top``.
+
+    The values of ``fixed`` keys come from elsewhere, so their mistakes have no line here.
+    """
+
+    def __init__(self, top: Source, fixed: Collection[str] = ()) -> None:
+        self.top = top
+        #: A place also stands for all that is below it and has no origin of its own.
+        self.of_values: dict[str, Origin] = {}
+        #: The last ``match`` of each entry that has been changed.
+        self.of_changes: dict[str, Origin] = {}
+        self.fixed = set(fixed)
+        self._lines: dict[str, WrittenFile] = {}
+        self._messages: dict[str, str] = {}  # of the mistakes that have their own places
+
+    def origin_of(self, place: str) -> Origin:
+        """Return the origin of ``place``. Text after the place is kept."""
+        for beginning in _beginnings(place) if self.of_values else ():
+            if origin := self.of_values.get(beginning):
+                return Origin(origin.file, origin.place + place[len(beginning) :])
+        return Origin(self.top, place)
+
+    def described(self, place: str, seen_from: Source | None = None) -> str:
+        """Return ``place`` as users find it, with its file unless that is ``seen_from``."""
+        file, written = self.origin_of(place)
+        return written if file is (seen_from or self.top) else f"{written} of {file.name}"
+
+    def mistake_in(self, file: Source, mistake: str, note: str = "") -> str:
+        """Return a mistake whose place is one of ``file``, and keep its line for the message."""
+        named = mistake if file is self.top else f"{file.name}: {mistake}"
+        line = self._line(file, mistake)
+        where = f"{file.name}, {line}" if line else file.name
+        self._messages.setdefault(named, f"{where}{note}: {mistake}" if line or note else named)
+        return named
+
+    def error(self, mistakes: Iterable[str]) -> DatacenterFileError:
+        """Return the error for results of ``mistake_in``."""
+        # One match can give many entries the same mistake.
+        kept = list(dict.fromkeys(mistakes) if self.of_values else mistakes)
+        located = {each: self._messages[each] for each in kept if self._messages[each] != each}
+        return DatacenterFileError(kept, located)
+
+    @contextmanager
+    def adding_lines(self, *, with_changes: bool = True) -> Iterator[None]:
+        """Give each mistake that the block raises its own file, place and line.
+
+        A rule between several values can be broken by a change of another value than the one that
+        the mistake names. ``with_changes``, the message names that change too.
+        """
+        try:
+            yield
+        except DatacenterFileError as error:
+            self._messages |= error.located
+            mistakes = (self._traced(each, with_changes=with_changes) for each in error.mistakes)
+            raise self.error(mistakes) from error.__cause__
+
+    def _traced(self, mistake: str, *, with_changes: bool) -> str:
+        if mistake in self._messages:
+            return mistake
+        place, colon, sentence = mistake.partition(": ")
+        file, written = self.origin_of(place)
+        sentence = _OTHER_ENTRY.sub(lambda entry: self.described(entry[0], file), sentence)
+        note = self._note_on_change(place, file) if with_changes else ""
+        return self.mistake_in(file, f"{written}{colon}{sentence}", note)
+
+    def _note_on_change(self, place: str, file: Source) -> str:
+        change = next(filter(None, map(self.of_changes.get, _beginnings(place))), None)
+        if change is None or change.file is file:
+            return ""
+        line = self._line(change.file, f"{change.place}: ")
+        return f" (changed in {change.file.name}, {line or change.place})"
+
+    def _line(self, file: Source, mistake: str) -> str:
+        if file.folder is None:  # users cannot edit a packaged scenario, so lines would not help
+            return ""
+        if file.name not in self._lines:
+            self._lines[file.name] = WrittenFile(file.name, file.text, self.fixed)
+        return self._lines[file.name].line_of(mistake)
+
+
+def _beginnings(place: str) -> list[str]:
+    """Return ``place`` and the places that contain it, from the longest to the shortest."""
+    ends = [end.start() for end in END_OF_KEY.finditer(place)]
+    return [place, *(place[:end] for end in reversed(ends))]
