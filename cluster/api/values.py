@@ -14,6 +14,7 @@ from numbers import Integral, Real
 from pathlib import Path
 from typing import TypeAlias, TypeVar
 
+from fusion.base.valid_names import composed
 from fusion.errors import InvalidInput
 from fusion.units import parse_byte_rate, parse_duration, parse_frequency, parse_size
 
@@ -62,6 +63,11 @@ def text(value: object, place: str) -> str:
     if value.encode(errors="replace").decode() != value:
         raise InvalidInput(f"{place}: {value!r} is not valid Unicode")
     return value
+
+
+def name(value: object, place: str) -> str:
+    """Return a name or a pattern, in the form in which names are compared."""
+    return composed(text(value, place))
 
 
 def path(value: object, place: str) -> Path:

@@ -13,6 +13,7 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.interrupts import sigterm_as_interrupt
 from cluster.cli.terminal.options import Datasets, Json, Junit, Speed
+from cluster.cli.terminal.short_names import show_hosts_of
 from cluster.cli.terminal.text import paragraph
 from cluster.files.junit import Status, verdict_suite
 from cluster.files.output_files import write_new_files
@@ -84,6 +85,7 @@ def _validate(source: str, speed: float | None, datasets: Path | None) -> Result
             output.message("note", "--speed applies only to datacenter files", colour="36")
         return _validate_experiment(source, datasets)
     found, file = load_checked(source, speed=speed, datasets=datasets)
+    show_hosts_of(found)
     cpu_mhz = sum(host.vm_cpu_mhz for host in found.hosts)
     memory_bytes = sum(host.vm_memory_bytes for host in found.hosts)
     assumed = () if file is None else assumptions(file.hosts, file.vms)
@@ -142,6 +144,7 @@ def _validate_experiment(source: str, datasets: Path | None) -> Result:
     from fusion.availability.timers import timers_of
 
     loaded = load(source, datasets=datasets)
+    show_hosts_of(loaded.datacenter)
     found = loaded.experiment
     _, warnings, notes = _foresee_launch(loaded.datacenter)
     if loaded.datacenter.programs is not None:

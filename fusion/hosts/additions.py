@@ -8,6 +8,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from fusion.base import plausible
+from fusion.base.host_names import HostNames
 from fusion.base.names import suggestion
 from fusion.base.valid_names import (
     is_name,
@@ -88,9 +89,10 @@ def _model(datacenter: PresentDatacenter, change: HostChange) -> HostSpec:
         raise _no_such("cluster", change.cluster, clusters)
     if change.like:
         hosts = {host.name: host for host in datacenter.hosts}
-        if change.like not in hosts:
-            raise _no_such("host", change.like, hosts)
-        return hosts[change.like]
+        like = HostNames(hosts).full_name(change.like)
+        if like not in hosts:
+            raise _no_such("host", like, hosts)
+        return hosts[like]
     for former in datacenter.all_hosts:
         if former.name == change.name and change.cluster in ("", former.cluster):
             return former

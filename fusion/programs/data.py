@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+from fusion.base.valid_names import similar_name
+
 
 class DataStep(StrEnum):
     """Steps of snapshots, restores and clones. Each can be repeated."""
@@ -48,3 +50,11 @@ class NotWithProgram(StrEnum):
 
     def about(self, vm: str) -> str:
         return f"VM {vm} has a real program, so {self}"
+
+
+def no_host_name(vm: str) -> str:
+    """Return the sentence that refuses a name beyond ASCII for a VM with a real program."""
+    return (
+        f"{vm!r} cannot be the name of a VM with a real program, since that is also its host name; "
+        f"use ASCII letters, for example {similar_name(vm)}"
+    )

@@ -8,10 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from fnmatch import fnmatchcase
 from itertools import combinations, product
 from math import comb, prod
 
+from fusion.base.host_names import HostNames
+from fusion.base.names import WILDCARD
 from fusion.errors import InvalidInput
 from fusion.spec import Datacenter
 
@@ -77,14 +78,16 @@ def _parts_of(written: str, datacenter: Datacenter) -> list[LostPart]:
         raise InvalidInput(f"{written}: the datacenter has no {kind}s{_REMEDY.get(kind, '')}")
     if name == ANY and ANY not in parts:
         return list(parts.values())
-    if name in parts:
-        return [parts[name]]
-    matching = [part for each, part in parts.items() if fnmatchcase(each, name)]
+    hosts = [host.name for host in datacenter.hosts] if kind in _WITH_DOMAINS else []
+    matching = [parts[each] for each in HostNames(hosts).among(parts).select(name)]
     if not matching:
         first = ", ".join(list(parts)[:3])
         raise InvalidInput(f"{written}: there is no such {kind}; there is for example {first}")
-    return [replace(_joined(matching), name=written)]
+    return [replace(_joined(matching), name=written)] if WILDCARD.search(name) else matching
 
+
+#: Kinds whose names are or contain those of hosts.
+_WITH_DOMAINS = ("host", "datastore")
 
 _REMEDY = {"rack": "; give its hosts a 'rack' in the datacenter file"}
 

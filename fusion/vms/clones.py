@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from fusion.errors import InvalidInput
 from fusion.spec import VmSpec
 from fusion.storage.attached_volumes import copied_volumes
-from fusion.vms.rules import name_violations
+from fusion.vms.rules import vm_name_violations
 
 #: Clones of one order.
 MOST = 1_000
@@ -37,7 +37,7 @@ def clone_names(name: str, count: int) -> list[str]:
         )
     width = len(str(count))
     names = [name] if count == 1 else [f"{name}-{k:0{width}}" for k in range(1, count + 1)]
-    for violation in name_violations(names[-1]):
+    for violation in vm_name_violations(names[-1]):
         raise InvalidInput(f"{violation.place('clone')}: {violation.sentence}")
     return names
 

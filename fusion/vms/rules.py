@@ -24,7 +24,9 @@ from fusion.availability.fault_tolerance.settings import pair_violations
 from fusion.base.reasons import LackOfRoom
 from fusion.base.valid_names import (
     is_name,
+    is_name_in_any_script,
     name_remedy,
+    remedy_in_any_script,
 )
 from fusion.base.violation import Violation
 from fusion.errors import InvalidInput, Refused
@@ -218,9 +220,17 @@ def label_violations(labels: Sequence[tuple[str, str]]) -> Iterator[Violation]:
 
 
 def name_violations(name: str) -> Iterator[Violation]:
-    """Yield the rules that a VM's name breaks."""
-    if not is_name(name):
+    """Yield the rules that the name of a volume, a template, a datastore or a group breaks."""
+    if is_name(name):
+        yield from vm_name_violations(name)
+    else:
         yield Violation("name", f"{name!r} is not a name", name_remedy(name))
+
+
+def vm_name_violations(name: str) -> Iterator[Violation]:
+    """Yield the rules that a VM's name breaks."""
+    if not is_name_in_any_script(name):
+        yield Violation("name", f"{name!r} is not a name", remedy_in_any_script(name))
     elif IDENTITY.fullmatch(name):
         remedy = f"it has the form of an identity; write for example vm-{name}"
         yield Violation("name", f"{name!r} is not a name", remedy)

@@ -19,11 +19,11 @@ from fusion.storage.local_volumes import binding
 from fusion.vms.rules import (
     capacity_of,
     fit_violations,
-    name_violations,
     needs_of,
     overcommit_violations,
     scale_fit_violations,
     violations,
+    vm_name_violations,
 )
 
 #: Place of a field that a command gives.
@@ -35,7 +35,7 @@ def complete_spec(spec: VmSpec, hosts: Sequence[HostSpec]) -> VmSpec:
 
     Raises ``InvalidInput`` where a value can never work, or no host is large enough.
     """
-    _refuse(name_violations(spec.name))
+    _refuse(vm_name_violations(spec.name))
     if spec.cpu.shares == 0:
         spec = spec.with_cpu(replace(spec.cpu, shares=max(1, SHARES_PER_VCPU * spec.vcpus)))
     check_spec(spec, hosts)

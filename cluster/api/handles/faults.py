@@ -228,7 +228,7 @@ def _patterns(driver: Driver, given: object, place: str) -> list[str]:
         return [escape(given.name)]
     if isinstance(given, Iterable) and not isinstance(given, str | bytes):
         return [pattern for each in given for pattern in _patterns(driver, each, place)]
-    return [values.text(given, place)]
+    return [values.name(given, place)]
 
 
 COMMANDS = {

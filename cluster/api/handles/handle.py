@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from fnmatch import fnmatchcase
+from collections.abc import Iterator, Sequence
 from typing import ClassVar, Generic, TypeVar
 
 from cluster.api import values
@@ -11,7 +10,9 @@ from cluster.api.connection import Connection
 from cluster.api.handles.records import Fields, Json, Records
 from cluster.api.operations.rows import Row
 from cluster.api.worlds.driver import Driver
+from fusion.base.host_names import HostNames
 from fusion.base.names import closest
+from fusion.base.valid_names import composed
 from fusion.errors import NotFound
 
 __all__ = ["Collection", "Handle"]
@@ -57,7 +58,7 @@ class Handle(Driven, Fields):
 
     def __eq__(self, other: object) -> bool:
         if isinstance(other, str):
-            return other == self._name
+            return composed(other) == self._name
         if not isinstance(other, Handle):
             return NotImplemented
         return (type(other), other._driver, other._key) == (type(self), self._driver, self._key)
@@ -87,9 +88,14 @@ class Collection(Driven, Generic[H]):
         """Return the rows of all."""
         raise NotImplementedError
 
+    def _names(self, names: Sequence[str]) -> HostNames:
+        """Return the search among ``names``. Only hosts can be named without a domain."""
+        return HostNames(others=names)
+
     async def _find(self, connection: Connection, name: str) -> Row:
         """Return the row of ``name``. Raises ``NotFound``."""
         rows = await self._read(connection)
+        name = self._names([row.get("name") or "" for row in rows]).full_name(name)
         for row in rows:
             if name in (row.get("name"), row[self._handle._identity]):
                 return row
@@ -100,7 +106,7 @@ class Collection(Driven, Generic[H]):
     def __getitem__(self, name: str | H) -> H:
         if isinstance(name, Handle):
             return self._member(name)
-        wanted = values.text(name, self._noun)
+        wanted = values.name(name, self._noun)
         return self._handle(self._driver, self._driver.read(lambda it: self._find(it, wanted)))
 
     def _member(self, handle: H) -> H:
@@ -120,8 +126,10 @@ class Collection(Driven, Generic[H]):
 
     def matching(self, pattern: str) -> Records[H]:
         """Return the parts whose names match a pattern such as ``web-*``."""
-        values.text(pattern, "pattern")
-        return Records(each for each in self if fnmatchcase(each.name, pattern))
+        wanted = values.name(pattern, "pattern")
+        parts = list(self)
+        names = set(self._names([each.name for each in parts]).select(wanted))
+        return Records(each for each in parts if each.name in names)
 
     def to_dicts(self) -> list[dict[str, Json]]:
         """Return all as their command lists them with ``--json``, from one request."""

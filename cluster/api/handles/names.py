@@ -18,7 +18,7 @@ def check_own(driver: Driver, given: Handle, place: str) -> None:
 def name_in(driver: Driver, given: object, kind: type[Handle], place: str) -> str:
     """Return a name, or the identity of a handle of this datacenter. Raises ``InvalidInput``."""
     if not isinstance(given, Handle):
-        return values.text(given, place)
+        return values.name(given, place)
     check_own(driver, given, place)
     if not isinstance(given, kind):
         raise InvalidInput(f"{place}: {given!r} is no {kind.__name__}")
@@ -33,7 +33,7 @@ def optional_name(driver: Driver, given: object, kind: type[Handle], place: str)
 def plain_name(driver: Driver, given: object, kinds: tuple[type[Handle], ...], place: str) -> str:
     """Return a name, or that of a handle, for requests that take no ids."""
     if not isinstance(given, Handle):
-        return values.text(given, place)
+        return values.name(given, place)
     if not isinstance(given, kinds):
         raise InvalidInput(f"{place}: {given!r} is no {kinds[0].__name__}")
     check_own(driver, given, place)

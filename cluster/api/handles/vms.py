@@ -108,7 +108,7 @@ class Vm(ConfigurableVm, MigratableVm, ProtectableVm, VmWithSnapshots, Exportabl
         in place of a copy, and its other disks are empty.
         """
         clones = clone_settings(
-            values.text(name, "name"),
+            values.name(name, "name"),
             count=1 if count is None else count,
             linked=linked,
             start=start,
@@ -228,7 +228,7 @@ class Vms(Collection[Vm]):
         ``memory_profile`` are as in the file; without them, the guest uses half of its memory and
         writes nothing. Other options are as for ``Vm.set``.
         """
-        name = values.text(name, "name")
+        name = values.name(name, "name")
         cluster = optional_name(self._driver, cluster, Cluster, "cluster")
         spec = new_vm(name, NewVmSettings.from_arguments(locals()))
         task = submitted(self._driver, lambda it: create_vm(it, spec, start), wait)
@@ -255,7 +255,7 @@ class Vms(Collection[Vm]):
         """
         driver = self._driver
         settings = export_import.import_settings(
-            "" if name is None else values.text(name, "name"),
+            "" if name is None else values.name(name, "name"),
             cluster=optional_name(driver, cluster, Cluster, "cluster"),
             datastore=self._renaming(datastore, Datastore, "datastore"),
             network=network,

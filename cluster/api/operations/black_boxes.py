@@ -15,6 +15,7 @@ from cluster.rpc.v1.black_boxes_pb2_grpc import BlackBoxesStub
 from cluster.runtime.parties import VRM
 from cluster.telemetry.black_boxes import choice, rows
 from cluster.telemetry.black_boxes.journal import Source
+from fusion.base.host_names import HostNames
 from fusion.base.names import suggestion
 from fusion.errors import NotFound
 
@@ -34,6 +35,7 @@ async def black_box(
     last_s = math.inf if last is None else values.duration(last, "--last")
     source = None if source is None else values.word(Source, source, "--source")
     values.switch(everything, "all")
+    host = _full_name(connection, host)
     found = await _search(connection, host)
     copies = [one for one in found.copies if source in (None, one.source)]
     if not copies:
@@ -45,14 +47,20 @@ async def black_box(
     return {"host": host, "boxes": boxes, "missing": [*found.missing]}
 
 
+def _full_name(connection: Connection, written: str) -> str:
+    """Return the name of a host, which may have been removed. Raises ``FusionError``."""
+    names = [each.name for each in connection.deployment.spec().all_hosts]
+    host = HostNames(names).full_name(written)
+    if host not in names:
+        hint = suggestion(host, names, "see 'fusion host list'")
+        raise NotFound(f"there is no host {host}; {hint}")
+    return host
+
+
 async def _search(connection: Connection, host: str) -> ReadBlackBoxesReply:
     """Return the copies in files and at parties, and name those that gave none."""
     deployment = connection.deployment
     datacenter = deployment.spec()
-    names = [each.name for each in datacenter.all_hosts]
-    if host not in names:
-        hint = suggestion(host, names, "see 'fusion host list'")
-        raise NotFound(f"there is no host {host}; {hint}")
     renewal_s = datacenter.renewal_s / min(deployment.time_status().speed, 1.0)
     found = await _ask(connection, VRM, host, ANSWER_S + renewal_s)
     if found is None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from cluster.api.connection import Connection
 from cluster.api.operations.hosts import host_state
 from cluster.api.operations.tasks import ENDED, task_status
+from fusion.base.host_names import HostNames
 from fusion.errors import FusionError
 from fusion.hosts.states import HostState
 from fusion.policy.availability.lost_votes import quorum_warning
@@ -29,6 +30,7 @@ async def explain_votes(
             each.name: each for each in await connection.clusters() if each.HasField("quorum")
         }
         hosts = await connection.hosts() if clusters else []
+        host = HostNames(each.spec.name for each in hosts).full_name(host)
         name = next((each.spec.cluster for each in hosts if each.spec.name == host), "")
         if name not in clusters:
             return ""

@@ -11,6 +11,7 @@ from cluster.rpc.v1 import common_pb2
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from fusion.base import plausible
+from fusion.base.host_names import HostNames
 from fusion.base.names import closest
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.hosts.compute.spec import MOST_CORES, MOST_SOCKETS
@@ -76,6 +77,7 @@ async def host_with_vms(connection: Connection, name: str) -> tuple[vrm.Host, li
 async def libvirt_addresses(connection: Connection, host: str) -> Row:
     """Return the addresses at which ``host`` answers clients of libvirt; also without the VRM."""
     names = [each.name for each in connection.deployment.spec().hosts]
+    host = HostNames(names).full_name(host)
     if host not in names:
         close = closest(host, names)
         raise NotFound(f"there is no host {host!r}" + (f"; did you mean {close}?" if close else ""))

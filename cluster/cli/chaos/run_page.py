@@ -9,6 +9,7 @@ from tempfile import TemporaryDirectory
 
 from cluster.api.errors import Unreachable
 from cluster.api.worlds.console_page import saved_page
+from cluster.cli.terminal.short_names import shown_hosts
 from cluster.files.output_files import write_text
 from cluster.live.run.run_state import RunState
 from cluster.tools.chaos.report import write
@@ -54,8 +55,8 @@ class RunPage:
     def write_report(self, evidence: Evidence, folder: Path, remedies: Sequence[str] = ()) -> Path:
         """Write the report of ``evidence`` with a link to the run; return the path of its page."""
         if not self.text:
-            return write(evidence, folder, remedies=remedies)
-        path = write(evidence, folder, f"{NAME}#{_view(evidence)}", remedies)
+            return write(evidence, folder, remedies=remedies, hosts=shown_hosts())
+        path = write(evidence, folder, f"{NAME}#{_view(evidence)}", remedies, shown_hosts())
         write_text(folder / NAME, self.text)
         return path
 

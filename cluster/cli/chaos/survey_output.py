@@ -13,8 +13,10 @@ from cluster.cli.gate.result import deliver_junit
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.result_files import deliver_verdict
+from cluster.cli.terminal.short_names import shown_hosts
 from cluster.cli.terminal.text import table_width, wrapped
 from cluster.files.output_files import reported, write_text
+from cluster.files.reports.page import without_shared_domain
 from cluster.simulated.runs import provenance
 from cluster.tools.survey import files
 from cluster.tools.survey.comparison import Comparison, compared
@@ -98,7 +100,7 @@ def _write_page(
     """Write the page, and remove the experiments of an earlier survey with more weak spots."""
     versions = provenance.library_versions()
     markup = page(surveyed.result, design.title, command, versions, comparison)
-    write_text(folder / PAGE, markup)
+    write_text(folder / PAGE, without_shared_domain(markup, shown_hosts()))
     for file in folder.iterdir():
         number = _FINDING.fullmatch(file.name)
         if number and int(number[1]) > len(surveyed.spots):

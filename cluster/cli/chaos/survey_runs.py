@@ -14,6 +14,7 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.run_progress import RunProgress
+from cluster.cli.terminal.short_names import show_hosts_of
 from cluster.cli.terminal.time_limit import TimeLimit, enforced, without_interrupts
 from cluster.files import datacenter as datacenter_file
 from cluster.files.datacenter.room import vms_without_room
@@ -78,6 +79,7 @@ class Design:
         """Read ``source``. Raises ``InvalidInput``, and ``Refused`` if not all VMs can start."""
         replaced = {"platform": options.platform} if options.platform else {}
         loaded = with_own_links(datacenter_file.load(source, datasets=datasets, replaced=replaced))
+        show_hosts_of(loaded)
         for note in (*notes_on_models(loaded), *notes_on_processes(loaded)):
             output.note(f"{source}: {note}")
         datacenter = services_of(loaded)

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from cluster.cli.completion.sources import names_of
+from fusion.base.valid_names import composed
 
 #: Commands with their parameters, and kinds of faults with their targets.
 TABLE = Path(__file__).with_name("commands.json")
@@ -90,7 +91,7 @@ def complete(words: Sequence[str], begun: str, later: Sequence[str] = ()) -> Can
 
     ``later`` are the words after the cursor, which may choose the datacenter.
     """
-    table = json.loads(TABLE.read_bytes())
+    table, begun = json.loads(TABLE.read_bytes()), composed(begun)
     typed, whole = _Typed(table["commands"]), _Typed(table["commands"])
     for word in words:
         typed.add(word)

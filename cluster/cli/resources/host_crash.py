@@ -25,8 +25,7 @@ def crash(
 
     async def cut_power() -> None:
         async with opened(find_living(datacenter)) as connection:
-            await check_hosts(connection, names)
-            for name in names:
+            for name in await check_hosts(connection, names):
                 await crash_host(connection, name)
                 print(f"{name}: power cut; the VRM was not notified")
 

@@ -33,6 +33,7 @@ from cluster.live.run.machines import far_machine_of, machine_of, machines_by_pa
 from cluster.live.run.run_state import find
 from cluster.live.run.spare_machine import find_in_cluster
 from cluster.rpc.v1 import vrm_pb2 as vrm
+from fusion.base.host_names import HostNames
 from fusion.units import format_mhz, format_rate, format_size
 
 hosts = typer.Typer(
@@ -84,12 +85,12 @@ def show_host(
     if libvirt:
         run = find_in_cluster(datacenter)
         places = ask_parties(run, lambda it: operations.libvirt_addresses(it, name))
-        if machine := far_machine_of(run, name):
+        if machine := far_machine_of(run, HostNames(run.addresses).full_name(name)):
             output.warning(f"{name} runs on machine {machine}, and this URI works only there")
         if json:
             output.document(places)
         else:
-            print(places["uri"])
+            output.file_content(f"{places['uri']}\n")
         return
     host, guests = ask(datacenter, lambda client: operations.host_with_vms(client, name))
     if json:

@@ -11,6 +11,8 @@ from cluster.api.operations.rows import Row
 from cluster.cli.terminal import output
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.options import DatacenterName, Json
+from cluster.cli.terminal.short_names import shorten
+from cluster.cli.terminal.text import padded, width_of
 from fusion.units import format_count
 
 #: Ports that a verdict names.
@@ -99,9 +101,10 @@ def trace(
     if json:
         output.document(found)
         return
-    width = max((len(step["place"]) for step in found["steps"]), default=0)
-    for step in found["steps"]:
-        output.sentence(step["text"], f"{step['stage']:<16}{step['place']:<{width + 2}}")
+    places = [shorten(step["place"]) for step in found["steps"]]
+    width = max(map(width_of, places), default=0)
+    for step, place in zip(found["steps"], places, strict=True):
+        output.sentence(step["text"], f"{step['stage']:<16}{padded(place, width + 2)}")
     print()
     output.sentence(f"The packet {_verdict(found, destination)}")
     for copy in found["copies"]:

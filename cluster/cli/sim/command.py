@@ -23,6 +23,7 @@ from cluster.cli.terminal.options import (
     SkipQuiet,
 )
 from cluster.cli.terminal.seeds import SEEDS_HELP, SEEDS_METAVAR, parse_seeds
+from cluster.cli.terminal.short_names import show_hosts_of
 from cluster.system import shell
 from fusion.errors import InvalidInput
 from fusion.units import format_duration
@@ -195,6 +196,7 @@ class RunArguments:
         datacenter = load(
             self.source, datasets=self.datasets, policy=self.policy, replaced=replaced
         )
+        show_hosts_of(datacenter)
         for note in (*datacenter.notes, *notes_on_models(datacenter)):
             output.note(note)
         datacenter = self.automations.apply_to(datacenter)

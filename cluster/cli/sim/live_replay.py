@@ -11,6 +11,7 @@ from cluster.cli.sim.single_run import check_record, exit_code, sentence
 from cluster.cli.terminal import output
 from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.result_files import deliver
+from cluster.cli.terminal.short_names import show_hosts_of
 from cluster.cli.terminal.sim_progress import watched
 from cluster.cli.terminal.text import paragraph
 from cluster.simulated.runs.changes import AddedFault, SentRequest
@@ -27,6 +28,7 @@ from fusion.units import format_count, format_duration
 def repeat_live(record: LiveRecord, *, out: Path | None, json: bool) -> int:
     """Run ``record``, print how it differs from the live datacenter, and return the exit code."""
     request, final = record.request, FinalPlaces(record.request.for_s)
+    show_hosts_of(request.datacenter)
     if NOT_REPEATABLE in request.datacenter.notes:
         output.warning(NOT_REPEATABLE)
     with first_interrupt() as interrupted, watched(request) as bars:

@@ -12,6 +12,7 @@ import typer
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.options import Json
+from cluster.cli.terminal.short_names import show_hosts_of
 
 
 def replay(
@@ -95,6 +96,7 @@ def _repeat(folder: Path, *, json: bool) -> int:
     from fusion.programs.notes import NOT_REPEATABLE
 
     manifest = read_manifest(folder)
+    show_hosts_of(manifest.request.datacenter)
     if NOT_REPEATABLE in manifest.request.datacenter.notes:
         output.warning(NOT_REPEATABLE)
     changes = differences(manifest.origin, provenance.current_origin())

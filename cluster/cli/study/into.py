@@ -22,8 +22,10 @@ from cluster.cli.terminal import columns, output
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.result_files import deliver_verdict
+from cluster.cli.terminal.short_names import show_hosts_of, shown_hosts
 from cluster.cli.terminal.text import paragraph, table_width
 from cluster.files.output_files import write_text
+from cluster.files.reports.page import without_shared_domain
 from cluster.studies.basis import basis_of
 from cluster.studies.estates import load_site
 from cluster.studies.overview_phrases import after_loss, format_filling
@@ -82,6 +84,7 @@ def answer(arguments: StudyArguments) -> int:
     until_s = arguments.until_s
     present, here = load_site(arguments.source, arguments.datasets)
     platform, there = load_site(arguments.into, arguments.datasets)
+    show_hosts_of(present, platform)
     for note in notes_on_models(present) or notes_on_models(platform):
         output.note(f"note: {note}")
     basis = replace(basis_of(here, there, until_s=until_s), more=tuple(_on_disks(here, there)))
@@ -122,7 +125,7 @@ def answer(arguments: StudyArguments) -> int:
 
         versions = provenance.library_versions()
         page = relocation_page(found, tolerated, limits, arguments.command(), versions, basis=basis)
-        write_text(folder / "report.html", page)
+        write_text(folder / "report.html", without_shared_domain(page, shown_hosts()))
         write_relocation(found, folder)
         if not arguments.json:
             print(f"\nreport: {folder / 'report.html'}")

@@ -10,7 +10,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from cluster.cli.terminal.text import wrapped
+from cluster.cli.terminal.short_names import shorten
+from cluster.cli.terminal.text import width_of, wrapped
 
 GAP = 2
 
@@ -32,9 +33,12 @@ class Column:
     coloured: bool = False  # cells are states
     shortest: int = 0  # width to which longer names may be shortened; 0 keeps them whole
 
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "cells", [shorten(cell) for cell in self.cells])
+
     @property
     def width(self) -> int:
-        return max(map(_width, (self.title, *self.cells)))
+        return max(map(width_of, (self.title, *self.cells)))
 
     @property
     def is_empty(self) -> bool:
@@ -57,7 +61,9 @@ class Column:
         """Return the title and the cells, padded to the column's width."""
         width = self.width
         align = str.rjust if self.right else str.ljust
-        return [align(text, width + len(text) - _width(text)) for text in (self.title, *self.cells)]
+        return [
+            align(text, width + len(text) - width_of(text)) for text in (self.title, *self.cells)
+        ]
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,7 +86,7 @@ class Layout:
             if column.cells[row] in _EMPTY:
                 continue
             text = f"{column.title}: {column.cells[row]}"
-            if found and _width(found[-1] + text) + GAP <= self.width:
+            if found and width_of(found[-1] + text) + GAP <= self.width:
                 found[-1] = joined([found[-1], text])
             else:
                 found += wrapped(text, " " * GAP, indent=2 * GAP, width=self.width)
@@ -145,16 +151,7 @@ def joined(cells: Sequence[str]) -> str:
 
 def shortened(text: str, width: int) -> str:
     """Return ``text`` without its middle if it is wider than ``width``."""
-    if _width(text) <= width:
+    if width_of(text) <= width:
         return text
     end = (width - 1) // 2
     return f"{text[: width - 1 - end]}…{text[len(text) - end :]}"
-
-
-def _width(text: str) -> int:
-    """Return the width of ``text`` on a terminal, where a Chinese character takes two places."""
-    if text.isascii():
-        return len(text)
-    from rich.cells import cell_len
-
-    return cell_len(text)

@@ -13,6 +13,7 @@ from cluster.api.operations.hosts import host_state
 from cluster.cli.terminal.health import health_heading
 from cluster.cli.terminal.live_feed import ReceivedState, keep_current, picture_of
 from cluster.cli.terminal.roll_reports import progress_line
+from cluster.cli.terminal.short_names import shorten
 from cluster.cli.terminal.tables import SEVERITY_COLOURS, clock, state_colour
 from cluster.cli.terminal.time_rows import after_age
 from cluster.live.run.run_state import RunState
@@ -174,7 +175,7 @@ def _hosts(hosts: Sequence[vrm.Host], width: int, room: int, ascii_only: bool) -
         ordered = sorted(hosts, key=lambda host: (_healthy(host), -_load(host), host.spec.name))
         shown = ordered[: rows * columns]
     column_width = (width - 1) // columns
-    name_width = _name_width([host.spec.name for host in shown], "HOST")
+    name_width = _name_width([shorten(host.spec.name) for host in shown], "HOST")
     heading = Text(_host_heading(name_width, column_width), "bold")
     lines = [Text.assemble(*[heading] * columns)]
     rows = -(-len(shown) // columns)
@@ -206,7 +207,7 @@ def _host(host: vrm.Host, name_width: int, column_width: int, ascii_only: bool) 
     cpu = _load(host)
     memory = _share(host.memory_used_bytes, host.memory_bytes)
     line = Text.assemble(
-        f" {_cut(host.spec.name, name_width):<{name_width}}  ",
+        f" {_cut(shorten(host.spec.name), name_width):<{name_width}}  ",
         (f"{state:<12}", state_colour(state)),
         f" {host.vms:>5}  ",
         _bar(cpu, bar, ascii_only),

@@ -8,6 +8,7 @@ import sys
 from typing import TYPE_CHECKING, Any
 
 from cluster.cli.terminal.exits import PlanRefused, TasksFailed, kind_of
+from cluster.cli.terminal.short_names import verbatim
 from cluster.cli.terminal.text import error_width, terminal_width, wrapped
 from fusion.base.retention import KEPT_RECORDS
 from fusion.errors import FusionError
@@ -19,16 +20,19 @@ if TYPE_CHECKING:
 PIPE_WIDTH = 100_000
 
 
+@verbatim()
 def document(value: object) -> None:
     """Print ``value`` as the one JSON document of a command."""
     print(json.dumps(value, indent=2, ensure_ascii=_lacks_signs()), flush=True)
 
 
+@verbatim()
 def line(value: object) -> None:
     """Print ``value`` at once, as one line of a stream of JSON documents."""
     print(json.dumps(value, ensure_ascii=_lacks_signs()), flush=True)
 
 
+@verbatim()
 def file_content(text: str) -> None:
     """Print the content of a file. Unless a terminal shows it, it is in UTF-8, as files are."""
     if _lacks_signs() and not sys.stdout.isatty():

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import BrokeDown, ExitCode, exit_code_of
+from cluster.cli.terminal.names_of_people import with_names_of_people
 from fusion.errors import FusionError, InvalidInput
 
 if TYPE_CHECKING:
@@ -33,6 +34,7 @@ def command_of(app: typer.Typer) -> Any:
 
     command = get_command(app)
     _join_help_lines(command)
+    _take_names_of_people(command)
     return command
 
 
@@ -47,6 +49,15 @@ def _join_help_lines(command: Any) -> None:
     )
     for each in getattr(command, "commands", {}).values():
         _join_help_lines(each)
+
+
+def _take_names_of_people(command: Any) -> None:
+    """Let ``command`` and its subcommands take and show names as people write them."""
+    if subcommands := getattr(command, "commands", None):
+        for each in subcommands.values():
+            _take_names_of_people(each)
+    elif command.callback is not None:
+        command.callback = with_names_of_people(command.callback, command.params)
 
 
 def run(

@@ -9,6 +9,8 @@ import sys
 import textwrap
 from collections.abc import Iterator
 
+from cluster.cli.terminal.short_names import shorten
+
 #: Width of tables where no terminal shows them; text is not broken there.
 TABLE_WIDTH = 80
 LEAST_WIDTH = 20
@@ -17,6 +19,8 @@ _COLOURS = re.compile(r"\x1b\[[0-9;]*m")
 #: Commands and options in quotes stay on one line, so that they can be copied.
 _QUOTED = re.compile(r"(?<!\w)'[^'\n]{1,50}'(?!\w)")
 _KEPT_SPACE = "\N{NO-BREAK SPACE}"
+#: Follows each wide character while lines are broken, since ``textwrap`` counts characters.
+_SECOND_PLACE = "\uffff"
 
 
 def terminal_width() -> int | None:
@@ -56,18 +60,36 @@ def wrapped(
 
     Words that are longer than a line stay whole, so that names and paths can be copied.
     """
-    length = len(_COLOURS.sub("", label))
+    text, label = shorten(text), shorten(label)
+    length = width_of(_COLOURS.sub("", label))
     if width is None:
         yield f"{label}{text}"
         return
     text = text.replace(" %", f"{_KEPT_SPACE}%")
+    text = _QUOTED.sub(lambda quoted: quoted[0].replace(" ", _KEPT_SPACE), text)
+    if not text.isascii():
+        text = "".join(each + _SECOND_PLACE * (width_of(each) - 1) for each in text)
     first, *others = textwrap.wrap(
-        _QUOTED.sub(lambda quoted: quoted[0].replace(" ", _KEPT_SPACE), text),
+        text,
         width,
         initial_indent=" " * length,
         subsequent_indent=" " * (length if indent is None else indent),
         break_long_words=False,
         break_on_hyphens=False,
     ) or [" " * length]
-    yield f"{label}{first[length:]}".replace(_KEPT_SPACE, " ")
-    yield from (line.replace(_KEPT_SPACE, " ") for line in others)
+    for line in (f"{label}{first[length:]}", *others):
+        yield line.replace(_KEPT_SPACE, " ").replace(_SECOND_PLACE, "")
+
+
+def width_of(text: str) -> int:
+    """Return the width of ``text`` on a terminal, where a Chinese character takes two places."""
+    if text.isascii():
+        return len(text)
+    from rich.cells import cell_len
+
+    return cell_len(text)
+
+
+def padded(text: str, width: int) -> str:
+    """Return ``text`` with spaces after it, up to ``width`` on a terminal."""
+    return text + " " * (width - width_of(text))

@@ -29,6 +29,7 @@ from cluster.files.datacenter.expansion.platform_expansion import with_platform,
 from cluster.files.datacenter.expansion.pool_expansion import with_disk_hosts
 from cluster.files.datacenter.expansion.unknown_expansion import unmatched_unknowns
 from cluster.files.datacenter.expansion.vm_plans import VmPlans
+from cluster.files.datacenter.full_host_names import with_full_host_names
 from cluster.files.datacenter.reading.origins import Origins
 from cluster.files.datacenter.reading.sources import (
     MAX_FILE_BYTES,
@@ -234,6 +235,7 @@ def check_file(
             file = file.changed(speed=speed)
         mistakes = Mistakes()
         hosts = host_plans(file, mistakes, content.parts)
+        file = with_full_host_names(file, hosts, mistakes)
         file = with_disk_hosts(file, hosts, mistakes)
         if not all(each.hosts for each in file.storage.pools + file.storage.local):
             raise DatacenterFileError(mistakes.sentences)  # the checks need their datastores

@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import re
 from collections.abc import Mapping
 from importlib.resources import files
 
 from cluster.files.reports.charts.elements import Child, Markup, element, joined
+from fusion.base.host_names import HostNames
 
 #: Beginning of the content security policy of each report.
 _NO_RESOURCES = "default-src 'none'; img-src data:;"
+_CODE = re.compile(r"(<style>.*?</style>|<script>.*?</script>)", re.DOTALL)
 
 
 def is_report(page: bytes) -> bool:
@@ -34,6 +37,14 @@ def document(title: str, *content: Child, more_style: str = "") -> Markup:
         f"{element('title', title)}<style>{style}</style></head>\n"
         f"<body>{element('main', *content)}<script>{script}</script></body></html>\n"
     )
+
+
+def without_shared_domain(page: str, hosts: HostNames) -> Markup:
+    """Return a page of ``document`` that leaves out the domain that all ``hosts`` share."""
+    # The style and the script must stay as they are: the page has the digest of the script.
+    parts = _CODE.split(page)
+    parts[::2] = map(hosts.shorten, parts[::2])
+    return Markup("".join(parts))
 
 
 def section(title: str, content: Child, note: str = "") -> Markup:

@@ -11,7 +11,8 @@ from hashlib import sha256
 from cluster.frontends.http.errors import invalid
 from cluster.frontends.rest.fields import Fields
 from cluster.rpc.v1.common_pb2 import Label, VmSpec
-from fusion.vms.rules import LONGEST_LABEL, name_violations
+from fusion.base.valid_names import composed
+from fusion.vms.rules import LONGEST_LABEL, name_violations, vm_name_violations
 
 #: Keys of the body of a request, and of the objects in it, whose values become labels.
 RESOURCE_GROUP = "resourceGroup"
@@ -63,13 +64,15 @@ def given_labels(body: Fields, config: Fields) -> dict[str, str]:
     return given
 
 
-def emulator_name(shown: str, mark: str = "") -> str:
-    """Return a name that the emulator allows for a VM or template that is called ``shown``.
+def emulator_name(shown: str, mark: str = "", *, in_any_script: bool = False) -> str:
+    """Return a name that the emulator allows for an object that is called ``shown``.
 
-    It is always the same one, except that with each ``mark`` it is another one.
+    It is always the same one, except that with each ``mark`` it is another one. Only VMs without
+    real programs can be named ``in_any_script``.
     """
-    if not mark and not any(name_violations(shown)):
-        return shown
+    violations = vm_name_violations if in_any_script else name_violations
+    if not mark and not any(violations(composed(shown))):
+        return composed(shown)
     kept = "".join(one if one in _NOT_IN_NAMES else "-" for one in shown)[:50].strip("-._")
     return f"{kept or 'vm'}-{sha256((shown + mark).encode()).hexdigest()[:8]}"
 

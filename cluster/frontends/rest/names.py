@@ -23,14 +23,20 @@ async def with_free_name(
     shown: str,
     order: Callable[[str], Awaitable[Reply]],
     is_taken: Callable[[str], Awaitable[bool]],
+    *,
+    in_any_script: bool = False,
 ) -> Reply:
     """Order an object that clients call ``shown``, under a name that no other object has."""
-    name = emulator_name(shown)
+    name = emulator_name(shown, in_any_script=in_any_script)
     while True:
         try:
             return await order(name)
         except grpc.aio.AioRpcError as failure:
-            if failure.code() not in _REFUSALS or not await is_taken(name):
+            # A clone that gets a real program is refused a name beyond ASCII.
+            may_be_name = failure.code() in _REFUSALS and (
+                not name.isascii() or await is_taken(name)
+            )
+            if not may_be_name:
                 raise
         name = emulator_name(shown, mark=call.request_id())
 
@@ -62,4 +68,6 @@ async def create_named(call: Call, shown: str, request: vrm_pb2.CreateVmRequest)
             request.spec.vnics, lambda: call.ask(call.vrm.CreateVm, request)
         )
 
-    return await with_free_name(call, shown, order, lambda name: has_vm(call, name))
+    return await with_free_name(
+        call, shown, order, lambda name: has_vm(call, name), in_any_script=True
+    )

@@ -21,11 +21,14 @@ class Published(Services):
     def __init__(self) -> None:
         super().__init__()
         self._metrics: list[tuple[Render, Callable[[], Any]]] = []
-        #: Comes before the methods of all services, if it is set.
-        self.guard: Wrap | None = None
+        #: Come before the methods of all services, in this order.
+        self.wraps: list[Wrap] = []
 
     def register(self, server: grpc.aio.Server) -> None:
-        super().register(WrappedServer(server, self.guard) if self.guard else server)  # type: ignore[arg-type]
+        wrapped: Any = server
+        for wrap in self.wraps:
+            wrapped = WrappedServer(wrapped, wrap)
+        super().register(wrapped)
 
     def gauge(self, name: str, text: str, read: Callable[[], Any], *labels: str) -> None:
         """Declare a metric; with ``labels``, ``read`` returns a mapping by their values."""

@@ -9,6 +9,7 @@ from cluster.roles.vrm.accounts.service import AccountsService
 from cluster.roles.vrm.accounts.store import AccountStore
 from cluster.roles.vrm.agents.reports import Reports
 from cluster.roles.vrm.annotations.service import AnnotationsService
+from cluster.roles.vrm.api.full_names import FullNames
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.api.observation import Observation
 from cluster.roles.vrm.assembly import interfaces, storage
@@ -56,6 +57,7 @@ class Wiring:
         core = self._core = Core.open(datacenter, store, clock, spawn)
         self.hooks = core.hooks
         self.events = core.events
+        core.published.wraps.append(FullNames(core.inventory).wrap)
         if program_data is not None:
             follow_programs(core, program_data)
         compute = self._compute = ComputeParts(

@@ -16,7 +16,8 @@ SAME_S = 0.05
 #: An event that is later or earlier by more than this counts as another one.
 SHIFTED_S = 10.0
 
-_WORD = re.compile(r"[\w.:-]*\w")
+#: Names in some scripts have marks, which are no letters for ``re``.
+_WORD = re.compile(r"[\w.:\x80-\U0010ffff-]*[\w\x80-\U0010ffff]")
 _NUMBER = re.compile(r"\d[\d.,]*")
 
 

@@ -55,10 +55,24 @@ def test_only_what_needs_the_short_names_is_replaced():
     assert ONE_DOMAIN.full_name("san-1") == "san-1"
     assert ONE_DOMAIN.resolve(["db-*", "esx-0?", "san-1"]) == (
         "db-*",
-        "esx-01.example.org",
-        "esx-02.example.org",
+        "esx-0?.example.org",
         "san-1",
     )
+    assert MIXED.resolve(["esx-0[12]"]) == ("esx-01.a.org", "esx-01.b.org", "esx-02.a.org")
+
+
+def test_names_that_contain_a_host_lose_the_domain_with_it():
+    others = ["ssd.esx-01.example.org", "esx-01.example.org.eth0", "nfs.example.org"]
+    names = HostNames(ONE_DOMAIN.names, others)
+    assert names.shorten(" ".join(others)) == "ssd.esx-01 esx-01.eth0 nfs.example.org"
+    assert names.resolve(["ssd.esx-01", "esx-0?.eth0", "nfs"]) == (*others[:2], "nfs")
+    assert names.among(others).select("esx-01") == []
+
+
+def test_the_full_name_of_another_party_comes_first_and_keeps_the_domain_in_views():
+    names = HostNames(["san-1.example.org"], ["san-1"])
+    assert names.full_name("san-1") == "san-1"
+    assert names.shown("san-1.example.org") == "san-1.example.org"
 
 
 @pytest.mark.parametrize(
@@ -82,3 +96,14 @@ def test_a_sentence_loses_the_domain_of_hosts_only():
     sentence = f"host:db-01.Example.ORG and (esx-01.example.org) run {kept} on esx-02.example.org."
     assert ONE_DOMAIN.shorten(sentence) == f"host:db-01 and (esx-01) run {kept} on esx-02."
     assert MIXED.shorten("esx-02.a.org") == MIXED.shown("esx-02.a.org") == "esx-02.a.org"
+
+
+def test_a_pattern_loses_the_domain_only_if_it_selects_hosts():
+    sentence = "web-*.example.org should be on esx-0[12].example.org, not on *.example.org"
+    shown = "web-*.example.org should be on esx-0[12], not on *.example.org"
+    assert ONE_DOMAIN.shorten(sentence) == shown
+
+
+def test_a_name_that_a_cluster_has_too_stays_whole():
+    names = HostNames(ONE_DOMAIN.names, ["esx-01.example.org"])
+    assert names.shorten("esx-01.example.org, esx-02.example.org") == "esx-01.example.org, esx-02"

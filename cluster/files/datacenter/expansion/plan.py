@@ -15,11 +15,11 @@ from cluster.files.datacenter.reading.totals import MOST, too_many
 from cluster.files.datacenter.schema.host_schema import DEFAULT_MHZ, HostGroup
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError, did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
-from cluster.files.datacenter.schema.values import MAX_COUNT
+from cluster.files.datacenter.schema.values import MAX_COUNT, unit_of_size
 from cluster.files.datacenter.schema.vm_schema import Flavour, VmGroup
 from cluster.files.datacenter.schema.workload_schema import ConstantLoad, TraceLoad, TracesLoad
 from fusion.base.blocks import block_of
-from fusion.base.valid_names import MAX_NAME_LENGTH
+from fusion.base.valid_names import MAX_NAME_LENGTH, size_of_name
 from fusion.errors import InvalidInput
 from fusion.spec import Workload
 from fusion.units import format_duration
@@ -258,10 +258,11 @@ def _names(pattern: str, count: int, first: int, place: str, mistakes: Mistakes)
         )
         return []
     names = [pattern.format(number) for number in range(first, first + count)]
-    if len(names[-1]) > MAX_NAME_LENGTH:
+    if size_of_name(names[-1]) > MAX_NAME_LENGTH:
         mistakes.add(
             f"{place}.name",
-            f"{names[-1]!r} is too long; a name has at most {MAX_NAME_LENGTH} characters",
+            f"{names[-1]!r} is too long; a name has at most {MAX_NAME_LENGTH} "
+            f"{unit_of_size(pattern)}",
         )
         return []
     return names

@@ -10,7 +10,7 @@ from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.mistakes import shown
 from cluster.files.datacenter.schema.present import present_date
 from cluster.files.datacenter.schema.readers import Before, Limits, Parsed
-from cluster.files.datacenter.schema.values import Duration, Whole, listed, number
+from cluster.files.datacenter.schema.values import Duration, Reference, Whole, listed, number
 from cluster.files.datacenter.schema.written import DateText
 from fusion.errors import InvalidInput
 from fusion.policy.balancing.settings import (
@@ -75,7 +75,7 @@ def _date(value: object) -> datetime:
 Automation = Annotated[Literal["off", "manual", "automatic"], Before(_automation, bool)]
 Levels = Annotated[tuple[int, ...], Parsed(_levels, Whole | list[Whole] | dict[str, Whole])]
 Date = Annotated[datetime, Parsed(_date, DateText)]
-Patterns = Annotated[list[Annotated[str, Limits(1)]], Before(listed), Limits(1)]
+Patterns = Annotated[list[Annotated[Reference, Limits(1)]], Before(listed), Limits(1)]
 
 
 class VmException(Entry):

@@ -20,7 +20,15 @@ from cluster.files.datacenter.schema.network_values import (
     words,
 )
 from cluster.files.datacenter.schema.readers import Before, Limits
-from cluster.files.datacenter.schema.values import Name, Rate, Whole, listed, lower, quantity
+from cluster.files.datacenter.schema.values import (
+    Name,
+    NameInAnyScript,
+    Rate,
+    Whole,
+    listed,
+    lower,
+    quantity,
+)
 from cluster.files.datacenter.schema.written import RateText
 from fusion.networks.shaping.settings import LAST_PRIORITY, USUAL_WEIGHT
 from fusion.networks.switching.config import ToPort, ToTunnel, ToVlan
@@ -149,7 +157,7 @@ class PhysicalSwitch(VlanEntry):
 
 
 class MirrorTarget(Entry):
-    port: Name | None = None
+    port: NameInAnyScript | None = None
     """Port or VM that gets the copies."""
     vlan: Whole | None = None
     """VLAN into which the copies are sent."""
@@ -175,7 +183,7 @@ def _target(value: object) -> object:
 class Mirror(Entry):
     name: Name
     """Name of the port mirror."""
-    sources: Annotated[Names, Limits(1)]
+    sources: Annotated[list[NameInAnyScript], Before(words), Limits(1)]
     """Ports or VMs whose traffic is copied."""
     to: Annotated[MirrorTarget, Before(_target, str | int)]
     """Destination of the copies: a port, a VLAN or an address."""

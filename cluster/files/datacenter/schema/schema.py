@@ -17,6 +17,7 @@ from cluster.files.datacenter.schema.values import (
     Duration,
     DurationOrZero,
     Name,
+    NameInAnyScript,
     Number,
     PercentAboveZero,
     Whole,
@@ -181,7 +182,7 @@ class Vrm(Entry):
     """Adds a standby VRM that takes over when the active one fails. See `fusion docs vrm-pair`."""
     needed_for_ha: bool = True
     """Whether restarts wait while management is down. `false` is FusionCompute's host autonomy."""
-    vms: Annotated[list[Name], Before(listed, str)] = []
+    vms: Annotated[list[NameInAnyScript], Before(listed, str)] = []
     """VMs in which the VRM runs. Management is down while none of them runs."""
     takeover: DurationOrZero = spec.Manager().takeover_s
     """Time until another of `vms` has taken over from one that is lost."""

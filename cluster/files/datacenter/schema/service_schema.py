@@ -6,7 +6,14 @@ from typing import Annotated
 
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.readers import Before, Limits
-from cluster.files.datacenter.schema.values import Duration, Name, Proportion, Whole, listed
+from cluster.files.datacenter.schema.values import (
+    Duration,
+    NameInAnyScript,
+    Proportion,
+    Reference,
+    Whole,
+    listed,
+)
 from fusion.availability.services.spec import USUAL_OBJECTIVE
 
 #: Keys that say how many VMs have to answer, each with the VMs.
@@ -19,7 +26,7 @@ def _joined(value: object) -> object:
     return ", ".join(value) if isinstance(value, list) and texts else value
 
 
-Names = Annotated[str, Before(_joined, list[str])]
+Names = Annotated[Reference, Before(_joined, list[str])]
 
 
 class Group(Entry):
@@ -33,7 +40,7 @@ class Group(Entry):
     """VMs of which more than half must answer (a quorum). With `takeover`, one of them leads."""
     primary: Names | None = None
     """VMs of which one leads and must answer, while the others stand by."""
-    service: str | None = None
+    service: Reference | None = None
     """Another service that must be up."""
     at_least: Annotated[Whole, Limits(1)] | None = None
     """Number of the VMs in `of` that must answer."""
@@ -55,8 +62,8 @@ class Group(Entry):
 class Service(Entry):
     """A service, with the VMs that it needs, and those that it only wants."""
 
-    name: Name
-    """Name of the service."""
+    name: NameInAnyScript
+    """Name of the service, in any script."""
     needs: Annotated[list[Group], Before(listed), Limits(1)]
     """Groups of VMs without which the service is down."""
     wants: Annotated[list[Group], Before(listed)] = []

@@ -13,6 +13,7 @@ from cluster.files.datacenter.schema.values import (
     LinkRate,
     Name,
     Proportion,
+    Reference,
     listed,
 )
 from fusion.availability.sites import LineSpec
@@ -47,7 +48,7 @@ class SiteGroup(Entry):
     at most."""
     every: Duration = GroupSpec("", ()).every_s
     """Greatest age of the last complete copy (the RPO), from 10s to 7 days."""
-    order: Annotated[list[str], Before(listed)] = []
+    order: Annotated[list[Reference], Before(listed)] = []
     """Order in which the VMs start at the second site. VMs that it does not name start last.
     Default: all at once."""
     port_groups: dict[Name, Name] = {}

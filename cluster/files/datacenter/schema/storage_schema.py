@@ -15,6 +15,7 @@ from cluster.files.datacenter.schema.values import (
     Name,
     Number,
     Percent,
+    Reference,
     Size,
     UsedSpace,
     VolumeSize,
@@ -161,7 +162,7 @@ def _volume(written: object) -> str:
 class Client(Entry):
     name: Name = "client"
     """First part of the names of the clients, as in `client-web-01`."""
-    vms: Annotated[list[str], Before(listed), Limits(1)] = []
+    vms: Annotated[list[Reference], Before(listed), Limits(1)] = []
     """Names of VMs, wildcards, patterns of groups, or `all`. Each VM gets one client. Default:
     required, unless guest_cluster is given."""
     guest_cluster: Name | None = None

@@ -10,6 +10,7 @@ from cluster.files.datacenter.schema.values import (
     Duration,
     Name,
     Rate,
+    Reference,
     Size,
     Whole,
     listed,
@@ -17,7 +18,7 @@ from cluster.files.datacenter.schema.values import (
 from fusion import spec
 
 #: Names of VMs, wildcards, patterns of groups, or ``all``, as in ``clients``.
-Vms = Annotated[list[str], Before(listed), Limits(1)]
+Vms = Annotated[list[Reference], Before(listed), Limits(1)]
 
 _FROM = "VMs that send: names, wildcards, patterns of groups, or `all`. Default: required."
 # ``from`` is a word of Python, so that no class can declare it.

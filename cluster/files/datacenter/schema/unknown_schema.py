@@ -6,9 +6,10 @@ from typing import Annotated
 
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.readers import Before
-from cluster.files.datacenter.schema.values import Name, UsedSpace, listed
+from cluster.files.datacenter.schema.values import Name, NameInAnyScript, UsedSpace, listed
 
 Names = Annotated[list[Name], Before(listed)]
+Vms = Annotated[list[NameInAnyScript], Before(listed)]
 
 
 class Unknowns(Entry):
@@ -30,8 +31,8 @@ class Unknowns(Entry):
     shared_datastores: dict[Name, UsedSpace] = {}
     """Datastores that also have volumes of clusters that were not imported, each with the part
     of its `used` that these take. Studies do not count that as data of the VMs in the file."""
-    shared_vcenter: Names = []
+    shared_vcenter: Vms = []
     """VMs with the vCenter that also manages clusters that were not imported."""
-    shared_services: Names = []
+    shared_services: Vms = []
     """VMs that are named like VMs of clusters that were not imported. This applies once the file
     has `services`."""

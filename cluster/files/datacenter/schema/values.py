@@ -23,8 +23,14 @@ from fusion.base import plausible
 from fusion.base.valid_names import (
     MAX_NAME_LENGTH,
     NAME,
+    composed,
+    is_name,
+    is_name_in_any_script,
     name_remedy,
+    remedy_in_any_script,
     similar_name,
+    similar_name_in_any_script,
+    size_of_name,
     usable,
 )
 from fusion.errors import InvalidInput
@@ -41,8 +47,13 @@ MAX_COUNT = 100_000
 
 _WHOLE = re.compile(r"[-+]?[0-9]{1,30}", re.ASCII)
 _FRACTION = re.compile(r"[-+]?(?:[0-9]{1,30}\.[0-9]{0,30}|\.[0-9]{1,30})", re.ASCII)
-_PATTERN = re.compile(r"[A-Za-z0-9_.-]*\{(?::0?[0-9]{0,2}d?)?\}[A-Za-z0-9_.-]*", re.ASCII)
-_RANGE = re.compile(r"([\w.-]*)[\[{(]([0-9]{1,9})(?:-|:|\.\.)([0-9]{1,9})[\]})]([\w.-]*)", re.ASCII)
+_NUMBER = r"\{(?::0?[0-9]{0,2}d?)?\}"
+#: Editors lack the classes of Unicode, so these expressions accept all that is beyond ASCII.
+_FIRST = r"(?:[A-Za-z0-9]|[^\x00-\x7f])"
+_PART = r"(?:[A-Za-z0-9_.-]|[^\x00-\x7f])*"
+_PATTERN = re.compile(f"{_PART}{_NUMBER}{_PART}")
+_ASCII_PATTERN = f"[A-Za-z0-9_.-]*{_NUMBER}[A-Za-z0-9_.-]*"
+_RANGE = re.compile(rf"({_PART})[\[{{(]([0-9]{{1,9}})(?:-|:|\.\.)([0-9]{{1,9}})[\]}})]({_PART})")
 
 
 def quantity(
@@ -63,15 +74,37 @@ def _name(value: str) -> str:
             f"a name of {len(value)} characters is too long; at most {MAX_NAME_LENGTH}, for "
             f"example {similar_name(value)}"
         )
-    if "{" in value and _PATTERN.fullmatch(value):
+    if not is_name(value):
+        raise _no_name(value, name_remedy(value))
+    return value
+
+
+def _name_in_any_script(value: str) -> str:
+    name = composed(value)
+    size_bytes = size_of_name(name)
+    if size_bytes > MAX_NAME_LENGTH:
         raise InvalidInput(
+            f"a name of {size_bytes} {unit_of_size(name)} is too long; at most {MAX_NAME_LENGTH}, "
+            f"for example {similar_name_in_any_script(name)}"
+        )
+    if not is_name_in_any_script(name):
+        raise _no_name(name, remedy_in_any_script(name))
+    return name
+
+
+def unit_of_size(name: str) -> str:
+    """Return the unit in which a message counts the length of ``name``."""
+    return "characters" if name.isascii() else "bytes in UTF-8"
+
+
+def _no_name(value: str, remedy: str) -> InvalidInput:
+    if "{" in value and _PATTERN.fullmatch(value):
+        return InvalidInput(
             f"{value!r} is not a name, and this key takes no pattern; write one name, and another "
             "entry for each further one"
         )
-    if not NAME.fullmatch(value):
-        hint = "; {:02d} is the running number" if any(sign in value for sign in "%*#$[") else ""
-        raise InvalidInput(f"{value!r} is not a name; {name_remedy(value)}{hint}")
-    return value
+    hint = "; {:02d} is the running number" if any(sign in value for sign in "%*#$[") else ""
+    return InvalidInput(f"{value!r} is not a name; {remedy}{hint}")
 
 
 def _group_of(before: str, first: str, last: str, after: str) -> str:
@@ -81,11 +114,11 @@ def _group_of(before: str, first: str, last: str, after: str) -> str:
     return f'name: "{before}{number}{after}", count: {max(1, int(last) - int(first) + 1)}{start}'
 
 
-def _pattern(value: str) -> str:
+def _pattern(value: str, checked: Callable[[str], str] = _name) -> str:
     if found := _RANGE.fullmatch(value):
         raise InvalidInput(f"{value!r} is not a name; write {_group_of(*found.groups())}")
     if "{" not in value and "}" not in value:
-        return _name(value)
+        return checked(value)
     if not _PATTERN.fullmatch(value):
         before, *rest = re.split(r"(\{[^{}]*\})", value)
         if len(rest) == 2 and _PATTERN.fullmatch(rest[0]):  # only the text around it is wrong
@@ -95,8 +128,12 @@ def _pattern(value: str) -> str:
             f"{value!r} is not a pattern of names; write one {{}} or {{:02d}} for the number, "
             "for example web-{:02d}"
         )
-    _name(value.format(1))
+    checked(value.format(1))
     return value
+
+
+def _pattern_in_any_script(value: str) -> str:
+    return _pattern(composed(value), _name_in_any_script)
 
 
 def number(value: object) -> object:
@@ -152,8 +189,17 @@ _PATTERN_HINT = 'Write a name, or a pattern such as "web-{:02d}" together with c
 
 Name = Annotated[str, After(_name), Matching(NAME.pattern, _NAME_HINT)]
 NamePattern = Annotated[
-    str, After(_pattern), Matching(f"{NAME.pattern}|{_PATTERN.pattern}", _PATTERN_HINT)
+    str, After(_pattern), Matching(f"{NAME.pattern}|{_ASCII_PATTERN}", _PATTERN_HINT)
 ]
+#: Name of a service or of a VM.
+NameInAnyScript = Annotated[str, After(_name_in_any_script), Matching(_FIRST + _PART, _NAME_HINT)]
+VmNamePattern = Annotated[
+    str,
+    After(_pattern_in_any_script),
+    Matching(f"{_FIRST}{_PART}|{_PATTERN.pattern}", _PATTERN_HINT),
+]
+#: Text with names or patterns of services or VMs, in the form in which these are compared.
+Reference = Annotated[str, After(composed)]
 Whole = Annotated[int, Before(number, WholeText)]
 Number = Annotated[float, Before(number, NumberText)]
 Count = Annotated[Whole, Limits(1, MAX_COUNT)]

@@ -16,8 +16,8 @@ from cluster.files.datacenter.schema.values import (
     DurationOrZero,
     GuestMemory,
     Name,
-    NamePattern,
     Percent,
+    VmNamePattern,
     Whole,
     given,
     listed,
@@ -77,8 +77,9 @@ class CpuQos(Entry):
 
 
 class VmGroup(Entry):
-    name: NamePattern
-    """Name of the VM. A group needs a pattern with a running number, such as `"web-{:02d}"`."""
+    name: VmNamePattern
+    """Name of the VM, in any script unless it has a `program`. A group needs a pattern with a
+    running number, such as `"web-{:02d}"`."""
     cluster: Name | None = None
     """Cluster of the VMs. Default: the only cluster."""
     count: Count | None = None

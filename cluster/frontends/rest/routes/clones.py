@@ -153,7 +153,9 @@ async def _clone(
             label_name(clones.changes, shown, name)
         return await with_possible_addresses(clones.changes.vnics, send)
 
-    task = await with_free_name(call, shown, order_as, lambda name: _is_taken(call, name, count))
+    task = await with_free_name(
+        call, shown, order_as, lambda name: _is_taken(call, name, count), in_any_script=True
+    )
     return task, clones.name
 
 

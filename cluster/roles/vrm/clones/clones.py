@@ -21,6 +21,7 @@ from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.configuration import KEPT_HERE
 from cluster.roles.vrm.vms.merged_spec import merged_spec
 from cluster.roles.vrm.vms.migration_check import check_not_migrating, check_unprotected
+from cluster.roles.vrm.vms.program_check import check_clone_name
 from cluster.roles.vrm.vms.sharing_check import NotForMembers, check_no_member
 from cluster.rpc.field_mask import top_fields
 from cluster.rpc.v1 import common_pb2
@@ -95,6 +96,7 @@ class Clones:
         """Clone a VM as it was in ``image``, or as it is now without one."""
         spec = spec_in(image) if image else spec_to_clone(vm.spec, vm.spec, PRESENT)
         self._check_stays(vm)
+        check_clone_name(self.core, vm, wanted.name)
         specs = self._checked_specs(spec, wanted, changes, memory=_has_memory(image))
         with self.core.store.transaction():
             order = self._order(vm, image, specs, wanted)
@@ -109,6 +111,7 @@ class Clones:
         name, image = template.name, template.image
         spec = spec_to_clone(template.spec, image.vm.spec, image.number)  # they may have grown
         self._check_stays(image.vm)
+        check_clone_name(self.core, image.vm, wanted.name)
         specs = self._checked_specs(spec, wanted, changes, memory=image.memory)
         with self.core.store.transaction():
             order = self._order(image.vm, image, specs, wanted)

@@ -24,7 +24,7 @@ def build(
         return
     vms = ManagerVms(core, datacenter, resync)
     switch = ManagementSwitch(core, vms, faults, needed_for_ha=manager.needed_for_ha)
-    core.published.guard = Refusals(core, switch, placer).guard
+    core.published.wraps.append(Refusals(core, switch, placer).guard)
     hooks.serving.follow(lambda: core.spawn(switch.run()))
     hooks.check_deletable.follow(vms.check_deletable)
     hooks.add_skip_conditions.follow(vms.add_skip_conditions)

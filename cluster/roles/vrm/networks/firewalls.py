@@ -7,11 +7,11 @@ from collections.abc import Sequence
 from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.networks.configuration import FIREWALL, NetworkConfiguration
 from cluster.roles.vrm.networks.refusals import refuse
+from fusion.base.host_names import HostNames
 from fusion.errors import InvalidInput, NotFound
 from fusion.networks.checks import unknown
 from fusion.networks.switching.config import FirewallRule
 from fusion.networks.switching.host_firewall import firewall_violations
-from fusion.policy.rules import matches
 
 Rules = tuple[FirewallRule, ...]
 
@@ -66,7 +66,7 @@ class Firewalls:
     def _found(self, hosts: str) -> dict[str, Rules]:
         """Return the rules of each host that ``hosts`` matches. Raises ``NotFound``."""
         firewalls = self._configuration.config.firewalls
-        found = {host: firewalls.get(host, ()) for host in self._hosts if matches((hosts,), host)}
+        found = {host: firewalls.get(host, ()) for host in HostNames(self._hosts).select(hosts)}
         if not found:
             raise NotFound(unknown("host", "host", hosts, self._hosts).sentence)
         return found

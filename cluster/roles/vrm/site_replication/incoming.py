@@ -23,6 +23,7 @@ from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc.convert import vm_from_message, vm_to_message
 from cluster.rpc.v1 import copies_pb2 as pb
 from cluster.rpc.v1 import storage_pb2
+from fusion.base.valid_names import cut_to_size
 from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 from fusion.spec import VmSpec
 from fusion.storage.attached_volumes import volumes_in
@@ -308,7 +309,7 @@ class IncomingCopies:
         """Return ``spec`` with names for as long as another VM has or gets its own."""
         while True:
             end = f"-{self.core.store.raise_counter('copy')}"
-            name = spec.name[: _LONGEST_NAME - len(end)] + end
+            name = cut_to_size(spec.name, _LONGEST_NAME - len(end)) + end
             if self.core.inventory.vm_named(name) is None:
                 volumes = (replace(each, name="") for each in spec.volumes)
                 return replace(spec, name=name, volumes=tuple(volumes))

@@ -7,6 +7,7 @@ from typing import Annotated
 
 from cluster.files.datacenter.schema.mistakes import did_you_mean, shown
 from cluster.files.datacenter.schema.readers import Matching
+from fusion.base.valid_names import composed
 from fusion.chaos.experiment.figures import ERROR_BUDGET_USED, FIGURES, Figure
 from fusion.chaos.experiment.spec import Comparison, Condition
 from fusion.errors import InvalidInput
@@ -88,7 +89,7 @@ FOR_SERVICES = {
 
 def parse_condition(value: object) -> Condition:
     """Return the condition in ``value``. Raises ``InvalidInput``."""
-    parts = _CONDITION.fullmatch(value) if isinstance(value, str) else None
+    parts = _CONDITION.fullmatch(composed(value)) if isinstance(value, str) else None
     if parts is None or parts["comparison"] not in _COMPARISONS:
         form = (
             "write a figure, one of >= > <= < =, and a bound, for example vms_running_share >= 95% "

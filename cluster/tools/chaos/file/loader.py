@@ -24,6 +24,7 @@ from cluster.files.datacenter.schema.schema import LATER_NAMES, DatacenterFile
 from cluster.tools.chaos.experiments import experiments, packaged_folder
 from cluster.tools.chaos.file.checks import check
 from cluster.tools.chaos.file.expansion import checks_of, expand
+from cluster.tools.chaos.file.full_names import with_full_names
 from cluster.tools.chaos.file.mistakes import EXAMPLES, TO_THE_END, ExperimentFileError
 from cluster.tools.chaos.file.schema import ExperimentFile
 from cluster.tools.chaos.file.stand_ins import with_stand_ins
@@ -129,6 +130,7 @@ def _checked(
             name = Path(each.name).name
             sources[each.name if name in sources else name] = _sha256(each.text)
     experiment = expand(file, datacenter_source, sources, mistakes)
+    experiment = with_full_names(experiment, datacenter)
     before = len(mistakes.sentences)
     checks = checks_of(file, str((folder or Path(str(packaged_folder()))).absolute()))
     check(experiment, datacenter, mistakes, [each.name for each in checks])

@@ -14,6 +14,7 @@ from cluster.files.datacenter.schema.values import (
     Duration,
     DurationOrZero,
     Name,
+    Reference,
     Whole,
     listed,
     quantity,
@@ -50,17 +51,17 @@ Role = (
 class SelectorEntry(Entry):
     """A selector; ``names`` may have wildcards: ``cna-*``."""
 
-    names: Annotated[list[str], Before(listed), Limits(1)] | None = None
+    names: Annotated[list[Reference], Before(listed), Limits(1)] | None = None
     """Names, which can have wildcards such as `cna-*`. A name or a list in place of the selector
     means the same."""
     rack: str | None = None
     """Selects only within this rack."""
     role: Role | None = None
     """Kind of the components that are selected."""
-    host_of: str | None = None
+    host_of: Reference | None = None
     """Selects the host that runs this VM when the fault begins, or the host of the active member of
     this guest cluster."""
-    leader_of: str | None = None
+    leader_of: Reference | None = None
     """Selects the VM that leads this service when the fault begins; for a fault of hosts or links,
     the host of that VM."""
     count: Count | None = None
@@ -98,7 +99,7 @@ class OrderEntry(Entry):
     may_fail: bool = False
     """Allows the request to be refused, to fail or not to end. Otherwise that makes the experiment
     inconclusive; a lack of room fails an upper limit on ``orders_s``."""
-    do: str | None = None
+    do: Reference | None = None
     """Any command that changes a running datacenter, as in a terminal, such as `vm stop web-01`. An
     order has `do`, or one of the keys for an action."""
     targets: Selected | None = None

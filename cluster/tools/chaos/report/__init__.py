@@ -12,22 +12,32 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from cluster.files.output_files import reported, write_text
+from cluster.files.reports.page import without_shared_domain
 from cluster.tools.chaos.report.campaign import ReportedCampaign, Trials
 from cluster.tools.chaos.report.document import to_json
 from cluster.tools.chaos.report.junit import suite_of
 from cluster.tools.chaos.report.many import many_json, many_page
 from cluster.tools.chaos.report.page import page
+from fusion.base.host_names import HostNames
 from fusion.chaos.experiment.evidence import Evidence
 
 __all__ = ["ReportedCampaign", "Trials", "many_json", "suite_of", "to_json", "write", "write_many"]
 
 
-def write(evidence: Evidence, directory: Path, run: str = "", remedies: Sequence[str] = ()) -> Path:
+def write(
+    evidence: Evidence,
+    directory: Path,
+    run: str = "",
+    remedies: Sequence[str] = (),
+    hosts: HostNames | None = None,
+) -> Path:
     """Write ``report.html`` and ``report.json`` to ``directory``; return the path of the page.
 
-    It links to ``run``, the address of a page that shows the run. Raises ``Unwritten``.
+    It links to ``run``, the address of a page that shows the run, and leaves out the domain that
+    all ``hosts`` share. Raises ``Unwritten``.
     """
-    return _written(page(evidence, run, remedies), to_json(evidence), directory)
+    markup = without_shared_domain(page(evidence, run, remedies), hosts or HostNames())
+    return _written(markup, to_json(evidence), directory)
 
 
 def write_many(campaign: ReportedCampaign, directory: Path, markup: str = "") -> Path:

@@ -16,6 +16,7 @@ from cluster.tools.support.collection.parties import Answers
 from cluster.tools.support.collection.period import Period
 from cluster.tools.support.runs import Run
 from fusion.base.names import format_names
+from fusion.base.valid_names import is_name_character
 from fusion.units import format_size
 
 #: Lines of a section. Of more, the first and the last stay, and some of each other kind.
@@ -152,4 +153,4 @@ def _printable(text: str) -> str:
 
 
 def _plain(name: str) -> str:
-    return "".join(sign if sign.isalnum() or sign in "-._" else "?" for sign in name)
+    return "".join(sign if is_name_character(sign) else "?" for sign in name)
