@@ -14,7 +14,8 @@ from fnmatch import fnmatchcase
 from typing import NamedTuple
 
 from cluster.files.datacenter.schema.storage_schema import DEFAULT_VOLUME_BYTES
-from cluster.tools.remedies.written_file import Change, WrittenDatacenter
+from cluster.tools.remedies.changes import Change
+from cluster.tools.remedies.written_file import WrittenDatacenter
 from fusion.availability.services.spec import ServiceGroup
 from fusion.base.names import some_of
 from fusion.health.accounts.causes import Cause
@@ -148,7 +149,7 @@ def _new_host(weakness: Weakness, file: WrittenDatacenter, cluster: str) -> Chan
     larger = Change(("hosts", index), "count", group.count + 1)
     needs_other_rack = bool(spared_racks) and group.rack not in spared_racks
     is_name_free = group.name.format(group.first + group.count) not in taken
-    if is_name_free and not needs_other_rack and not file.heirs(larger):
+    if is_name_free and not needs_other_rack and file.changes_only_its_entry(larger):
         return larger
     entry = {key: it for key, it in file.at(larger.place).items() if key not in ("count", "first")}
     if needs_other_rack:
@@ -182,7 +183,11 @@ def add_vrm_node(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
 
 
 def add_array_node(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
-    places = file.named_entries(("storage", "arrays"), weakness.struck) or [("storage",)]
+    places = file.named_entries(("storage", "arrays"), weakness.struck)
+    # A file can only replace all arrays of its base, which would hide those of the next import.
+    follow_storage = all(file.is_in_base(it) and "standby" not in file.at(it) for it in places)
+    if follow_storage:
+        places = [("storage",)]
     changes = [Change(place, "standby", True) for place in places]
     yield Edit("a second array node that stays up", changes)
 

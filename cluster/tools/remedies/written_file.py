@@ -5,20 +5,21 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from functools import cached_property
-from typing import Any, NamedTuple
+from typing import Any
 
 import yaml
 
 from cluster.files.datacenter import loader
 from cluster.files.datacenter.expansion.plan import Mistakes
 from cluster.files.datacenter.reading import document
+from cluster.files.datacenter.reading.sources import read_source
+from cluster.files.datacenter.schema.mistakes import place_of
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.file.checks import check
 from cluster.tools.chaos.file.loader import experiment_text
 from cluster.tools.chaos.file.mistakes import ExperimentFileError
-
-#: Keys and indexes that lead from the top of a file to one of its mappings or lists.
-Place = tuple[str | int, ...]
+from cluster.tools.remedies.base_changes import BaseChanges
+from cluster.tools.remedies.changes import Change, Place, changed, value_at
 
 #: The cluster of a file that names none.
 _DEFAULTS = {"clusters": [{"name": "default"}]}
@@ -26,23 +27,21 @@ _DEFAULTS = {"clusters": [{"name": "default"}]}
 _UNWRAPPED = 1 << 30
 
 
-class Change(NamedTuple):
-    """A value for a key of the mapping at ``place``. Without a key, it is a new entry of a list."""
-
-    place: Place
-    key: str
-    value: Any
-
-
 class WrittenDatacenter:
     """Finds entries, and gives changes the effect that they have when a user types them in."""
 
     def __init__(self, loaded: Loaded) -> None:
         self._loaded = loaded
-        self._source = loaded.experiment.scenario
-        self._text = loader.source_files(self._source)[0].text
-        own, _ = document.parse(self._text, self._source)
+        source = loaded.experiment.scenario
+        self._is_packaged = not loader.is_path(source)
+        # The changes of a scenario go into a new file that builds on it.
+        self._source = loader.NO_FILE if self._is_packaged else source
+        self._text = f"base: {source}" if self._is_packaged else read_source(source).text
+        own, _ = document.parse(self._text, source)
         assert isinstance(own, dict)
+        self._own: dict[str, Any] = own
+        self._has_base = "base" in own
+        #: Keys that the user has written, in the datacenter file or in the experiment.
         self._sections: dict[str, Any] = own | loaded.replaced
         self._nodes: dict[str, Any] = {}
 
@@ -50,14 +49,31 @@ class WrittenDatacenter:
     def checked(self) -> loader.CheckedFile:
         """The file with the names of the hosts and VMs of each entry."""
         loaded = self._loaded
-        return loader.check_file(self._source, datasets=loaded.datasets, replaced=loaded.replaced)
+        return loader.check_file(
+            self._source, datasets=loaded.datasets, replaced=loaded.replaced, keys=self._own
+        )
+
+    @cached_property
+    def _merged(self) -> dict[str, Any]:
+        tree = self.checked.content.tree if self._has_base else self._own
+        assert isinstance(tree, dict)
+        return _DEFAULTS | tree | self._loaded.replaced
 
     def at(self, place: Place) -> Any:
-        """Return what is written at ``place``; an empty mapping if nothing is."""
-        found: Any = _DEFAULTS | self._sections
-        for step in place:
-            found = found[step] if isinstance(step, int) else found.get(step) or {}
-        return found
+        """Return what the file or a base has at ``place``; an empty mapping if none has anything.
+
+        The places of all changes are those of this merged tree.
+        """
+        return value_at(self._merged, place)
+
+    def is_in_base(self, place: Place) -> bool:
+        origins = self.checked.content.origins
+        return self._has_base and origins.origin_of(place_of(place)).file is not origins.top
+
+    def changes_only_its_entry(self, change: Change) -> bool:
+        """Return whether a change of a group's ``count`` has no effect on other entries."""
+        is_part_of_group = place_of(change.place) in self.checked.content.parts.of_groups
+        return not is_part_of_group and not any(map(self._heirs, self._as_written([change])))
 
     def vm_entries(self, vms: Iterable[str]) -> list[Place]:
         wanted = set(vms)
@@ -69,11 +85,11 @@ class WrittenDatacenter:
         entries = enumerate(self.at(place))
         return [(*place, index) for index, entry in entries if str(entry.get("name")) in wanted]
 
-    def heirs(self, change: Change) -> list[Place]:
+    def _heirs(self, change: Change) -> list[Place]:
         """Return the other entries that would take the changed key over through YAML's ``<<``."""
         *above, index = change.place
         text = self._text
-        if change.place[0] in self._loaded.replaced:
+        if self._is_replaced(change):
             text = experiment_text(self._loaded.source)
         if not isinstance(index, int) or "<<" not in text:
             return []
@@ -93,8 +109,15 @@ class WrittenDatacenter:
     def load(self, changes: Sequence[Change]) -> Loaded:
         """Return the experiment with ``changes``. Raises ``FusionError`` if they are refused."""
         loaded = self._loaded
-        replaced = loaded.replaced | self._changed_sections(changes)
-        datacenter = loader.load(self._source, datasets=loaded.datasets, replaced=replaced)
+        sections = self._changed_sections(self._as_written(changes))
+        replaced = {key: sections.get(key, value) for key, value in loaded.replaced.items()}
+        own = {key: value for key, value in sections.items() if key not in replaced}
+        source, keys = (
+            (self._source, self._own | own) if own else (loaded.experiment.scenario, None)
+        )
+        datacenter, _ = loader.load_checked(
+            source, datasets=loaded.datasets, replaced=replaced, keys=keys
+        )
         mistakes = Mistakes()
         check(loaded.experiment, datacenter, mistakes, [each.name for each in loaded.checks])
         if mistakes.sentences:
@@ -109,7 +132,10 @@ class WrittenDatacenter:
 
     def lines(self, changes: Sequence[Change]) -> tuple[str, ...]:
         """Return ``changes`` as lines of YAML, each with a comment on where it belongs."""
-        lines = [
+        changes = self._as_written(changes)
+        is_new_file = self._is_packaged and any(not self._is_replaced(it) for it in changes)
+        lines = [f"{self._text}  # {self._on_new_file()}"] if is_new_file else []
+        lines += [
             f"{_pair(name, value)}  # at the top level{self._in_file(name)}"
             for name, value in self._changed_sections(changes).items()
             if name not in self._sections
@@ -125,38 +151,49 @@ class WrittenDatacenter:
             lines.append(f"{text}  # {where}{which}")
         return tuple(lines)
 
+    def _as_written(self, changes: Sequence[Change]) -> Sequence[Change]:
+        """Return ``changes`` with their places in the files that the user edits."""
+        if not self._has_base:
+            return changes
+        of_file = (change for change in changes if not self._is_replaced(change))
+        own = BaseChanges(self.checked, self._merged, self._own).in_own_file(of_file)
+        return [*own, *filter(self._is_replaced, changes)]
+
+    def _is_replaced(self, change: Change) -> bool:
+        return change.place[0] in self._loaded.replaced
+
+    def _written_at(self, place: Place) -> Any:
+        return value_at(self._sections if self._has_base else self._merged, place)
+
     def _changed_sections(self, changes: Sequence[Change]) -> dict[str, Any]:
-        sections = {str(each.place[0]): self.at(each.place[:1]) for each in changes}
-        inherited = [it._replace(place=heir) for it in changes for heir in self.heirs(it)]
+        sections = {str(each.place[0]): self._written_at(each.place[:1]) for each in changes}
+        inherited = [it._replace(place=heir) for it in changes for heir in self._heirs(it)]
         for change in (*inherited, *changes):
-            sections = _changed(sections, change)
+            sections = changed(sections, change)
         return sections
 
     def _in_file(self, section: str) -> str:
         """Return words on the file that has ``section``, unless that is the datacenter file."""
         if section in self._loaded.replaced:
-            is_own = loader.is_path(self._loaded.source)
-            return " of the experiment" if is_own else " of a copy of the experiment"
-        return "" if loader.is_path(self._source) else f" of a copy of scenario {self._source}"
+            return f" of {self._experiment()}"
+        return " of the new file" if self._is_packaged else ""
+
+    def _on_new_file(self) -> str:
+        return f"in a new file; name it as datacenter in {self._experiment()}, in place of scenario"
+
+    def _experiment(self) -> str:
+        is_own = loader.is_path(self._loaded.source)
+        return "the experiment" if is_own else "a copy of the experiment"
 
     def _label(self, place: Place) -> str:
         """Return the name of an entry, with its number if other entries have the same pattern."""
         index = place[-1]
         if not isinstance(index, int):
             return ""
-        name = str(self.at(place)["name"])
-        is_shared = "{" in name and len(self.named_entries(place[:-1], [name])) > 1
+        name = str(self._written_at(place)["name"])
+        names = [entry.get("name") for entry in self._written_at(place[:-1])]
+        is_shared = "{" in name and names.count(name) > 1
         return f"{name} (entry {index + 1})" if is_shared else name
-
-
-def _changed(tree: Any, change: Change) -> Any:
-    """Return a changed copy of ``tree``, whose parts aliases and the parser's cache share."""
-    if not change.place:
-        return {**tree, change.key: change.value} if change.key else [*tree, change.value]
-    step = change.place[0]
-    copy = tree.copy()
-    copy[step] = _changed(tree[step], change._replace(place=change.place[1:]))
-    return copy
 
 
 def _values(mapping: yaml.Node) -> dict[str, yaml.Node]:

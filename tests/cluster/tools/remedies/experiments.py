@@ -65,7 +65,7 @@ def type_in(lines: Iterable[str], datacenter: Path, experiment: Path) -> None:
         value = yaml.safe_load(line)
         if comment["names"]:
             for number, entry in enumerate(section, 1):
-                labels = {entry["name"], f"{entry['name']} (entry {number})"}
+                labels = {entry.get("name"), f"{entry.get('name')} (entry {number})"}
                 if labels.intersection(comment["names"].split(", ")):
                     entry.update(value)
         elif isinstance(section, list):

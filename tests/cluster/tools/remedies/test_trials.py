@@ -7,9 +7,10 @@ import pytest
 from cluster.tools.chaos.file import load
 from cluster.tools.chaos.simulated.simulated_experiment import carry_out
 from cluster.tools.remedies.candidates import Candidate, candidates_for
+from cluster.tools.remedies.changes import Change
 from cluster.tools.remedies.sorts import Sort
 from cluster.tools.remedies.trial import Outcome, try_candidate
-from cluster.tools.remedies.written_file import Change, WrittenDatacenter
+from cluster.tools.remedies.written_file import WrittenDatacenter
 from fusion.chaos.experiment.evidence import NO_CONTROL, Judgement
 from tests.cluster.tools.remedies.experiments import HOST, fault, hosts, type_in, vm, written
 

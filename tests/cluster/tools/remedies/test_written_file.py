@@ -6,7 +6,8 @@ import pytest
 
 from cluster.cli.terminal.automations import read_automations
 from cluster.tools.chaos.file import experiments, load
-from cluster.tools.remedies.written_file import Change, WrittenDatacenter
+from cluster.tools.remedies.changes import Change
+from cluster.tools.remedies.written_file import WrittenDatacenter
 from tests.cluster.tools.remedies.experiments import written
 
 MERGED = """
@@ -40,4 +41,4 @@ def test_a_packaged_file_is_loaded_again_as_it_was(name):
     loaded = load(name)
     file = WrittenDatacenter(loaded)
     assert file.load([]).datacenter == loaded.datacenter
-    assert " of a copy of " in file.lines(HA)[0]
+    assert " a copy of the experiment" in file.lines(HA)[0]
