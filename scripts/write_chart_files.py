@@ -13,8 +13,12 @@ import re
 import sys
 from dataclasses import fields
 from pathlib import Path
+from typing import Any
 
-from cluster.files.datacenter import load
+import yaml
+
+from cluster.files.datacenter import load, scenarios
+from cluster.files.datacenter.reading.sources import read_source
 from cluster.telemetry.observe.dashboards import ALL
 from cluster.telemetry.observe.grafana import dashboard_json
 from cluster.telemetry.observe.places import DASHBOARDS, RULES
@@ -44,12 +48,27 @@ def of_release(text: str) -> str:
     return re.sub(r"(/d/[^?]+)\?", r"\1@release@?", text)
 
 
+def settings_of(scenario: str) -> dict[str, Any]:
+    """Return the keys of a packaged scenario that the chart reads if that is a ``base``."""
+    tree = yaml.safe_load(read_source(scenario).text)
+    settings = _only(tree, "datacenter", "first_port", "platform", "speed", "heartbeat", "vrm")
+    settings["storage"] = _only(tree.get("storage", {}), "standby")
+    settings["clusters"] = [_only(each, "name", "drs") for each in tree.get("clusters", ())]
+    return {key: value for key, value in settings.items() if value}
+
+
+def _only(tree: dict[str, Any], *keys: str) -> dict[str, Any]:
+    return {key: tree[key] for key in keys if key in tree}
+
+
 def chart_files() -> dict[Path, str]:
     """Return the contents of the chart's files, by path."""
     timing = ChartTiming.of(load("demo"))
     defaults = {name: it.defaults.get("heartbeat.misses") for name, it in PLATFORMS.items()}
     misses = "".join(f"{name}: {each.value}\n" for name, each in defaults.items() if each)
+    settings = yaml.safe_dump({it: settings_of(it) for it in scenarios()}, default_flow_style=None)
     texts = {
+        Path("scenarios.yaml"): f"# Settings of the packaged scenarios; generated.\n{settings}",
         Path("heartbeat-misses.yaml"): f"# Defaults of platforms; generated.\n{misses}",
         Path(RULES, "alerts.yaml"): of_release(alerts_yaml(PLACEHOLDER, timing, "@grafana@")),
         Path(RULES, "recordings.yaml"): recordings_yaml(PLACEHOLDER, timing),

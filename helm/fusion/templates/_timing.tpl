@@ -42,7 +42,7 @@ The fields of RuleTimes as YAML; argument: a list of context and scrape interval
 the wrong kind count as missing: the launcher refuses them with a better message.
 */}}
 {{- define "fusion.ruleTimes" -}}
-{{- $file := include "fusion.datacenter" (first .) | fromYaml -}}
+{{- $file := include "fusion.settings" (first .) | fromYaml -}}
 {{- $heartbeat := kindIs "map" $file.heartbeat | ternary $file.heartbeat dict -}}
 {{- $beat := include "fusion.seconds" ($heartbeat.interval | default 1) | float64 -}}
 {{- $platforms := (first .).Files.Get "files/heartbeat-misses.yaml" | fromYaml -}}
@@ -50,8 +50,7 @@ the wrong kind count as missing: the launcher refuses them with a better message
 {{- $misses := $heartbeat.misses | default (divf $usual (maxf 1 $beat) | ceil | maxf 3) | int64 -}}
 {{- $speed := float64 $file.speed | default 1.0 | maxf 0.001 -}}
 {{- $plans := 0.0 -}}
-{{- range kindIs "slice" $file.clusters | ternary $file.clusters (list dict) -}}
-{{- $cluster := kindIs "map" . | ternary . dict -}}
+{{- range $cluster := $file.clusters -}}
 {{- $interval := kindIs "map" $cluster.drs | ternary $cluster.drs dict | dig "interval" 600 -}}
 {{- $plans = maxf $plans (include "fusion.seconds" $interval | float64) -}}
 {{- end -}}
