@@ -1,6 +1,7 @@
 """Surveys as JUnit suites, which have a failure or an error exactly if the exit code is not 0.
 
 An uncertain objective has exit code 0 but is not proven, so its case is skipped and not passed.
+So is the verdict of a quick survey, which has no objectives.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from collections.abc import Iterator
 from cluster.cli.chaos.survey_runs import exit_code
 from cluster.files.junit import Case, Status, Suite
 from cluster.tools.survey.result import ServiceYear, SurveyResult, Verdict
+from cluster.tools.survey.terminal.failure_words import failure_headline, worst_failure
 from cluster.tools.survey.terminal.text import lines
 from cluster.tools.survey.terminal.verification_text import judgement, simulated
 from cluster.tools.survey.terminal.words import downtime, extent, percent, span
@@ -57,6 +59,9 @@ def _verdict(result: SurveyResult, cases: list[Case], *, stopped: bool) -> Case:
     if exit_code([result], stopped):
         why = "It was interrupted." if stopped else "It did not finish."
         return Case("verdict", Status.ERROR, "unfinished", " ".join([why, *extent(result)]))
+    if result.deaths_only:
+        told = f"{failure_headline(result)}. {worst_failure(result)}".strip()
+        return Case("verdict", Status.SKIPPED, "observed", told)
     if unproven := names(Status.SKIPPED):
         return Case("verdict", Status.SKIPPED, "uncertain", f"Not proven: {unproven}.")
     return Case("verdict", Status.PASSED)

@@ -111,6 +111,8 @@ class Phases:
     def confirm(self, limit: TimeLimit) -> list[Finding]:
         """Return the findings of each weak spot, confirmed as far as the time suffices."""
         survey, known = self._survey, self._survey.run.known
+        if survey.is_quick:  # exact runs would double its time
+            return weak_spots(survey, limit.ended)
         self._progress.begin("confirming weak spots")
         if not self._progress.is_shown:
             return confirmed_weak_spots(survey, limit.ended)

@@ -51,13 +51,14 @@ _GRACE_S = 2.0
 class Options:
     """Options of surveys: no shortcuts if ``exact``, and so many ``years`` if it ``verifies``.
 
-    ``platform`` replaces that of each file.
+    ``platform`` replaces that of each file. A survey that ``is_quick`` tries only deaths.
     """
 
     exact: bool = False
     verifies: bool = False
     years: float | None = None
     platform: str | None = None
+    is_quick: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,12 +146,12 @@ def _surveyed(
             run = stack.enter_context(launched)
             progress.begin("planning single failures")
             with enforced(limit):
-                survey = Survey(run)
+                survey = Survey(run, is_quick=design.options.is_quick)
             phases = Phases(survey, progress)
             with suppress(KeyboardInterrupt), enforced(limit, _GRACE_S):
                 phases.try_singles(limit.part(1.0 - _FORECAST_SHARE))
                 of_pairs = limit.part(1.0 - _LAST_SHARE)
-                if survey.complete and not of_pairs.ended():
+                if survey.complete and not (survey.is_quick or of_pairs.ended()):
                     phases.show_singles(design.basis)
                     phases.try_pairs(of_pairs)
             findings = None
@@ -168,7 +169,7 @@ def _surveyed(
         verification = verify(survey, years, jobs=jobs, nodes=nodes, limit=whole, progress=progress)
         return replace(found, result=replace(found.result, verification=verification))
     except KeyboardInterrupt:
-        return nothing_tried(design.datacenter, design.basis)
+        return nothing_tried(design.datacenter, design.basis, is_quick=design.options.is_quick)
     except Refused as problem:
         raise Refused(f"{design.title}: {problem}") from None
     finally:

@@ -10,7 +10,7 @@ from typing import Any
 
 from cluster.tools.remedies.sorts import Reason
 from cluster.tools.remedies.table import remedy_for
-from cluster.tools.survey.analysis.failures import failures_of
+from cluster.tools.survey.analysis.failures import surveyed_failures
 from cluster.tools.survey.analysis.harm import Case, Harm, Method
 from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.analysis.side_effects import lost_voters
@@ -18,7 +18,11 @@ from cluster.tools.survey.costs.rates import YEAR_S
 from cluster.tools.survey.costs.sources import FailureRate, sources_of
 from cluster.tools.survey.findings.reasons import Reasons
 from cluster.tools.survey.survey import Finding, Survey
-from cluster.tools.survey.yearly.assumptions import assumption_of_bound, assumptions_of
+from cluster.tools.survey.yearly.assumptions import (
+    assumption_of_bound,
+    assumptions_of,
+    assumptions_of_deaths,
+)
 from cluster.tools.survey.yearly.causes import Cause, by_service, causes_of
 from cluster.tools.survey.yearly.moves import shifts_of
 from cluster.tools.survey.yearly.omissions import (
@@ -32,6 +36,7 @@ from cluster.tools.survey.yearly.year import Year, high_with_s, year_of
 from fusion.availability.services.outages import Step
 from fusion.availability.services.spec import ServiceSpec
 from fusion.health.accounts.documents import account_to_json
+from fusion.health.vm_fates.fates import VmFate
 from fusion.policy.availability.lost_votes import more_votes
 from fusion.spec import Datacenter
 
@@ -150,6 +155,8 @@ class WeakSpot:
     confirmed: bool = True
     #: Of each service with downtime in that experiment, as JSON.
     accounts: tuple[dict[str, Any], ...] = ()
+    #: Fates of all VMs with downtime, just before the repair.
+    vms: tuple[VmFate, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -166,6 +173,13 @@ class SingleFailure:
     cause: str = ""
     remedy: str = ""
     overfilled: tuple[str, ...] = ()  # hosts
+    #: Fates of all VMs with downtime, just before the repair.
+    vms: tuple[VmFate, ...] = ()
+
+    @property
+    def vms_down(self) -> int:
+        """Number of the VMs that do not return by themselves."""
+        return sum(fate.is_down for fate in self.vms)
 
 
 @dataclass(frozen=True, slots=True)
@@ -199,6 +213,13 @@ class SurveyResult:
     pairs_planned: bool = True
     #: Cases whose more exact run did not end, each with the reason in brackets.
     failed_repetitions: tuple[str, ...] = ()
+    #: Whether it is of ``--quick``, which has no pairs, ``services`` and ``rates``.
+    deaths_only: bool = False
+
+    @property
+    def leads_with_failures(self) -> bool:
+        """Whether its main result is the effect of each failure, for want of yearly objectives."""
+        return self.deaths_only or self.services_from is not Basis.FILE
 
     @property
     def has_all_pairs(self) -> bool:
@@ -219,26 +240,34 @@ class Surveyed:
 
 def surveyed(survey: Survey, findings: Iterable[Finding], basis: Basis = Basis.FILE) -> Surveyed:
     """Return what ``survey`` found, with ``findings`` as its weak spots."""
-    causes = causes_of(survey.run.datacenter, survey.measured, shifts_of(survey))
     spots = _spots_of(findings)
-    return Surveyed(_result(survey, causes, spots, basis), causes, spots)
+    result = _of_trials(survey, spots, basis)
+    if survey.is_quick:
+        return Surveyed(result, (), spots)
+    causes = causes_of(survey.run.datacenter, survey.measured, shifts_of(survey))
+    return Surveyed(_with_years(result, survey, causes), causes, spots)
 
 
-def _result(
-    survey: Survey, causes: Sequence[Cause], spots: Sequence[Sequence[Finding]], basis: Basis
-) -> SurveyResult:
+def _with_years(result: SurveyResult, survey: Survey, causes: Sequence[Cause]) -> SurveyResult:
+    """Return ``result`` with the yearly downtime of its services, and the assumptions of that."""
     datacenter = survey.run.datacenter
     rates = tuple(sources_of(datacenter, survey.failures))
-    methods = [each.method for each in survey.run.known.values()]
     down = staying_down(survey)
     omitted = dict(down)
     for name, reason in with_fewer_hosts(datacenter).items():
         omitted[name] = f"{down[name]}; besides, {reason}" if name in down else reason
     omitted = in_invalid_trials(survey) | omitted
     services = tuple(sorted(_years(survey, causes, omitted), key=_rank))
-    assumptions = assumptions_of(datacenter, basis, rates, operator=bool(down))
+    assumptions = assumptions_of(datacenter, result.services_from, rates, operator=bool(down))
     if any(each.untried_pairs_s for each in services):
         assumptions += (assumption_of_bound(survey.bounds.extra_s),)
+    return replace(result, services=services, rates=rates, assumptions=assumptions)
+
+
+def _of_trials(survey: Survey, spots: Sequence[Sequence[Finding]], basis: Basis) -> SurveyResult:
+    """Return all that the trials have shown, without any yearly figure."""
+    datacenter = survey.run.datacenter
+    methods = [each.method for each in survey.run.known.values()]
     return SurveyResult(
         datacenter=datacenter.name,
         failures=len(survey.failures),
@@ -250,26 +279,29 @@ def _result(
         runs_with_lost_data=sum(
             bool(each.lost_entries or each.lost) for each in survey.run.known.values()
         ),
-        services=services,
+        services=(),
         weak_spots=tuple(_spot(survey, number, each) for number, each in enumerate(spots, 1)),
         singles=tuple(_singles(survey)),
-        rates=rates,
+        rates=(),
         services_from=basis,
-        assumptions=assumptions,
+        assumptions=assumptions_of_deaths(datacenter),
         quick_runs=len(methods) - methods.count(Method.EXACT),
         packed_runs=methods.count(Method.PACKED),
         refuted_runs=len(survey.run.refuted),
         pairs_planned=survey.pairs_planned,
         failed_repetitions=tuple(f"{case} ({why})" for case, why in survey.run.unrepeated.items()),
+        deaths_only=survey.is_quick,
     )
 
 
-def nothing_tried(datacenter: Datacenter, basis: Basis = Basis.FILE) -> Surveyed:
+def nothing_tried(
+    datacenter: Datacenter, basis: Basis = Basis.FILE, *, is_quick: bool = False
+) -> Surveyed:
     """Return the result of a survey that ended before its first run."""
-    services = datacenter.services
+    services = () if is_quick else datacenter.services
     result = SurveyResult(
         datacenter=datacenter.name,
-        failures=sum(1 for _ in failures_of(datacenter, services)),
+        failures=len(surveyed_failures(datacenter, is_quick=is_quick)),
         different=0,
         runs=0,
         pairs=0,
@@ -281,8 +313,9 @@ def nothing_tried(datacenter: Datacenter, basis: Basis = Basis.FILE) -> Surveyed
         singles=(),
         rates=(),
         services_from=basis,
-        assumptions=assumptions_of(datacenter, basis, ()),
+        assumptions=() if is_quick else assumptions_of(datacenter, basis, ()),
         pairs_planned=False,
+        deaths_only=is_quick,
     )
     return Surveyed(result)
 
@@ -380,6 +413,7 @@ def _spot(survey: Survey, number: int, findings: Sequence[Finding]) -> WeakSpot:
         lost_entries=result.lost_entries,
         confirmed=result.method is Method.EXACT,
         accounts=tuple(map(account_to_json, result.accounts.values())),
+        vms=result.fates,
     )
 
 
@@ -413,6 +447,7 @@ def _singles(survey: Survey) -> list[SingleFailure]:
                     cause,
                     remedy,
                     result.overfilled,
+                    result.fates,
                 )
             )
     return sorted(found, key=_harm)

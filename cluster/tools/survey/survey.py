@@ -43,7 +43,7 @@ from operator import attrgetter
 
 from cluster.tools.chaos.runner import never_interrupted
 from cluster.tools.survey.analysis.equality import Equality
-from cluster.tools.survey.analysis.failures import DISKS, Failure, Part, failures_of
+from cluster.tools.survey.analysis.failures import DISKS, Failure, Part, surveyed_failures
 from cluster.tools.survey.analysis.harm import FIRST_S, Case, Harm, Method, Result, ended_s
 from cluster.tools.survey.analysis.outlook import Outlook, Room
 from cluster.tools.survey.costs.absences import Absences
@@ -166,12 +166,13 @@ class Survey:
 
     Call ``try_singles``, and then ``try_pairs``. ``run`` carries out the trials, and keeps their
     results in ``run.known``. ``classes`` are the groups of equal single failures; the first failure
-    of each group is the one that is tried.
+    of each group is the one that is tried. If it ``is_quick``, it has only the deaths of hardware.
     """
 
-    def __init__(self, run: Trials) -> None:
+    def __init__(self, run: Trials, *, is_quick: bool = False) -> None:
         self.run = run
-        self.failures = list(failures_of(run.datacenter, run.services))
+        self.is_quick = is_quick
+        self.failures = surveyed_failures(run.datacenter, is_quick=is_quick)
         self.outlook = Outlook(run.datacenter)
         self.equality = Equality(self.outlook, run.placement)
         self.classes = self.equality.classes(self.failures)

@@ -19,8 +19,9 @@ def fates_at(
     """Return the fate of each VM that has been down by ``at_s``. Those still down come first."""
     of_vms = {account.name: account for account in accounts if account.kind is AccountKind.VM}
     fates = [_fate(each, at_s, of_vms.get(each.vm)) for each in downtimes if each.total_s(at_s)]
-    # Times are rounded, so that VMs that have failed together stay in the order of their names.
-    return tuple(sorted(fates, key=lambda it: (not it.is_down, -round(it.downtime_s), it.vm)))
+    down = sorted((fate for fate in fates if fate.is_down), key=lambda fate: fate.vm)
+    others = sorted((fate for fate in fates if not fate.is_down), key=lambda it: -it.downtime_s)
+    return (*down, *others)
 
 
 def wait_at(at_s: float, account: OutageAccount | None) -> Wait | None:

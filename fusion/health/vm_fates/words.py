@@ -30,8 +30,8 @@ _ENDED = {
 
 
 def format_fates(fates: Sequence[VmFate]) -> str:
-    """Return ``2 VMs returned within 37s; 1 VM is still down: wiki (no HA)``."""
-    clauses = [format_returned(fates), format_still_down(fates)]
+    """Return ``1 VM is still down: wiki (no HA); 2 VMs returned within 37s``."""
+    clauses = [format_still_down(fates), format_returned(fates)]
     if not any(clauses):
         clauses = [NONE_DOWN]
     return "; ".join(filter(None, (*clauses, _format_paused(fates))))
@@ -53,11 +53,16 @@ def format_returned(fates: Sequence[VmFate]) -> str:
 
 def format_still_down(fates: Sequence[VmFate]) -> str:
     """Return ``1 VM is still down: wiki (no HA)``; empty if none is."""
-    reasons = {fate.vm: _with_end(fate) for fate in fates if fate.is_down}
-    if not reasons:
+    count = sum(fate.is_down for fate in fates)
+    if not count:
         return ""
-    verb = "is" if len(reasons) == 1 else "are"
-    return f"{format_count(len(reasons), 'VM')} {verb} still down: {format_by_reason(reasons)}"
+    verb = "is" if count == 1 else "are"
+    return f"{format_count(count, 'VM')} {verb} still down: {format_reasons(fates)}"
+
+
+def format_reasons(fates: Sequence[VmFate]) -> str:
+    """Return the VMs that are still down, with their reasons: ``wiki (no HA)``."""
+    return format_by_reason({fate.vm: _with_end(fate) for fate in fates if fate.is_down})
 
 
 def format_staying_down(reasons: Mapping[str, str]) -> str:

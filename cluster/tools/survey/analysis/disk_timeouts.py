@@ -11,7 +11,9 @@ from dataclasses import replace
 
 from cluster.tools.survey.analysis.harm import Harm, Result
 from cluster.tools.survey.analysis.outlook import Outlook
+from cluster.tools.survey.analysis.vm_fates import down_until
 from fusion.health.accounts.causes import Cause
+from fusion.health.vm_fates.fates import Until
 from fusion.spec import VmSpec
 
 
@@ -44,20 +46,28 @@ def with_disk_timeouts(result: Result, outlook: Outlook, slowest_repair_s: float
         return harm
 
     harms = {service: with_timeout(service, harm) for service, harm in result.harms.items()}
-    return replace(result, harms=harms)
+    survived_s = _survived_s(result, outlook)
+    may_time_out = [vm for vm, longest_s in survived_s.items() if longest_s < slowest_repair_s]
+    fates = down_until(Until.OPERATOR, may_time_out, result.fates)
+    return replace(result, harms=harms, fates=fates)
 
 
 def _awaiting(result: Result, outlook: Outlook) -> list[VmSpec]:
     return [outlook.specs[vm] for vm in result.awaiting_storage if vm in outlook.specs]
 
 
-def _times_out_s(result: Result, outlook: Outlook) -> dict[str, float]:
-    """Return the longest repair that each service survives, if timeouts can break it."""
-    survived_s = {
+def _survived_s(result: Result, outlook: Outlook) -> dict[str, float]:
+    """Return the longest repair that each waiting guest with a disk timeout survives."""
+    return {
         spec.name: max(spec.disk_timeout_s - result.awaiting_storage[spec.name], 0.0)
         for spec in _awaiting(result, outlook)
         if spec.disk_timeout_s
     }
+
+
+def _times_out_s(result: Result, outlook: Outlook) -> dict[str, float]:
+    """Return the longest repair that each service survives, if timeouts can break it."""
+    survived_s = _survived_s(result, outlook)
     times_out_s: dict[str, float] = {}
     for repair_s in sorted(set(survived_s.values())):
         timed_out = [vm for vm, longest_s in survived_s.items() if longest_s <= repair_s]

@@ -23,7 +23,8 @@ class Equality:
     """Signs of parts. Parts with one sign carry VMs of the same specification, services and rules.
 
     Hosts also have the same duties in pools, and VMs have their volumes on the same hosts.
-    Names, loads, and VMs of no service do not count, unless they leave no room after a failure.
+    Names and loads do not count. VMs of no service count only if they leave no room after a
+    failure, or stay down themselves.
     Services of one form with equal VMs are equal too, except those that others need. ``placement``
     has the host of each VM. A part is signed when its failure is first compared.
     """
@@ -31,6 +32,7 @@ class Equality:
     def __init__(self, outlook: Outlook, placement: Mapping[str, str]) -> None:
         self._outlook = outlook
         self._pinned = {spec.only_host for spec in outlook.specs.values()}
+        self._not_restarted = _not_restarted(outlook)
         self._plain = dict(self._plain_signs())
         self._describe(Room(outlook, placement), VmSigns(outlook), dead=())
 
@@ -99,10 +101,18 @@ class Equality:
             bare = sorted((self._plain[Part("host", it)], self._duties[it]) for it in hosts)
             dead = hosts.union(self._dead)
             room = self._homeless(dead), self.room.overfills(dead)
-            return digest((bare, sorted(self._new_content(part).values()), room))
+            others = self._others_left_down(part, dead)
+            return digest((bare, sorted(self._new_content(part).values()), room, others))
         if part in self._plain:
-            return digest((self._plain[part], sorted(self._new_content(part).values())))
+            others = sum(vm not in self._vms for vm in self._outlook.running_on(part, self.room))
+            return digest((self._plain[part], sorted(self._new_content(part).values()), others))
         return str(part)
+
+    def _others_left_down(self, part: Part, dead: Collection[str]) -> int:
+        """Return how many VMs of no service are not restarted after the death of a host or rack."""
+        others = (vm for vm in self._outlook.vms_on(part, self.room) if vm not in self._vms)
+        homeless = self.room.homeless(dead)
+        return sum(vm in homeless or vm in self._not_restarted for vm in others)
 
     def _homeless(self, dead: Collection[str]) -> list[str]:
         """Return the signs of the VMs of services that find no room without the hosts ``dead``."""
@@ -169,6 +179,13 @@ class Equality:
     def serves(self, failure: Failure, service: str) -> bool:
         """Return whether the part that fails has a VM of ``service``."""
         return service in self._content_of(failure)
+
+
+def _not_restarted(outlook: Outlook) -> set[str]:
+    """Return the VMs that HA starts on no other host, whatever room there is."""
+    with_ha = {cluster.name for cluster in outlook.datacenter.clusters if cluster.ha}
+    specs = outlook.specs.values()
+    return {vm.name for vm in specs if vm.only_host or not (vm.ha and vm.cluster in with_ha)}
 
 
 def _duties(datacenter: Datacenter, placement: Mapping[str, str]) -> dict[str, str]:

@@ -34,6 +34,7 @@ _MISTAKES = {
     Kind.BLOCKED_CLIENTS: "refuses its clients",
 }
 _DEATHS = (Kind.HOST_CRASH, Kind.ARRAY_CRASH, Kind.ARRAY_NODE_CRASH, Kind.VRM_CRASH, Kind.DISK_LOSS)
+_OF_HARDWARE = (Kind.HOST_CRASH, Kind.SWITCH_DOWN, Kind.ARRAY_CRASH, Kind.ARRAY_NODE_CRASH)
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,6 +70,11 @@ class Failure:
         have the effect of its death.
         """
         return self.kind in _DEATHS
+
+    @property
+    def is_of_hardware(self) -> bool:
+        """Whether a host, a rack, a switch or an array dies. A quick survey tries only these."""
+        return self.kind in _OF_HARDWARE
 
     @property
     def cuts_storage(self) -> bool:
@@ -118,6 +124,12 @@ def failures_of(datacenter: Datacenter, services: tuple[ServiceSpec, ...]) -> It
         parameters = WrongVlan() if kind is Kind.WRONG_VLAN else None
         for vm in vms:
             yield Failure(Part("VM", vm), words, kind, Selector(names=(vm,)), parameters)
+
+
+def surveyed_failures(datacenter: Datacenter, *, is_quick: bool) -> list[Failure]:
+    """Return the single failures of a survey."""
+    failures = failures_of(datacenter, datacenter.services)
+    return [failure for failure in failures if failure.is_of_hardware or not is_quick]
 
 
 def _of_wiring(part: Part, kind: Kind, datacenter: Datacenter) -> Failure:

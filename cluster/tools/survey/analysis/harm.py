@@ -18,6 +18,7 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 from fusion.health.accounts.waits import Wait
+from fusion.health.vm_fates.fates import VmFate
 
 #: Beginning of the first failure.
 FIRST_S = 2.0
@@ -189,6 +190,8 @@ class Result:
     awaiting_storage: Mapping[str, float] = field(default_factory=dict)
     #: VMs that have exceeded their disk timeouts by the end.
     timed_out: frozenset[str] = frozenset()
+    #: Of all VMs with downtime, also outside services, just before the repair.
+    fates: tuple[VmFate, ...] = ()
     #: The trial did not end, so ``problem`` says nothing about the case.
     is_missing: bool = False
 

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
 from cluster.tools.survey.analysis.failures import DISKS
 from cluster.tools.survey.analysis.harm import OPERATOR_S, Harm, Result, ended_s
 from cluster.tools.survey.analysis.outlook import Outlook, Room
 from cluster.tools.survey.analysis.side_effects import struck_hosts
+from cluster.tools.survey.analysis.vm_fates import down_until
 from fusion.health.accounts.causes import Cause
+from fusion.health.vm_fates.fates import Until
 from fusion.storage.pool_outages import outages_of
 from fusion.storage.pool_spec import Condition
 
@@ -19,17 +21,20 @@ def with_rebuilds(result: Result, outlook: Outlook, placement: Mapping[str, str]
     """Return ``result`` with the times after which rebuilds help services, and their losses."""
     case = result.case
     pools = outlook.pools.after(case.failures)
-    if not pools or not (result.silent or result.lost):
+    down = {fate.vm for fate in result.fates if fate.is_down}
+    if not pools or not (result.silent or result.lost or down):
         return result
     rebuilt_s = {
         vm: each.until_s
         for vm, each in outages_of(pools).items()
         if each.condition is Condition.BLOCKED
     }
-    back_s = {
+    of_all_s = {
         vm: rebuilt_s.get(vm, math.inf) + wait_s
-        for vm, wait_s in _further_waits_s(result, outlook, placement).items()
+        for vm, wait_s in _further_waits_s(result.silent | down, result, outlook, placement).items()
     }
+    back_s = {vm: at_s for vm, at_s in of_all_s.items() if vm in result.silent}
+    helped = {vm for vm, at_s in of_all_s.items() if math.isfinite(at_s)}
     for pool in pools.values():
         pool.advance(case.repair_s)
         pool.replace_disks(pool.destroyed)
@@ -48,13 +53,14 @@ def with_rebuilds(result: Result, outlook: Outlook, placement: Mapping[str, str]
             return replace(harm, rebuilt_s=ends_s[name] - case.last_s)
         return harm
 
-    return replace(result, harms={name: continued(name, it) for name, it in result.harms.items()})
+    harms = {name: continued(name, harm) for name, harm in result.harms.items()}
+    return replace(result, harms=harms, fates=down_until(Until.REBUILD, helped, result.fates))
 
 
 def _further_waits_s(
-    result: Result, outlook: Outlook, placement: Mapping[str, str]
+    vms: Iterable[str], result: Result, outlook: Outlook, placement: Mapping[str, str]
 ) -> dict[str, float]:
-    """Return how long each silent VM needs once its pool serves; infinite if that is not enough."""
+    """Return how long each VM needs once its pool serves; infinite if that is not enough."""
     datacenter, failures = outlook.datacenter, [each for _, each in result.case.failures]
     of_hosts = (each for each in failures if each.part.role != DISKS)
     struck = {host for each in of_hosts for host in struck_hosts(datacenter, each)}
@@ -73,7 +79,7 @@ def _further_waits_s(
         awaits_only_pool = vm in failing_over and causes == {Cause.POOL_BLOCKED}
         return outlook.specs[vm].boot_s if awaits_only_pool else math.inf
 
-    return {vm: wait_s(vm) for vm in result.silent if vm in outlook.specs}
+    return {vm: wait_s(vm) for vm in vms if vm in outlook.specs}
 
 
 def _returns_s(outlook: Outlook, back_s: Mapping[str, float]) -> dict[str, float]:

@@ -57,12 +57,12 @@ class PoolReasons:
     def causes(self, result: Result) -> Iterator[str]:
         """Yield a clause for each pool that stalls or blocks VMs, and one on lost volumes."""
         counts = Counter(
-            (each.datastore, "stalls" if each.condition is Condition.STALLED else "blocks")
+            (each.datastore, "briefly stalls" if each.condition is Condition.STALLED else "blocks")
             for vm, each in self._after(result.case)[1].items()
             if vm in self._placement and vm not in result.lost
         )
         for (name, verb), count in sorted(counts.items()):
-            yield f"{name} {verb} {format_count(count, 'VM')}"
+            yield f"pool {name} {verb} the disks of {format_count(count, 'VM')}"
         if result.lost:
             yield self.loss(result, result.lost).text
 

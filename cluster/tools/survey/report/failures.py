@@ -1,13 +1,15 @@
-"""Table of all single failures against all services."""
+"""Tables of all single failures: against all services, and by what becomes of the VMs."""
 
 from __future__ import annotations
 
 from cluster.files.reports.charts.elements import Child, Markup, element
 from cluster.files.reports.tables import Cells, grid
+from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.result import Loss, SingleFailure, SurveyResult
-from cluster.tools.survey.terminal.words import fate_of_vms, span
-from fusion.base.names import format_names
-from fusion.chaos.experiment.formatting import format_count
+from cluster.tools.survey.terminal.failure_words import by_harm_to_vms, other_effects
+from cluster.tools.survey.terminal.words import span
+from fusion.chaos.experiment.formatting import NOTHING, format_count
+from fusion.health.vm_fates.words import format_reasons, format_returned
 
 #: From this number on, the names of services are written upright.
 _UPRIGHT = 7
@@ -15,15 +17,13 @@ _UPRIGHT = 7
 #: A service that is away for less than this is hardly missed.
 _SHORT_S = 5.0
 
-#: Number of VMs that a row names.
-_NAMED = 5
-
 
 def failures(result: SurveyResult) -> list[Child]:
     """Return the table, the most harmful failure first. Failures without any effect are listed."""
     harmful = [single for single in result.singles if single.effects or single.problem]
     harmless = [single for single in result.singles if not (single.effects or single.problem)]
-    names = [service.name for service in result.services]
+    hit = (effect.name for single in harmful for effect in single.effects)
+    names = list(dict.fromkeys((*(service.name for service in result.services), *hit)))
     head = [
         element("th", element("span", name, title=name), scope="col", class_="service")
         for name in names
@@ -52,24 +52,30 @@ def failures(result: SurveyResult) -> list[Child]:
         )
         if harmful
         else None,
-        _harmless(harmless),
+        _harmless(harmless, "services"),
     ]
 
 
 def failures_of_vms(result: SurveyResult) -> list[Child]:
     """Return what becomes of the VMs in each failure: they are too many for a column each."""
-    harmful = [single for single in result.singles if single.effects or single.problem]
-    harmless = [single for single in result.singles if not (single.effects or single.problem)]
-    rows: list[Cells] = [
-        (
-            f"{each.failure} ×{each.equal}" if each.equal > 1 else each.failure,
-            fate_of_vms(each),
-            format_names([effect.name for effect in each.effects], _NAMED),
-        )
-        for each in harmful
-    ]
-    table = grid("Every single failure", ("Failure", "Effect", "VMs, the worst first"), rows)
-    return [table if rows else None, _harmless(harmless)]
+    harmful = by_harm_to_vms(result.singles)
+    harmless = [it for it in result.singles if not (it.vms or it.effects or it.problem)]
+    rows = [_cells_of_vms(single, result.services_from) for single in harmful]
+    headings = ("Failure", "#VMs still down", "Which, and why", "Returned by themselves")
+    table = element("div", grid("Failures and their VMs", headings, rows), class_="by-failure")
+    return [table if rows else None, _harmless(harmless, "VMs")]
+
+
+def _cells_of_vms(single: SingleFailure, basis: Basis) -> Cells:
+    equal = f"{single.equal - 1:,} more like it" if single.equal > 1 else None
+    count = element("strong", f"{single.vms_down:,}", class_="down") if single.vms_down else "0"
+    others = "; ".join(other_effects(single, basis))
+    return (
+        [single.failure, element("small", equal) if equal else None],
+        count if single.vms or not single.problem else NOTHING,
+        [format_reasons(single.vms), element("small", others) if others else None],
+        format_returned(single.vms) or NOTHING,
+    )
 
 
 def _row(single: SingleFailure, names: list[str]) -> Markup:
@@ -96,7 +102,7 @@ def _cell(effect: Loss | None) -> Markup:
     return element("td", span(effect.lost_s), class_="some" if effect.lost_s >= _SHORT_S else None)
 
 
-def _harmless(singles: list[SingleFailure]) -> Markup | None:
+def _harmless(singles: list[SingleFailure], for_whom: str) -> Markup | None:
     if not singles:
         return None
     items = [
@@ -104,5 +110,5 @@ def _harmless(singles: list[SingleFailure]) -> Markup | None:
         for each in singles
     ]
     count = format_count(sum(each.equal for each in singles), "other failure")
-    heading = element("summary", f"{count} without an effect on services")
+    heading = element("summary", f"{count} without an effect on {for_whom}")
     return element("details", heading, element("ul", items, class_="chips"))

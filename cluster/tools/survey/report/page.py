@@ -17,6 +17,7 @@ from cluster.tools.survey.report.verification import simulated_years
 from cluster.tools.survey.report.weak_spots import weak_spots
 from cluster.tools.survey.result import SurveyResult
 from cluster.tools.survey.terminal import verification_text
+from cluster.tools.survey.terminal.failure_words import failure_headline, worst_failure
 from cluster.tools.survey.terminal.words import (
     extent,
     headline,
@@ -43,38 +44,52 @@ def page(
 
     ``name`` is that of the datacenter file, and ``command`` repeats the survey.
     """
-    title = headline(result.services)
-    singles = failures_of_vms if result.services_from is Basis.VMS else failures
+    title = failure_headline(result) if result.leads_with_failures else headline(result.services)
+    lead = worst_failure(result) if result.leads_with_failures else summary(result)
+    by_failure = section("What becomes of the VMs", failures_of_vms(result))
+    assumptions = section("Assumptions", [element("p", each) for each in result.assumptions])
+    years = _years(result)
+    if result.leads_with_failures:
+        parts = [by_failure if result.singles else None, *_of_failures(result), *years, assumptions]
+    else:
+        parts = [*years, assumptions, *_of_failures(result), by_failure if result.singles else None]
     return document(
         title,
         element(
             "header",
             element("p", f"Survey of {name}", class_="kicker"),
             element("h1", title),
-            element("p", summary(result), class_="explained"),
+            element("p", lead, class_="explained") if lead else None,
             element("p", " ".join(extent(result)), class_="note explained"),
         ),
         section(f"Effect of {comparison.name}", changes(comparison, name, CHANGED_PAGE))
         if comparison
         else None,
-        section("Downtime in a year", services(result.services)),
-        section(verification_text.title(result.verification), simulated_years(result.verification))
-        if result.verification
+        *parts,
+        section("In detail", [causes(result.services), _sources(result)])
+        if result.services
         else None,
-        section("Assumptions", [element("p", each) for each in result.assumptions]),
-        section(
-            "Weak spots",
-            weak_spots(result),
-            f"{format_count(len(result.weak_spots), 'weak spot')}, by remedy",
-        )
-        if result.weak_spots
-        else None,
-        _overfilled(result),
-        section("Every single failure", singles(result)) if result.singles else None,
-        section("In detail", [causes(result.services), _sources(result)]),
         section("To repeat it", provenance(command, versions)),
         more_style=files(__package__).joinpath("survey.css").read_text(encoding="utf-8"),
     )
+
+
+def _years(result: SurveyResult) -> list[Markup]:
+    found = [section("Downtime in a year", services(result.services))] if result.services else []
+    if verification := result.verification:
+        found.append(section(verification_text.title(verification), simulated_years(verification)))
+    return found
+
+
+def _of_failures(result: SurveyResult) -> list[Markup | None]:
+    """Return the sections on weak spots, overfilled hosts, and the services in each failure."""
+    count = f"{format_count(len(result.weak_spots), 'weak spot')}, by remedy"
+    has_matrix = result.singles and result.services_from is not Basis.VMS
+    return [
+        section("Weak spots", weak_spots(result), count) if result.weak_spots else None,
+        _overfilled(result),
+        section("Every single failure", failures(result)) if has_matrix else None,
+    ]
 
 
 def _overfilled(result: SurveyResult) -> Markup | None:

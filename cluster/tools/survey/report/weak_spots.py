@@ -9,10 +9,11 @@ from cluster.files.reports.charts.elements import Child, Markup, element
 from cluster.files.reports.charts.lanes import Bar, Row, key_entry, lane, rows_as_lanes
 from cluster.files.reports.charts.plots import background, scale
 from cluster.tools.survey.result import Effect, SurveyResult, WeakSpot
-from cluster.tools.survey.terminal.entries import Entry, entries_of
+from cluster.tools.survey.terminal.entries import Entry, entries_of, shown_spots
 from cluster.tools.survey.terminal.words import by_duration, in_brief, remarks, span
 from fusion.base.names import format_names
 from fusion.chaos.experiment.formatting import format_count
+from fusion.health.vm_fates.words import format_fates
 
 #: Entries with a timeline, and services in each; the document has everything.
 _MOST_DRAWN, _MOST_SERVICES, _MOST_NAMES, _MOST_REASONS = 40, 8, 12, 5
@@ -23,7 +24,7 @@ _DOWN = 0.99
 
 def weak_spots(result: SurveyResult) -> list[Markup]:
     """Return an entry for each remedy, with the timeline of its first weak spot."""
-    entries = entries_of(result.weak_spots)
+    entries = entries_of(shown_spots(result))
     drawn, others = entries[:_MOST_DRAWN], entries[_MOST_DRAWN:]
     key = element(
         "p",
@@ -83,6 +84,7 @@ def _entry(entry: Entry) -> Markup:
             element("h3", f"{spot.finding}. {spot.failure}", element("small", more)),
             lost,
             _effects(spot),
+            element("p", format_fates(spot.vms), class_="note"),
             _remedies(entry),
             _command(spot),
         ),

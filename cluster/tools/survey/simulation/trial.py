@@ -13,13 +13,17 @@ from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.runner import in_full, never_interrupted
 from cluster.tools.chaos.simulated.settled_datacenter import SettledDatacenter, settled_datacenter
 from cluster.tools.survey.analysis.harm import Case, Method, Result
+from cluster.tools.survey.analysis.vm_fates import down_until, fates_before_repair
 from cluster.tools.survey.simulation.bystanders import PROMPT, Bystanders
 from cluster.tools.survey.simulation.left_off import awaits_only_operator
 from cluster.tools.survey.simulation.run_monitor import LOOK_S, RunMonitor
 from cluster.tools.survey.simulation.shortcuts import depends_on_order, pinned_vms
 from cluster.tools.survey.simulation.steady_periods import SteadyOutcomes
 from fusion.availability.services.clients import EVERY_S
+from fusion.chaos.experiment.evidence import Run
+from fusion.health.vm_fates.fates import Until, VmFate
 from fusion.policy.recorded_hosts import NEAR_S, ChosenHost
+from fusion.spec import Datacenter
 from fusion.storage.pool_spec import Condition
 
 
@@ -117,7 +121,18 @@ class Trial:
             vm: it for vm, it in pools.vms_with(Condition.LOST).items() if vm not in lost_before
         }
         result = Result.of(case, run, outages_last=course.outages_last)
-        return replace(result, method=method, lost=lost)
+        fates = _fates(result.case, run, self.loaded.datacenter, is_over=course.outages_last)
+        fates = down_until(Until.NEVER, lost, fates)
+        return replace(result, method=method, lost=lost, fates=fates)
+
+
+def _fates(case: Case, run: Run, datacenter: Datacenter, *, is_over: bool) -> tuple[VmFate, ...]:
+    """Return the fates of VMs. Unless it ``is_over``, a run ends as soon as its services answer."""
+    has_ended_early = not is_over and run.lasted_s < case.end_s
+    autostarts = {vm.spec.name for vm in datacenter.vms if vm.spec.autostart}
+    return fates_before_repair(
+        run, case.stuck_s, still_to_start=autostarts if has_ended_early else ()
+    )
 
 
 def _has_slow_guests(world: SimulatedWorld) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from cluster.tools.survey.result import Effect, WeakSpot
+from cluster.tools.survey.result import Effect, SurveyResult, WeakSpot
 
 
 @dataclass(frozen=True, slots=True)
@@ -18,6 +18,11 @@ class Entry:
     remedies: tuple[str, ...]
     first: WeakSpot
     others: tuple[WeakSpot, ...]
+
+
+def shown_spots(result: SurveyResult) -> list[WeakSpot]:
+    """Return the weak spots. A quick survey confirms none, and says that once for all."""
+    return [replace(it, confirmed=it.confirmed or result.deaths_only) for it in result.weak_spots]
 
 
 def entries_of(spots: Sequence[WeakSpot]) -> list[Entry]:

@@ -16,13 +16,18 @@ from cluster.tools.survey.result import (
     WeakSpot,
     YearlyCause,
 )
-from cluster.tools.survey.terminal.entries import Entry, entries_of
+from cluster.tools.survey.terminal.entries import Entry, entries_of, shown_spots
+from cluster.tools.survey.terminal.failure_words import (
+    by_harm_to_vms,
+    effect_of,
+    failure_headline,
+    with_equals,
+)
 from cluster.tools.survey.terminal.words import (
     by_duration,
     could_add,
     downtime,
     extent,
-    fate_of_vms,
     heading,
     in_brief,
     main_causes,
@@ -35,12 +40,16 @@ from cluster.tools.survey.terminal.words import (
 )
 from fusion.base.names import format_names
 from fusion.chaos.experiment.formatting import format_count
+from fusion.health.vm_fates.words import format_fates
 
 #: Limits of what is shown; the document has everything.
 MOST_SERVICES, MOST_CAUSES, MOST_SPOTS, MOST_NAMES, MOST_REASONS = 8, 4, 20, 5, 3
 
 #: Number of services that are shown where each VM is one.
 MOST_VMS = 3
+
+#: Number of single failures that are shown after the services of a file.
+MOST_FAILURES = 5
 
 #: Number of further weak spots that an entry shows, and of the services of each.
 MOST_OTHERS = 3
@@ -77,8 +86,8 @@ def early_lines(result: SurveyResult, title: str = "") -> Iterator[Line]:
 
 def _body(result: SurveyResult, folder: str) -> Iterator[Line]:
     of_vms = result.services_from is Basis.VMS
-    if of_vms and result.singles:
-        yield from _by_failure(result.singles)
+    if result.singles and result.leads_with_failures:
+        yield from _by_failure(result, MOST_SPOTS)
     most = MOST_VMS if of_vms else MOST_SERVICES
     for service in result.services[:most]:
         yield from _service(service)
@@ -87,10 +96,12 @@ def _body(result: SurveyResult, folder: str) -> Iterator[Line]:
         count = format_count(len(others), "other VM" if of_vms else "other service")
         yield "", f"and {count}: {_tally(others)}"
         yield "", ""
-    if entries := entries_of(result.weak_spots):
+    if result.singles and not result.leads_with_failures:
+        yield from _by_failure(result, MOST_FAILURES)
+    if entries := entries_of(shown_spots(result)):
         yield "", "Weak spots"
         for entry in entries[:MOST_SPOTS]:
-            yield from _entry(entry)
+            yield from _entry(entry, with_vms=not of_vms)
         if (more := len(entries) - MOST_SPOTS) > 0:
             yield "     ", f"and {more} more{f' in {folder}' if folder else '; --report has all'}"
         yield "", ""
@@ -106,21 +117,20 @@ def _body(result: SurveyResult, folder: str) -> Iterator[Line]:
         yield "", ""
 
 
-def _by_failure(singles: Sequence[SingleFailure]) -> Iterator[Line]:
+def _by_failure(result: SurveyResult, most: int) -> Iterator[Line]:
     """Yield what becomes of the VMs in each failure, the most harmful first."""
-    harmful = [single for single in singles if single.effects or single.problem]
-    shown = _worst_of_each_kind(harmful)
-    yield "", "Failures that stop VMs"
+    harmful = by_harm_to_vms(result.singles)
+    shown = _worst_of_each_kind(harmful, most)
+    yield "", failure_headline(result)
     for single in shown:
-        more = f" ({single.equal - 1} more like it)" if single.equal > 1 else ""
-        yield "  ", f"{single.failure}{more}: {fate_of_vms(single)}"
+        yield "  - ", f"{with_equals(single)}: {effect_of(single, result.services_from)}"
     if len(harmful) > len(shown):
-        yield "  ", f"and {len(harmful) - len(shown)} more; --report has all"
+        yield "  ", f"and {len(harmful) - len(shown)} more with an effect; --report has all"
     yield "", ""
 
 
-def _worst_of_each_kind(singles: Sequence[SingleFailure]) -> list[SingleFailure]:
-    """Return as many failures as are shown, in their order: the worst of each kind, then the second
+def _worst_of_each_kind(singles: Sequence[SingleFailure], most: int) -> list[SingleFailure]:
+    """Return up to ``most`` failures, in their order: the worst of each kind, then the second
     worst, so that the isolation of many hosts does not hide their deaths.
     """
     seen, ranks = Counter[tuple[str, ...]](), []
@@ -129,7 +139,7 @@ def _worst_of_each_kind(singles: Sequence[SingleFailure]) -> list[SingleFailure]
         kind = role, *words[1:]  # without the name of the part
         ranks.append((seen[kind], place))
         seen[kind] += 1
-    chosen = sorted(place for _, place in sorted(ranks)[:MOST_SPOTS])
+    chosen = sorted(place for _, place in sorted(ranks)[:most])
     return [singles[place] for place in chosen]
 
 
@@ -168,8 +178,10 @@ def _cause(cause: YearlyCause, of_s: float) -> Iterator[Line]:
         yield " " * len(label), rate
 
 
-def _entry(entry: Entry) -> Iterator[Line]:
+def _entry(entry: Entry, *, with_vms: bool) -> Iterator[Line]:
     yield from _spot(entry.first)
+    if with_vms:
+        yield "       ", format_fates(entry.first.vms)
     for remedy in entry.remedies:
         yield "       ", f"may help (not tested): {remedy}"
     yield from other_lines(entry)

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from cluster.tools.survey.costs.rates import YEAR_S
 from cluster.tools.survey.result import (
     Effect,
+    Loss,
     ServiceYear,
     SingleFailure,
     SurveyResult,
@@ -59,13 +60,13 @@ def percent(objective: float) -> str:
     return f"{100.0 * objective:.10g} %"
 
 
-def lasting(effect: Effect) -> str:
+def lasting(effect: Loss) -> str:
     if effect.data_lost and effect.after_repair:
         return "for good"
     if effect.rebuilt_s is not None:
         return f"{UNTIL_REPAIR}, or the rebuild after {span(effect.rebuilt_s)}"
     if effect.after_repair:
-        return f"{UNTIL_REPAIR}, and after it"
+        return "until an operator intervenes"
     return UNTIL_REPAIR if effect.until_repair else f"for {span(effect.lost_s)}"
 
 
@@ -134,31 +135,6 @@ def overfilled_hosts(result: SurveyResult) -> list[str]:
     return found
 
 
-def fate_of_vms(single: SingleFailure) -> str:
-    """Return what becomes of the VMs in a failure, where each of them is a service."""
-    off = sum(each.after_repair for each in single.effects)
-    waiting = sum(each.until_repair for each in single.effects) - off
-    lost = sum(each.after_repair and each.data_lost for each in single.effects)
-    rebuilt = sum(each.rebuilt_s is not None for each in single.effects)
-    back_s = [each.lost_s for each in single.effects if not each.until_repair]
-    fates = (
-        (len(back_s), "returns", "return", f"within {span(max(back_s, default=0.0))}"),
-        (rebuilt, "waits", "wait", "for the repair or the rebuild"),
-        (waiting - rebuilt, "waits", "wait", "for the repair"),
-        (off - lost, "stays", "stay", "down until an operator intervenes"),
-        (lost, "is", "are", "lost"),
-    )
-    clauses = [
-        f"{format_count(count, 'VM')} {one if count == 1 else several} {how}"
-        for count, one, several, how in fates
-        if count
-    ]
-    fate = ", ".join(clauses) or single.problem or "no VM is affected"
-    # The weak spot has the details of the remedy.
-    advice = single.remedy and f"may help (not tested): {single.remedy.partition(':')[0]}"
-    return "; ".join(filter(None, (single.cause, fate, advice)))
-
-
 def headline(services: Sequence[ServiceYear]) -> str:
     """Return the most important result: the objectives that are missed."""
     for verdict, one, several in (
@@ -199,13 +175,19 @@ def extent(result: SurveyResult) -> list[str]:
         f"Tried {'' if left else 'all '}{format_count(tried, 'single failure')}{pairs}, in "
         f"{format_count(result.runs, 'simulated run')}; equivalent parts are tested once."
     ]
-    if left:
+    if result.deaths_only:
+        found = [_deaths_tried(result, tried)]
+    if left and result.deaths_only:
+        found.append(
+            f"{format_count(result.failures - tried, 'other')} could not be tried in time."
+        )
+    elif left:
         others = format_count(result.failures - tried, "failure")
         found.append(f"{others}, and all pairs, were not tried: their downtime is missing.")
     elif not result.complete:
         failed = [f"{it.failure} ({it.problem})" for it in result.singles if it.problem]
         found.append(f"Runs have failed, so their downtime is missing: {format_names(failed, 3)}.")
-    elif not result.has_all_pairs:
+    elif not (result.has_all_pairs or result.deaths_only):
         left = result.pairs - result.pairs_tried
         which = format_count(left, "pair") if result.pairs_planned else "Pairs"
         verb, who = ("was", "it") if left == 1 else ("were", "they")
@@ -215,6 +197,14 @@ def extent(result: SurveyResult) -> list[str]:
     else:
         found.append("No run lost acknowledged data.")
     return [*found, *_shortcuts(result)]
+
+
+def _deaths_tried(result: SurveyResult, tried: int) -> str:
+    how_many = f"all {tried:,}" if tried == result.failures else f"{tried:,}"
+    return (
+        f"Tried {how_many} deaths of a host, a rack, a switch or an array, in "
+        f"{format_count(result.runs, 'simulated run')}; equivalent parts are tested once."
+    )
 
 
 def could_add(result: SurveyResult) -> str:
@@ -244,6 +234,8 @@ def _shortcuts(result: SurveyResult) -> Iterator[str]:
     if result.failed_repetitions:
         failed = format_names(result.failed_repetitions, 3)
         yield f"Repetitions have failed, so these results with shortcuts are unconfirmed: {failed}."
+    elif confirmed < spots and result.deaths_only:
+        yield "No exact run has confirmed the weak spots; --exact sends all requests."
     elif confirmed < spots:
         yield f"Exact runs confirmed {confirmed} of {spots} weak spots within the time limit."
     elif spots and (result.quick_runs or result.refuted_runs):

@@ -50,6 +50,18 @@ def assumptions_of(
     )
 
 
+def assumptions_of_deaths(datacenter: Datacenter) -> tuple[str, ...]:
+    """Return what a quick survey takes for granted, and what it leaves out."""
+    return (
+        f"The {timers_of(datacenter)}.",
+        *_storage(datacenter),
+        *_single_parts(datacenter),
+        *_switches(datacenter),
+        "Not tried: hangs, faults of links and of single VMs, full datastores, the loss of the "
+        "VRM, and two failures at once. A survey without --quick tries them.",
+    )
+
+
 def assumption_of_bound(extra_s: float) -> str:
     """Return what the bound of untried pairs takes for granted."""
     extra = format_duration(60.0 * math.ceil(extra_s / 60.0))

@@ -1,0 +1,64 @@
+"""Words for single failures by what becomes of the VMs, for terminal, page and JUnit."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from cluster.tools.survey.analysis.services import Basis
+from cluster.tools.survey.result import SingleFailure, SurveyResult
+from cluster.tools.survey.terminal.words import lasting
+from fusion.base.names import some_of
+from fusion.chaos.experiment.formatting import format_count
+from fusion.health.vm_fates.words import format_fates
+
+
+def by_harm_to_vms(singles: Sequence[SingleFailure]) -> list[SingleFailure]:
+    """Return the failures with any effect. Those that leave most VMs down come first."""
+
+    def harm(single: SingleFailure) -> tuple[int, float]:
+        return -single.vms_down, -sum(fate.downtime_s for fate in single.vms)
+
+    return sorted((it for it in singles if it.vms or it.effects or it.problem), key=harm)
+
+
+def failure_headline(result: SurveyResult) -> str:
+    """Return ``7 of 16 failures leave VMs down``."""
+    if not result.singles:
+        return "No failure was tried"
+    tried = sum(single.equal for single in result.singles)
+    harmful = sum(single.equal for single in result.singles if single.vms_down)
+    of_all = format_count(tried, "failure") if result.complete else f"the {tried:,} failures tried"
+    if harmful:
+        return f"{harmful:,} of {of_all} {'leaves' if harmful == 1 else 'leave'} VMs down"
+    if any(single.problem for single in result.singles):
+        return f"Not all of {of_all} have a valid result"
+    return f"None of {of_all} leaves a VM down"
+
+
+def worst_failure(result: SurveyResult) -> str:
+    """Return a sentence on the failure that does most harm to VMs; empty if none does any."""
+    worst = next((single for single in by_harm_to_vms(result.singles) if single.vms), None)
+    return f"The worst: {worst.failure}. {format_fates(worst.vms)}." if worst else ""
+
+
+def with_equals(single: SingleFailure) -> str:
+    """Return the failure, with the number of those that it stands for."""
+    more = f" ({single.equal - 1:,} more like it)" if single.equal > 1 else ""
+    return f"{single.failure}{more}"
+
+
+def effect_of(single: SingleFailure, basis: Basis) -> str:
+    """Return what becomes of the VMs in a failure, and then its other effects."""
+    fates = format_fates(single.vms) if single.vms or not single.problem else ""
+    return "; ".join(filter(None, (fates, *other_effects(single, basis))))
+
+
+def other_effects(single: SingleFailure, basis: Basis) -> list[str]:
+    """Return clauses on services, the quorum, management and pools."""
+    by_duration: dict[str, list[str]] = {}
+    for effect in single.effects if basis is Basis.FILE else ():
+        by_duration.setdefault(lasting(effect), []).append(effect.name)
+    services = [f"service {some_of(names)} down {how}" for how, names in by_duration.items()]
+    # The weak spot has the details of the remedy.
+    advice = single.remedy and f"may help (not tested): {single.remedy.partition(':')[0]}"
+    return [clause for clause in (single.problem, *services, single.cause, advice) if clause]
