@@ -135,7 +135,7 @@ class Wiring:
             core.events.emit(
                 Severity.WARNING,
                 "vrm.restarted",
-                f"{RESTARTED} (generation {core.generation}){tasks}",
+                f"{RESTARTED}{tasks}",
             )
         recovery.resume_tasks(core)
         self._scheduling.balancing.execution.resume()

@@ -100,7 +100,7 @@ class DomainStarter:
                 for one in start.wanted:
                     copy = self._copies.get(start.command.host, one.vm)
                     if copy is not None and copy.epoch < one.epoch:
-                        self._copies.discard([copy], f"it is to start at epoch {one.epoch}")
+                        self._copies.discard([copy], "the VM is to start anew")
         hosts = [HostVms(one.command.host, one.command.incarnation, one.wanted) for one in starts]
         opened = await self._opener.open_together(hosts)
         if not self._opener.needed:

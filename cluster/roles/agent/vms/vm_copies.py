@@ -192,7 +192,7 @@ class VmCopies:
                 self._drop(fleet, copy)
                 if copy in active:
                     self.failed(copy, DownCause.HALTED)
-                    what = f"was discarded as a stale copy (epoch {copy.epoch}), because {why}"
+                    what = f"was discarded as a stale copy, because {why}"
                     self._notices.add_about_vm("vm.discarded", copy, what, severe=True)
 
     def set_volumes(

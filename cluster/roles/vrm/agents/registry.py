@@ -111,7 +111,7 @@ class Registry(registry_pb2_grpc.RegistryServicer):
         if host.state is HostState.INITIALISING and first:
             self._admit(host)
         if first:
-            message = f"host {host.name} registered (incarnation {incarnation})"
+            message = f"host {host.name} has started, and is registered"
             self.core.events.emit_about(host, Severity.INFO, "host.registered", message)
         elif state in _LOST:
             message = f"host {host.name} was {state} and reports again"

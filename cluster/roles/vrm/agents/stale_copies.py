@@ -62,15 +62,12 @@ class StaleCopies:
             if host is not None:
                 vm = self.core.inventory.vms[int(number[row])]
                 self.mark(host, vm)
-                self._add_event(host, vm, int(epoch[row]), held=vm.number in held)
+                self._add_event(host, vm, held=vm.number in held)
 
-    def _add_event(self, host: Host, vm: Vm, epoch: int, *, held: bool) -> None:
+    def _add_event(self, host: Host, vm: Vm, *, held: bool) -> None:
         """Record that ``host`` has a stale copy; one that it has frozen itself does no harm."""
         severity = Severity.INFO if held else Severity.WARNING
-        message = (
-            f"host {host.name} has a stale copy of VM {vm.title} (epoch {epoch}, current epoch "
-            f"{vm.epoch}) and has to discard it"
-        )
+        message = f"host {host.name} has a stale copy of VM {vm.title} and has to discard it"
         self.core.events.emit_about(vm, severity, "vm.void", message, host=host)
 
     def discard(self, host: Host) -> None:

@@ -252,8 +252,7 @@ class HighAvailability:
                 failover,
                 Severity.INFO,
                 "vm.failover.fenced",
-                f"VM {vm.title} is fenced: {_arrays(vm)} nothing older than epoch "
-                f"{vm.epoch}, and all leases have ended",
+                f"VM {vm.title} is fenced: {_arrays(vm)} no more writes from its old host",
             )
         if host is not None:
             self.copies.discard(host)

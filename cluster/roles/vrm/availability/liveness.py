@@ -111,6 +111,5 @@ class Liveness:
             vms = self.core.inventory.vms_on(host)
             for vm in vms:
                 self.core.inventory.vm_states.set_state(vm, VmState.UNKNOWN)
-            verb = "is" if len(vms) == 1 else "are"
-            of_vms = f"; its {format_count(len(vms), 'VM')} {verb} unknown" if vms else ""
+            of_vms = f"; the state of its {format_count(len(vms), 'VM')} is unknown" if vms else ""
             self.core.events.emit_about(host, Severity.ERROR, "host.disconnected", reason + of_vms)

@@ -257,7 +257,7 @@ def test_a_copy_is_discarded_once_an_array_has_a_later_epoch() -> None:
             await until(lambda: world.notices("vm.discarded"), "the VRM has the notice")
             [notice] = world.notices()
             assert (notice.host, notice.vm_number, notice.severe) == ("cna-01", 1, True)
-            assert "stale copy (epoch 2), because storage san-1 has a later epoch" in notice.message
+            assert "stale copy, because storage san-1 has fenced it" in notice.message
 
     in_virtual_time(scenario())
 

@@ -52,11 +52,11 @@ def test_another_host_renews_longer_only_by_more_than_an_interval() -> None:
 
 def test_evidence_names_each_array_that_answers() -> None:
     assert READING.evidence(1, 5.0) == [
-        "storage san-1 has had no renewal for 9.0 s",
-        "storage san-2 has had no renewal for 9.0 s",
+        "storage san-1 has had no heartbeat for 9.0 s",
+        "storage san-2 has had no heartbeat for 9.0 s",
         "the host reports that it is isolated",
     ]
     assert READING.evidence(3, 5.0) == [
-        "storage san-1 has renewals of a later incarnation",
-        "storage san-2 had a renewal 1.0 s ago",
+        "storage san-1 gets heartbeats only since a restart of the host",
+        "storage san-2 had a heartbeat 1.0 s ago",
     ]
