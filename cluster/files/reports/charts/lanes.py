@@ -111,7 +111,7 @@ def _plot(axis: TimeAxis, row: Row) -> Markup:
 
 def _bar(axis: TimeAxis, bar: Bar) -> Markup:
     width = _width(axis, bar)
-    words = element("text", bar.words, x=4, y=10) if width >= _WORTH_WORDS else None
+    words = _words(bar.words) if bar.words and width >= _WORTH_WORDS else None
     # A nested picture cuts off labels that are longer than the bar.
     return element(
         "svg",
@@ -124,6 +124,11 @@ def _bar(axis: TimeAxis, bar: Bar) -> Markup:
         height=_ROW_HEIGHT - 4,
         class_=f"cut {bar.style}",
     )
+
+
+def _words(text: str) -> Markup:
+    """Return the label of a bar. It is HTML, whose background hides the texture behind it."""
+    return element("foreignObject", element("span", text), width="100%", height="100%")
 
 
 def _filled(style: str) -> list[Markup]:

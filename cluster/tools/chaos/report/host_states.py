@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from itertools import groupby, pairwise
 
@@ -56,7 +56,25 @@ def host_states(run: Run) -> list[Span]:
         for cover in (*known, *(Span(span.entity, UNMEASURED, *each) for each in unmeasured)):
             parts = [piece for part in parts for piece in _covered(part, cover)]
         found += parts
-    return found
+    return _joined(found)
+
+
+def _joined(spans: Iterable[Span]) -> list[Span]:
+    """Return ``spans`` with one period for a state that several sources give one after another."""
+    joined: list[Span] = []
+    last_places: dict[str, int] = {}  # by host
+    for span in spans:
+        place = last_places.get(span.entity)
+        if place is not None and _continues(joined[place], span):
+            joined[place] = replace(joined[place], to_s=max(joined[place].to_s, span.to_s))
+        else:
+            last_places[span.entity] = len(joined)
+            joined.append(span)
+    return joined
+
+
+def _continues(before: Span, span: Span) -> bool:
+    return span.state == before.state and span.from_s <= before.to_s
 
 
 def _covered(span: Span, cover: Span) -> Iterator[Span]:

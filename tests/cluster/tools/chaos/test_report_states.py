@@ -41,6 +41,6 @@ def test_a_crashed_host_is_dead_until_an_order_switches_it_on(tmp_path, order):
     keys = {"orders": [order | {"at": 22}], "expectations": ["rto_s <= 1s"]}
     evidence = simulate(tmp_path, {}, [fault("host_crash", 2)], 30, **keys)
     spans = [each for each in host_states(evidence.run) if each.entity == "h1"]
-    assert {each.state for each in spans if 2 <= each.from_s < 22} == {"dead"}
+    assert [each.state for each in spans if 2 <= each.from_s < 22] == ["dead"]
     assert spans[-1].state == "normal"
     assert "host_crash of h1 at 2s for 20s" in answer_of(evidence).text()
