@@ -13,13 +13,14 @@ Groups = Mapping[str, Mapping[str, str]]
 
 COMMAND_GROUPS: Groups = {
     "fusion": {
-        "Commands to run a datacenter": "demo up status console observe events time state down",
-        "Commands to experiment and plan": "chaos sim study replay",
+        "Commands to begin with": "demo import chaos up",
+        "Commands to run a datacenter": "status console observe events time state down",
+        "Commands to experiment and plan": "sim study replay",
         "Commands to operate hosts and VMs": "vm host cluster template drs migration task alarm",
         "Commands for storage and network": "volume datastore array net",
         "Commands for availability": "service failover client ft guest-cluster vrm site",
         "Commands for real programs": "exec probe",
-        "Commands for files and help": "docs example validate schema import traces collect audit",
+        "Commands for files and help": "docs example validate schema traces collect audit",
     },
     "fusion vm": {
         "Commands to inspect": "list show",

@@ -47,7 +47,13 @@ def test_groups_name_only_options_that_exist(commands: dict[str, Any]) -> None:
 def test_the_commonest_commands_come_first(fusion: Fusion) -> None:
     text = fusion("--help").out
     assert re.findall(r"─ (Commands [\w ]+) ─", text) == list(COMMAND_GROUPS["fusion"])
-    assert re.findall(r"│ ([a-z]+)  ", text)[:4] == ["demo", "up", "status", "console"]
+    assert re.findall(r"│ ([a-z]+)  ", text)[:4] == ["demo", "import", "chaos", "up"]
+
+
+def test_the_help_begins_with_the_ways_in(fusion: Fusion) -> None:
+    beginning = fusion("--help").out.partition("─ Options")[0]
+    ways = re.findall(r"  fusion ((?:chaos )?[a-z]+)", beginning)
+    assert ways == ["demo", "import", "chaos survey", "chaos run", "up"]
 
 
 @pytest.mark.parametrize(
