@@ -135,7 +135,7 @@ def _lines(
     cores, memory_gib = _host(found.vms)
     hosts = _hosts(found.vms, peak, cores, memory_gib)
     if hosts > PROCESSES:
-        yield "hosts_per_actor: auto  # hosts share processes only in a live launch"
+        yield "hosts_per_process: auto  # hosts share processes only in a live launch"
     yield ""
     yield f"# Assumed: hosts with {VCPUS_PER_CORE} vCPUs for each core and some free memory."
     watts = assumed_watts(POWER_CLASS, SOCKETS * cores, memory_gib * GIB)

@@ -54,7 +54,7 @@ def _lines(inventory: Inventory) -> Iterator[str]:
     if inventory.has_host_autonomy:
         yield "vrm: {needed_for_ha: false}  # host autonomy"
     if len(inventory.hosts) > PROCESSES:
-        yield "hosts_per_actor: auto  # hosts share processes only in a live launch"
+        yield "hosts_per_process: auto  # hosts share processes only in a live launch"
     if inventory.loads_from:
         yield f"starts_at: {inventory.loads_from}  # that of the measured loads"
     yield from unknown_lines(inventory)

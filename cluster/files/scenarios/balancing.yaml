@@ -7,7 +7,7 @@
 datacenter: balancing
 starts_at: 2026-03-02 08:00
 heartbeat: {interval: 10s}
-hosts_per_actor: 4
+hosts_per_process: 4
 
 clusters:
   - name: default

@@ -5,7 +5,7 @@
 #   fusion chaos run a-boot-storm-at-eight-oclock
 datacenter: boot-storm
 starts_at: 2026-03-02 07:59
-hosts_per_actor: 4
+hosts_per_process: 4
 
 storage:
   arrays:

@@ -5,7 +5,7 @@
 datacenter: consolidation
 starts_at: 2026-03-02 00:00
 heartbeat: {interval: 10s}
-hosts_per_actor: 15
+hosts_per_process: 15
 
 clusters:
   - {name: default, placement: balance, power_management: true}

@@ -5,7 +5,7 @@
 #   fusion up desktops
 #   fusion host memory cna-01
 datacenter: desktops
-hosts_per_actor: 5
+hosts_per_process: 5
 
 clusters:
   - {name: office, memory_overcommit: {ratio: 2}}

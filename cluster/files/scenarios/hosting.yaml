@@ -6,7 +6,7 @@
 datacenter: hosting
 starts_at: 2026-03-02 00:00
 heartbeat: {interval: 10s}
-hosts_per_actor: 6
+hosts_per_process: 6
 
 study:
   pue: 1.5

@@ -6,7 +6,7 @@
 datacenter: nights
 starts_at: 2026-03-02 18:00
 heartbeat: {interval: 10s}
-hosts_per_actor: 4
+hosts_per_process: 4
 
 clusters:
   - name: default

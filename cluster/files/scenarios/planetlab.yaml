@@ -12,7 +12,7 @@ speed: 60
 # A trace's samples last 300 s, and so do a heartbeat and a tick: one report a sample, every 5 s of
 # wall time. Orders act at once all the same.
 heartbeat: {interval: 300s, misses: 3}
-hosts_per_actor: 100
+hosts_per_process: 100
 
 clusters:
   - {name: planetlab, placement: balance}

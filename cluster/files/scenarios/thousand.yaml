@@ -4,7 +4,7 @@
 datacenter: thousand
 seed: 1
 heartbeat: {interval: 1s, misses: 3}
-hosts_per_actor: 250
+hosts_per_process: 250
 
 clusters:
   - {name: production, placement: balance}

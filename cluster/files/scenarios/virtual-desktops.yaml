@@ -5,7 +5,7 @@
 datacenter: virtual-desktops
 starts_at: 2026-03-02 00:00
 heartbeat: {interval: 10s}
-hosts_per_actor: 7
+hosts_per_process: 7
 
 study:
   operation: 100ms

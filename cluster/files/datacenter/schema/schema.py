@@ -225,7 +225,7 @@ class DatacenterFile(Entry):
     ] = 1
     """Number of hosts that share one process. Each keeps its identity, name, metrics and failures.
     With `auto`, only a live launch of more than 16 hosts shares processes.
-    `hosts_per_process` and `hosts_per_actor` are the same key."""
+    The key's first name, `hosts_per_actor`, also works."""
     first_port: Annotated[Whole, Limits(1024, 65535)] | None = None
     """First of the TCP ports that a launched datacenter listens on. Default: free ports below the
     ephemeral range."""

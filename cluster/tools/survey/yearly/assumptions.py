@@ -140,7 +140,7 @@ def _single_parts(datacenter: Datacenter) -> Iterator[str]:
     if datacenter.hosts_per_actor > 1:
         yield (
             f"Up to {datacenter.hosts_per_actor} hosts share a process, so they hang and are "
-            "isolated together; lower hosts_per_process (or hosts_per_actor) to separate them."
+            "isolated together; lower hosts_per_process to separate them."
         )
 
 
