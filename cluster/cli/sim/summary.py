@@ -105,16 +105,23 @@ def _facts(cluster: ClusterMeasures) -> Iterator[tuple[str, str]]:
 
 
 def _states(cluster: ClusterMeasures) -> str:
-    """Return a phrase such as ``running 99 % of the time, starting 1 %``."""
-    total_s = sum(cluster.vm_seconds.values())
-    shares = {state: s / total_s for state, s in cluster.vm_seconds.items() if s > 0}
+    """Return a phrase such as ``running 99 % of the time, starting 1 %``.
+
+    VMs do not count while they are meant to be off.
+    """
+    off_s = cluster.vm_seconds_off
+    seconds = {state: s - off_s.get(state, 0.0) for state, s in cluster.vm_seconds.items()}
+    total_s = sum(seconds.values())
+    shares = {state: s / total_s for state, s in seconds.items() if s > 0}
     ordered = sorted(shares.items(), key=lambda each: -each[1])
     shown = [
         f"{state} {format_percent(share, 1)}" for state, share in ordered if share >= LEAST_SHARE
     ]
     if not shown:
-        return "none"
-    return ", ".join([f"{shown[0]} of the time", *shown[1:]])
+        return "all are meant to be off" if off_s else "none"
+    text = ", ".join([f"{shown[0]} of the time", *shown[1:]])
+    has_left_out = sum(off_s.values()) >= LEAST_SHARE * total_s
+    return f"{text}; not counted: VMs that are meant to be off" if has_left_out else text
 
 
 def _services(measures: Sequence[ServiceMeasures]) -> str:

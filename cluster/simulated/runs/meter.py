@@ -13,6 +13,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from cluster.roles.vrm.api.inspection import VrmInspection
+from cluster.roles.vrm.inventory.records import Desired
 from cluster.rpc.enumerations import VM_STATES
 from cluster.simulated.runs.migrations import MigrationCounter, MigrationCounts
 from cluster.simulated.runs.process_views import ProcessView, ProcessViews
@@ -35,6 +36,7 @@ from fusion.vms.states import ON_HOST, VmState
 NO_VM = NOWHERE = -1
 
 MIGRATING, RUNNING = CODE_OF[VmState.MIGRATING], CODE_OF[VmState.RUNNING]
+STOPPED, HIBERNATED = CODE_OF[VmState.STOPPED], CODE_OF[VmState.HIBERNATED]
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +46,7 @@ class ClusterMeasures:
     name: str
     hosts: HostMeasures
     vm_seconds: dict[str, float]
+    vm_seconds_off: dict[str, float]  # the part of VMs that were meant to be off
     ready_s: float
     ready_share: float  # of the demanded processor time
     migrations: MigrationCounts
@@ -69,11 +72,12 @@ class Meter:
         self._migrations = MigrationTotals(self._clusters)
         self._ready = ReadyTotals(self._clusters)
         self._states = StateTotals(self._clusters)
+        self._states_off = StateTotals(self._clusters)
         self._on_hosts = _OnHosts(self._states)
-        self._without_host = _WithoutHost(row_of, self._states)
         self._counted_s = 0.0  # end of the time for which VM states have been counted
         #: Names of the VMs that ever ran.
         self.ran: set[str] = set()
+        self._without_host = _WithoutHost(row_of, self._states, self.ran)
         self.moves = MigrationCounter(world)
         self._finished = False
         world.loop.after_instant.follow(self.update)
@@ -116,6 +120,7 @@ class Meter:
                 name=name,
                 hosts=self._hosts.measures(name, self._migrations.pdm(name)),
                 vm_seconds=self._states.vm_seconds(name),
+                vm_seconds_off=self._states_off.vm_seconds(name),
                 ready_s=self._ready.ready_s(name),
                 ready_share=self._demand.ready_share(name),
                 migrations=migrations[name],
@@ -203,6 +208,7 @@ class Meter:
         if now_s > self._counted_s:
             counts = self._on_hosts.counts + self._without_host.counts
             self._states.add(now_s - self._counted_s, counts)
+            self._states_off.add(now_s - self._counted_s, self._without_host.counts_off)
             self._counted_s = now_s
 
 
@@ -245,7 +251,8 @@ _NONE: Ints = np.zeros(0, dtype=np.int64)
 class _WithoutHost:
     """Counts by state of VMs that the VRM has on record and no host holds."""
 
-    def __init__(self, row_of: dict[str, int], states: StateTotals) -> None:
+    def __init__(self, row_of: dict[str, int], states: StateTotals, ran: set[str]) -> None:
+        self._ran = ran
         self._row_of = row_of
         self._states = states
         self._facts: VrmInspection | None = None
@@ -254,16 +261,26 @@ class _WithoutHost:
         #: Cluster of each VM, by number.
         self._cluster_of: Ints = _NONE
         self.counts = states.count(cluster_row=_NONE, state=self._state)
+        #: The part of ``counts`` that is meant to be off.
+        self.counts_off = self.counts
+        self._desires = -1
+        #: Numbers of the VMs that were off when the VRM was asked, and of those meant to be.
+        self._asked: Ints = _NONE
+        self._off: Ints = _NONE
 
     def outdated(self, facts: VrmInspection | None) -> bool:
         """Return whether the VRM's records have changed; a VRM that is starting has none."""
-        return facts is not None and (facts is not self._facts or facts.revision != self._revision)
+        if facts is None:
+            return False
+        has_changed = facts.revision != self._revision or facts.desires != self._desires
+        return facts is not self._facts or has_changed
 
     def update(self, facts: VrmInspection | None, held: Ints) -> None:
         """Count again; ``held`` has the number of copies of each VM on hosts."""
         if facts is not None and self.outdated(facts):
-            self._facts, self._revision = facts, facts.revision
             self._state = WITHOUT_HOST[facts.snapshot().vm_state]
+            self._find_off(facts)
+            self._facts, self._revision, self._desires = facts, facts.revision, facts.desires
         state = self._state.copy()
         count = min(len(state), len(held))
         state[:count][held[:count] > 0] = NO_VM
@@ -276,6 +293,22 @@ class _WithoutHost:
         self.counts = self._states.count(
             cluster_row=self._cluster_of[numbers], state=state[numbers]
         )
+        off = np.intersect1d(self._off, numbers, assume_unique=True)
+        self.counts_off = self._states.count(cluster_row=self._cluster_of[off], state=state[off])
+
+    def _find_off(self, facts: VrmInspection) -> None:
+        """Ask which VMs are meant to be off, unless the last answer still holds."""
+        numbers = places((self._state == STOPPED) | (self._state == HIBERNATED))
+        has_same_desires = facts is self._facts and facts.desires == self._desires
+        if not has_same_desires or not np.array_equal(numbers, self._asked):
+            self._asked = numbers
+            # A start that fails at the launch is undone, although the file still wants it.
+            failed = facts.start_failures.keys() - self._ran
+            unwanted = (
+                vm for vm in facts.vms_of(numbers.tolist()) if vm.desired is Desired.STOPPED
+            )
+            off = [vm.number for vm in unwanted if vm.spec.name not in failed]
+            self._off = np.array(off, dtype=np.int64)
 
     def _unknown(self, numbers: Ints) -> Bools:
         """Return the numbers of VMs without a known cluster."""

@@ -100,6 +100,7 @@ def _cluster(cluster: ClusterMeasures) -> dict[str, Any]:
         "hosts": cluster.host_count,
         "cpu_utilisation": hosts.utilisation,
         "vm_seconds": cluster.vm_seconds,
+        "vm_seconds_off": cluster.vm_seconds_off,
         "ready_s": cluster.ready_s,
         "energy_kwh": hosts.energy_kwh,
         "slatah": hosts.slatah,

@@ -86,6 +86,7 @@ def test_stopped_vms_are_counted_though_no_host_has_them() -> None:
     cluster = measured(replace(datacenter, vms=vms), until_s=42.0)
     assert cluster.vm_seconds["stopped"] == pytest.approx(40, abs=3)
     assert cluster.vm_seconds["running"] == pytest.approx(200, abs=10)
+    assert cluster.vm_seconds_off == {"stopped": cluster.vm_seconds["stopped"]}
 
 
 def test_packed_hosts_measure_the_same() -> None:
@@ -97,8 +98,8 @@ def test_packed_hosts_measure_the_same() -> None:
 def test_the_summary_has_every_measure() -> None:
     (cluster,) = document_of(run(small_request()))["clusters"]
     assert list(cluster) == [
-        *("name", "hosts", "cpu_utilisation", "vm_seconds", "ready_s", "energy_kwh"),
-        *("slatah", "pdm", "slav", "esv", "migrations"),
+        *("name", "hosts", "cpu_utilisation", "vm_seconds", "vm_seconds_off"),
+        *("ready_s", "energy_kwh", "slatah", "pdm", "slav", "esv", "migrations"),
         *("hosts_with_vms", "hosts_with_vms_at_end", "ready_share", "moves", "returns"),
     ]
     assert cluster["energy_kwh"] is None

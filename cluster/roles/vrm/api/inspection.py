@@ -142,6 +142,11 @@ class VrmInspection:
         return self._inventory.revisions.configured
 
     @property
+    def desires(self) -> int:
+        """Counter of changes of the states that VMs are wanted to have, and of failed starts."""
+        return self._inventory.revisions.desired + len(self.start_failures)
+
+    @property
     def deploying(self) -> bool:
         """Whether VM groups of the datacenter file are still created and started."""
         return any(task.kind == deployment.KIND for task in self._tasks.under_way())

@@ -17,6 +17,8 @@ class Revisions:
     configured: int = 0
     #: Changes that add, remove or configure VMs.
     named: int = 0
+    #: Changes of the states that operators want VMs to have.
+    desired: int = 0
 
     def count(self, host: Host | None) -> None:
         """Count a change of ``host`` or of a VM on it, or of a VM without a host."""

@@ -54,6 +54,7 @@ class VmStates:
         if vm.desired is not desired:
             self.tables.write_vm(vm, desired=desired)
             vm.desired = desired
+            self.revisions.desired += 1
             self.hooks.vm_desired(vm)
 
     def set_paused(self, vm: Vm, *, paused: bool) -> None:
