@@ -182,7 +182,7 @@ def _on_failures(
         if any(loss.overfilled for losses in lost.values() for loss in losses):
             yield "failovers may overfill hosts (restart_ratio); VMs there may become slower"
         if set(questions) - {OVERSIZED}:
-            yield "reserves for failures overfill no host, although restart_ratio would allow it"
+            yield "room for a failure counts only real memory, not the excess of restart_ratio"
 
 
 def _with_power(basis: Basis, replaced: Mapping[str, Replacement]) -> Basis:

@@ -2,48 +2,58 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
-from typing import NamedTuple
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
 from fusion.base.names import format_names
 from fusion.base.reasons import Reason
+from fusion.health.vm_fates.words import format_staying_down
 from fusion.policy.availability.overfilled_hosts import overfilling
 from fusion.studies.loss_results import ClusterLoss, ClusterLosses, Loss
 
+#: Columns of harms, each with its amount.
+_HARMS: Mapping[str, Callable[[ClusterLoss], int]] = {
+    "No host": lambda effect: effect.no_host,
+    "No disks": lambda effect: effect.no_disks,
+    "Overfilled": lambda effect: len(effect.overfilled),
+    "No HA": lambda effect: effect.by_hand,
+}
 
-class Harm(NamedTuple):
-    """Sort of harm: its column, its amount, and what ``one`` or ``several`` losses do."""
 
-    title: str
-    amount: Callable[[ClusterLoss], int]
-    one: str
-    several: str
-
-
-HARMS = (
-    Harm("No host", lambda it: it.no_host, "leaves VMs without a host", "leave VMs without a host"),
-    Harm(
-        "No disks",
-        lambda it: it.no_disks,
-        "leaves VMs without their disks",
-        "leave VMs without their disks",
-    ),
-    Harm("Overfilled", lambda it: len(it.overfilled), "overfills hosts", "overfill hosts"),
-    Harm("No HA", lambda it: it.by_hand, "stops VMs without HA", "stop VMs without HA"),
-)
+def worst_of(losses: Sequence[Loss]) -> Loss:
+    return max(losses, key=lambda loss: loss.harm)
 
 
 def outcome(losses: Sequence[Loss]) -> str:
-    """Return how many of ``losses`` do each sort of harm."""
-    parts = [] if any(loss.left_out for loss in losses) else ["all VMs find another host"]
-    for harm in HARMS:
-        if count := sum(any(map(harm.amount, loss.clusters)) for loss in losses):
-            parts.append(f"{count:,} {harm.one if count == 1 else harm.several}")
-    if overloaded := sum(loss.cpu_short > 0 for loss in losses):
-        parts.append(f"CPU demand exceeds capacity in {overloaded:,} of the cases")
-    if unbuilt := sum(any(it.rebuilt_s is None for it in loss.pools) for loss in losses):
-        parts.append(f"a pool cannot rebuild in {unbuilt:,} of the cases")
-    return "; ".join(parts)
+    """Return how many of several ``losses`` leave VMs down, and how many do other harm."""
+    fatal = sum(bool(loss.staying_down) for loss in losses)
+    lead = f"{fatal:,} would leave VMs down" if fatal else "all VMs find another host"
+    return "; ".join((lead, *other_harms(losses)))
+
+
+def other_harms(losses: Sequence[Loss]) -> Iterator[str]:
+    """Yield a clause on each harm of ``losses`` that stops no VM."""
+    counts = {
+        "hosts are overfilled": sum(bool(loss.overfilled) for loss in losses),
+        "CPU demand exceeds capacity": sum(loss.cpu_short > 0 for loss in losses),
+        "a pool cannot rebuild": sum(loss.leaves_pool_degraded for loss in losses),
+    }
+    for harm, count in counts.items():
+        if count:
+            yield f"{harm} in {count:,} of the cases" if len(losses) > 1 else harm
+
+
+def fate_of_vms(loss: Loss) -> str:
+    """Return which VMs a loss would leave down and why, and how many others return."""
+    if not loss.vms:
+        return "no VM runs there"
+    returning = loss.vms - len(loss.staying_down)
+    without = f", {loss.without_standby:,} without a standby" if loss.without_standby else ""
+    if not loss.staying_down:
+        moved = "its VM restarts" if returning == 1 else f"its {returning:,} VMs restart"
+        return f"{moved} elsewhere{without}"
+    moved = "1 other restarts" if returning == 1 else f"{returning:,} others restart"
+    others = f"; {moved} elsewhere{without}" if returning else ""
+    return f"{format_staying_down(loss.staying_down)}{others}"
 
 
 def figures(rows: Sequence[Collection[ClusterLoss]]) -> dict[str, list[str]]:
@@ -57,10 +67,11 @@ def figures(rows: Sequence[Collection[ClusterLoss]]) -> dict[str, list[str]]:
         of_rows = ([load(effect) for effect in row if effect.busiest] for row in rows)
         return [f"{100 * max(shares):.0f} %" if shares else "-" for shares in of_rows]
 
-    done = [harm for harm in HARMS if any(harm.amount(effect) for row in rows for effect in row)]
+    effects = [effect for row in rows for effect in row]
+    done = {title: amount for title, amount in _HARMS.items() if any(map(amount, effects))}
     return {
         "VMs": counts(lambda effect: effect.vms),
-        **{harm.title: counts(harm.amount) for harm in done},
+        **{title: counts(amount) for title, amount in done.items()},
         "Memory": loads(lambda effect: effect.memory_load),
         "CPU peak": loads(lambda effect: effect.cpu_load),
     }
@@ -76,11 +87,16 @@ def worst_case(cluster: ClusterLosses) -> str:
         commonest = effect.left_out[0]
         why = commonest.why.brief if isinstance(commonest.why, Reason) else ""
         parts.append(f"{format_names(commonest.vms, 1)} cannot run: {why or commonest.why}")
+    elif effect.stay_down:
+        reasons = {vm: each.why for each in effect.stay_down for vm in each.vms}
+        parts.append(format_staying_down(reasons))
     if effect.overfilled:
         parts.append(overfilling(effect.overfilled))
     if cluster.degraded_pools:
         parts.append(f"pool {format_names(sorted(cluster.degraded_pools), 2)} cannot rebuild")
-    return "; ".join(parts) or shortage(effect.cpu_short)
+    if effect.cpu_short and not (effect.left_out or effect.overfilled):
+        parts.append(shortage(effect.cpu_short))
+    return "; ".join(parts)
 
 
 def shortage(share: float) -> str:

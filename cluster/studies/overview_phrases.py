@@ -67,11 +67,12 @@ def fullest_host(found: ClusterOverview) -> str:
 
 
 def findings(found: Overview) -> Iterator[Finding]:
-    """Yield which cluster fills up first, those without a spare host, datastores that are too small
-    for their volumes, and clusters with many vCPUs.
+    """Yield which cluster fills up first, those without a spare host, VMs without HA, datastores
+    that are too small for their volumes, and clusters with many vCPUs.
     """
     yield from _first_full(found)
     yield from _without_spare(found)
+    yield from _without_ha(found)
     yield from _troubled_pools(found)
     yield from nearly_full(found.datastores)
     yield from _full_datastores(found)
@@ -121,6 +122,21 @@ def _without_spare(found: Overview) -> Iterator[Finding]:
     else:
         why += f"not all of {whose} find a host with enough room"
     yield Finding(f"{_names(bad)} could not tolerate a host failure", why)
+
+
+def _without_ha(found: Overview) -> Iterator[Finding]:
+    count = sum(each.vms_without_ha for each in found.clusters)
+    if not count:
+        return
+    off = [each for each in found.clusters if each.vms and not each.ha]
+    why = "they would stay down if their host failed"
+    if count == 1:
+        why = "it would stay down if its host failed"
+    if off:
+        vms = format_count(sum(each.vms for each in off), "VM")
+        why += f"; HA is off in {format_count(len(off), 'cluster')} with {vms}: {_names(off)}"
+    every = format_count(sum(each.vms for each in found.clusters), "VM")
+    yield Finding(f"{count:,} of {every} {'has' if count == 1 else 'have'} no HA", why)
 
 
 def _troubled_pools(found: Overview) -> Iterator[Finding]:

@@ -16,6 +16,8 @@ class ClusterLoss:
     cluster: str
     #: VMs that ran on lost hosts, lost their disks, or were reset with their host.
     vms: int
+    #: VMs that nothing restarts: those ``left_out``, and those that are started ``by_hand``.
+    stay_down: tuple[SharedReason, ...]
     #: VMs that cannot run, because they have ``no_host`` or ``no_disks``.
     left_out: tuple[SharedReason, ...]
     no_host: int
@@ -35,7 +37,8 @@ class ClusterLoss:
     def harm(self) -> tuple[float, ...]:
         """Key by which worse losses are greater. It has only zeros for a harmless one."""
         overfilling = self.memory_load if self.overfilled else 0.0
-        return self.no_host + self.no_disks, overfilling, self.by_hand, self.cpu_short
+        down = sum(len(reason.vms) for reason in self.stay_down)
+        return down, self.no_host + self.no_disks, overfilling, self.cpu_short
 
     @property
     def load(self) -> float:
@@ -46,13 +49,16 @@ class ClusterLoss:
 class Loss:
     """Effect of losing ``hosts`` or storage. Only the ``clusters`` that it concerns count.
 
-    ``left_out`` are the VMs that cannot run. Of these, the ``blocked`` ones wait for a pool or a
-    local datastore. ``without_standby`` is the number of protected VMs that find no new standby.
+    ``staying_down`` has the VMs that do not return by themselves, with reasons in the words of all
+    answers. Of these, the ones ``left_out`` cannot run even if an operator starts them, and the
+    ``blocked`` ones wait for a pool or a local datastore. ``without_standby`` is the number of
+    protected VMs that find no new standby.
     """
 
     what: str
     hosts: tuple[str, ...]
     clusters: tuple[ClusterLoss, ...]
+    staying_down: dict[str, str]
     left_out: tuple[SharedReason, ...]
     blocked: tuple[SharedReason, ...]
     without_standby: int
@@ -76,6 +82,10 @@ class Loss:
         return tuple(host for each in self.clusters for host in each.overfilled)
 
     @property
+    def leaves_pool_degraded(self) -> bool:
+        return any(pool.rebuilt_s is None for pool in self.pools)
+
+    @property
     def memory_load(self) -> float:
         return max((each.memory_load for each in self.clusters), default=0.0)
 
@@ -93,10 +103,10 @@ class Loss:
 
     @property
     def harm(self) -> tuple[tuple[float, ...], ...]:
-        """Key by which worse losses are greater: by the VMs left out, then by the worst cluster."""
+        """Key by which worse losses are greater: by the VMs that stay down, then by clusters."""
         of_pools = max((pool.harm for pool in self.pools), default=()) if self.left_out else ()
         of_clusters = max(((*each.harm, each.load) for each in self.clusters), default=())
-        return (self.without_host,), of_pools, of_clusters
+        return (len(self.staying_down), self.without_host), of_pools, of_clusters
 
 
 @dataclass(frozen=True, slots=True)

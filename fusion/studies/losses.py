@@ -18,7 +18,11 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Floats, Ints, places
+from fusion.base.reasons import is_lack_of_room
 from fusion.base.shared_reasons import grouped
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.left_off import wait_without_ha
+from fusion.health.vm_fates.words import reason_for, reason_of
 from fusion.policy.availability.failover_room import all_turns, without_hosts
 from fusion.policy.availability.lost_votes import more_votes, without_quorum
 from fusion.policy.availability.restarts import Waiting, rank
@@ -30,6 +34,13 @@ from fusion.spec import Datacenter, VmSpec, VolumeSpec
 from fusion.studies.loss_results import ClusterLoss, Loss
 from fusion.studies.pool_losses import PoolLosses
 from fusion.vms.guest.expected import expected_mhz
+
+
+class _Down(NamedTuple):
+    """Cause for which a VM does not run: in full, and in the words of all answers."""
+
+    why: str
+    reason: str
 
 
 class Losses:
@@ -79,11 +90,12 @@ class Losses:
         # Each of these mappings has VMs with the reason why they do not run.
         without_disks = self._without_disks(gone, lost) if gone else {}
         blocks, pools = self._pools.of(names)
-        blocked = {vm: block.why for vm, block in blocks.items()}
+        blocked = {vm: _Down(block.why, block.reason) for vm, block in blocks.items()}
         # A blocked VM still needs a host once its pool is rebuilt, unless the block never ends.
         endless = {vm for vm, block in blocks.items() if block.lasts_s == inf}
         blocked_for_good = {vm.name: blocked[vm.name] for vm in on_lost if vm.name in endless}
-        cannot_run = blocked_for_good | without_disks | self._without_quorum(lost)
+        outvoted = self._without_quorum(lost)
+        cannot_run = blocked_for_good | without_disks | outvoted
 
         now = _Remaining(self._launch, lost, self._load_mhz, self._demand_mhz)
         for name in cannot_run:
@@ -93,8 +105,12 @@ class Losses:
 
         left_out = blocked | down
         affected = {vm.name for vm in on_lost} | cannot_run.keys() | blocked.keys()
+        halted = {vm.name for vm in on_lost if not now.has_taken_over(vm.name)} | outvoted.keys()
+        # Without HA a VM is not even tried, so that cause comes before all others.
+        staying_down = {vm: each.reason for vm, each in left_out.items()} | self._without_ha(halted)
         outcomes = _VmOutcomes(
-            left_out=left_out,
+            left_out=_in_full(left_out),
+            staying_down=staying_down,
             without_storage=blocked.keys() | without_disks.keys(),
             started_by_hand=by_hand - left_out.keys(),
         )
@@ -106,15 +122,16 @@ class Losses:
             what=what,
             hosts=names,
             clusters=tuple(clusters),
-            left_out=grouped(left_out),
-            blocked=grouped(blocked),
+            staying_down=staying_down,
+            left_out=grouped(outcomes.left_out),
+            blocked=grouped(_in_full(blocked)),
             without_standby=without_standby,
             pools=pools,
         )
 
     def _recover(
-        self, on_lost: Sequence[VmSpec], cannot_run: Mapping[str, str], now: _Remaining
-    ) -> tuple[dict[str, str], set[str]]:
+        self, on_lost: Sequence[VmSpec], cannot_run: Mapping[str, _Down], now: _Remaining
+    ) -> tuple[dict[str, _Down], set[str]]:
         """Move the VMs of lost hosts to those that remain: by takeovers, by HA, and by hand.
 
         Return the VMs that stay down, with their reasons, and those that need an operator.
@@ -141,10 +158,10 @@ class Losses:
             found.setdefault(self._launch.requests[vm].cluster, set()).add(vm)
         return {name: found[name] for name in self._clusters if name in found}
 
-    def _without_disks(self, gone: frozenset[str], lost: Sequence[int]) -> dict[str, str]:
+    def _without_disks(self, gone: frozenset[str], lost: Sequence[int]) -> dict[str, _Down]:
         """Return the VMs with a volume on the arrays and datastores that are ``gone``."""
         sharing = {
-            vm: f"the shared volume of {each.name} is on {place}"
+            vm: _without_storage(f"the shared volume of {each.name} is on {place}", place)
             for each in self._datacenter.guest_clusters
             if (place := _lost_place([each.volume], gone))
             for vm in each.vms
@@ -152,16 +169,16 @@ class Losses:
         }
         of_living_hosts = (vm for vm in self._own_vms if self._launch.row_of[vm.name] not in lost)
         return sharing | {
-            vm.name: f"the disks are on {place}"
+            vm.name: _without_storage(f"the disks are on {place}", place)
             for vm in (*self._running, *of_living_hosts)
             if (place := _lost_place(vm.volumes, gone))
         }
 
-    def _without_quorum(self, lost: Sequence[int]) -> dict[str, str]:
+    def _without_quorum(self, lost: Sequence[int]) -> dict[str, _Down]:
         """Return the VMs that stay down for lack of votes: those of the ``lost`` hosts, and of the
         hosts that their watchdogs reset.
         """
-        why, names, row_of = dict[str, str](), self._launch.hosts.names, self._launch.row_of
+        why, names, row_of = dict[str, _Down](), self._launch.hosts.names, self._launch.row_of
         missing = {names[row] for row in lost}
         for cluster in without_quorum(self._datacenter, missing):
             vms = [vm for vm in self._running if vm.cluster == cluster]
@@ -173,10 +190,11 @@ class Losses:
             resets = ", and the watchdog resets its hosts with HA VMs" if reset else ""
             advice = more_votes(self._datacenter, cluster, missing)
             text, down = f"cluster {cluster} loses its quorum{resets}; {advice}", reset.union(lost)
-            why |= {vm.name: text for vm in vms if row_of[vm.name] in down}
+            cause = _Down(text, reason_for(Cause.NO_QUORUM, f"cluster {cluster}"))
+            why |= {vm.name: cause for vm in vms if row_of[vm.name] in down}
         return why
 
-    def _without_management(self, vms: Sequence[VmSpec], down: Collection[str]) -> dict[str, str]:
+    def _without_management(self, vms: Sequence[VmSpec], down: Collection[str]) -> dict[str, _Down]:
         """Return ``vms`` with the reason if each VM of the VRM is among them, or ``down``."""
         named = self._datacenter.manager.vms
         own = [vm for vm in named if vm in self._launch.row_of]
@@ -185,14 +203,23 @@ class Losses:
             return {}
         without = " and ".join(own or named)
         text = f"management is down without {without}; add a VM elsewhere to vrm.vms"
-        return {vm.name: text for vm in vms}
+        return {vm.name: _Down(text, reason_for(Cause.MANAGEMENT)) for vm in vms}
 
     def _is_protected(self, vm: VmSpec) -> bool:
-        return vm.ha and self._clusters[vm.cluster].ha
+        return vm.name not in self._left_off
 
-    def _restart(self, vms: Sequence[VmSpec], now: _Remaining) -> dict[str, str]:
+    @cached_property
+    def _left_off(self) -> dict[str, str]:
+        """VMs that HA does not restart, with the reasons."""
+        waits = (wait_without_ha(vm, self._clusters[vm.cluster]) for vm in self._running)
+        return {wait.vm: reason_of(wait) for wait in waits if wait is not None}
+
+    def _without_ha(self, vms: Collection[str]) -> dict[str, str]:
+        return {vm: self._left_off[vm] for vm in sorted(vms) if vm in self._left_off}
+
+    def _restart(self, vms: Sequence[VmSpec], now: _Remaining) -> dict[str, _Down]:
         """Restart ``vms`` as the VRM does; return those without a host."""
-        why = dict[str, str]()
+        why = dict[str, _Down]()
         for name, cluster in self._clusters.items():
             waiting = [
                 Waiting.of(number, vm, self._launch.requests[vm.name])
@@ -203,14 +230,16 @@ class Losses:
                 all_turns(waiting, now.hosts, cluster, self._policy[name]) if waiting else ()
             ):
                 if turn.host is None:
-                    why[turn.waiting.request.vm] = turn.why
+                    vm = vms[turn.waiting.vm_number]
+                    lost_own_host = vm.only_host if now.is_lost(vm.only_host) else ""
+                    why[vm.name] = _without_host(turn.why, lost_own_host)
                 else:
                     now.run(turn.waiting.request, turn.host)
         return why
 
-    def _start(self, vms: Sequence[VmSpec], now: _Remaining) -> dict[str, str]:
+    def _start(self, vms: Sequence[VmSpec], now: _Remaining) -> dict[str, _Down]:
         """Start ``vms`` as an operator does; return those without a host."""
-        why = dict[str, str]()
+        why = dict[str, _Down]()
         for name, policy in self._policy.items():
             requests = [self._launch.requests[vm.name] for vm in vms if vm.cluster == name]
             now.expect(requests)
@@ -218,7 +247,7 @@ class Losses:
                 requests, place_all(requests, now.hosts, policy) if requests else (), strict=True
             ):
                 if decision.host is None:
-                    why[request.vm] = decision.why
+                    why[request.vm] = _without_host(decision.why)
                 else:
                     now.run(request, decision.host)
         return why
@@ -236,16 +265,19 @@ class _VmOutcomes(NamedTuple):
     """Outcomes of a loss for the VMs of all clusters, by their names."""
 
     left_out: Mapping[str, str]  # with the reasons
+    staying_down: Mapping[str, str]
     without_storage: set[str]
     started_by_hand: set[str]
 
     def of_cluster(self, cluster: str, affected: set[str], loads: _Loads) -> ClusterLoss:
         left_out = {vm: reason for vm, reason in self.left_out.items() if vm in affected}
+        staying_down = {vm: reason for vm, reason in self.staying_down.items() if vm in affected}
         no_disks = len(self.without_storage.intersection(left_out))
         return ClusterLoss(
             cluster=cluster,
             vms=len(affected),
             left_out=grouped(left_out),
+            stay_down=grouped(staying_down),
             no_host=len(left_out) - no_disks,
             no_disks=no_disks,
             by_hand=len(self.started_by_hand & affected),
@@ -270,6 +302,7 @@ class _Remaining:
         self._load_mhz[lost] = 0.0
         self._lost = frozenset(lost)
         self._moved = dict[str, int]()
+        self._taken_over = set[str]()
         for name, row in launch.row_of.items():
             request = launch.requests[name]
             if row in self._lost and request.rules and self.hosts.tenancy is not None:
@@ -301,7 +334,14 @@ class _Remaining:
             return False
         self._standbys.end(vm, self._launch.row_of[vm], self.hosts)
         self.run(self._launch.requests[vm], self.hosts.names[row])
+        self._taken_over.add(vm)
         return True
+
+    def has_taken_over(self, vm: str) -> bool:
+        return vm in self._taken_over
+
+    def is_lost(self, host: str) -> bool:
+        return any(self.hosts.names[row] == host for row in self._lost)
 
     def renew_standbys(
         self, policy: Mapping[str, PlacementPolicy], without: Collection[str]
@@ -343,6 +383,21 @@ class _Remaining:
             busiest=hosts.names[on[load.max(axis=1).argmax()]],
             overfilled=tuple(hosts.names[row] for row in overfilled),
         )
+
+
+def _in_full(down: Mapping[str, _Down]) -> dict[str, str]:
+    return {vm: each.why for vm, each in down.items()}
+
+
+def _without_storage(why: str, place: str) -> _Down:
+    return _Down(why, reason_for(Cause.NO_STORAGE, place))
+
+
+def _without_host(why: str, lost_own_host: str = "") -> _Down:
+    """Return the cause of a VM that no host takes. It may have lost its only possible one."""
+    if lost_own_host:
+        return _Down(why, reason_for(Cause.HOST_DOWN, lost_own_host))
+    return _Down(why, reason_for(Cause.NO_ROOM if is_lack_of_room(why) else Cause.NO_HOST))
 
 
 def _lost_place(volumes: Iterable[VolumeSpec], gone: frozenset[str]) -> str:

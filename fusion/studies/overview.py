@@ -57,6 +57,8 @@ class ClusterOverview:
     hosts_with_assumed_power: int
     pools: tuple[str, ...] = ()
     ha: bool = True
+    #: VMs that HA would not restart, by their own setting or by that of the cluster.
+    vms_without_ha: int = 0
 
     @property
     def vcpus_per_core(self) -> float:
@@ -162,6 +164,7 @@ def _overview(launch: _Launch, cluster: int) -> ClusterOverview:
     survives = fatal is None and loss.share <= 1 and not (lacks_votes or lacks_manager)
     own = {launch.empty.names[row] for row in known.rows.tolist()}
     assumed = estate.vm_load_assumed
+    lacks_ha = np.array([not (vm.ha and spec.ha) for vm in estate.vm_groups], dtype=np.bool_)
     return ClusterOverview(
         name=estate.clusters[cluster].name,
         hosts=len(known.rows),
@@ -181,4 +184,5 @@ def _overview(launch: _Launch, cluster: int) -> ClusterOverview:
         hosts_without_power=int((~sizes.metered[kind]).sum()),
         hosts_with_assumed_power=hosts_with_assumed_power(estate, known.rows),
         ha=spec.ha,
+        vms_without_ha=int(lacks_ha[group].sum()),
     )

@@ -9,6 +9,9 @@ from math import inf
 from typing import NamedTuple
 
 from fusion.base.reasons import Reason
+from fusion.health.accounts.causes import Cause
+from fusion.health.vm_fates.fates import Until
+from fusion.health.vm_fates.words import reason_for, with_end
 from fusion.policy.planned_pools import add_shared_volumes, pools_at_launch
 from fusion.spec import Datacenter, VmSpec
 from fusion.storage.pool_outages import advance_until_served
@@ -21,10 +24,14 @@ FITS = "fits"
 
 
 class Block(NamedTuple):
-    """Time for which a VM has no disk, infinite if only a repair ends it, and the reason."""
+    """Time for which a VM has no disk, infinite if only a repair ends it, and the reason.
+
+    ``reason`` has it in the words of all answers.
+    """
 
     lasts_s: float
     why: str
+    reason: str
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,7 +146,7 @@ class _Trials:
         blocks = dict[str, Block]()
         for key in sorted(causes, key=lasts_s.__getitem__):
             why = self._why(causes[key], lasts_s[key])
-            blocks |= dict.fromkeys(vms[key], Block(lasts_s[key], why))
+            blocks |= dict.fromkeys(vms[key], Block(lasts_s[key], why, self._reason(lasts_s[key])))
         longest_s = max((lasts_s[key] for key in causes if vms[key]), default=0.0)
         room_bytes = spec.room_bytes(host for host in spec.hosts if host not in gone)
         return blocks, PoolLoss(
@@ -168,6 +175,12 @@ class _Trials:
             tuple(replace(copies[its[0]], volumes=(key,)) for key, its in groups.items()),
             {key: [vm for it in its for vm in self._vms[it]] for key, its in groups.items()},
         )
+
+    def _reason(self, lasts_s: float) -> str:
+        if self.is_local:
+            return reason_for(Cause.HOST_DOWN, self._pool.spec.hosts[0])
+        reason = reason_for(Cause.POOL_BLOCKED, self._name)
+        return with_end(reason, Until.REBUILD if lasts_s < inf else None)
 
     def _why(self, cause: str, lasts_s: float) -> str:
         if self.is_local:

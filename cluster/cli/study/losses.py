@@ -9,8 +9,15 @@ from typing import Any
 from cluster.cli.terminal import columns
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
 from cluster.cli.terminal.text import paragraph, table_width
-from cluster.studies.loss_phrases import figures, outcome, shortage, worst_case
-from fusion.base.shared_reasons import SharedReason, sentences
+from cluster.studies.loss_phrases import (
+    fate_of_vms,
+    figures,
+    outcome,
+    shortage,
+    worst_case,
+    worst_of,
+)
+from fusion.base.shared_reasons import SharedReason, grouped, sentences
 from fusion.policy.availability.overfilled_hosts import overfilling
 from fusion.studies.loss_results import ClusterLoss, ClusterLosses, Loss, by_cluster
 from fusion.studies.pool_losses import PoolLoss
@@ -25,20 +32,22 @@ def losses_text(written: str, losses: Sequence[Loss]) -> Iterator[str]:
     if len(losses) > 1:
         yield f"{written}: {len(losses):,} failures, one at a time: {outcome(losses)}"
     clusters = by_cluster(losses)
-    worst = max(losses, key=lambda loss: loss.harm)
+    worst = worst_of(losses)
+    heading = f"{worst.what}: {fate_of_vms(worst)}"
     if len(clusters) > 1:
+        if worst.staying_down or len(losses) == 1:
+            yield heading
         yield from _of_estate(clusters, losses)
         return
+    yield heading
+    yield from _details(worst)
+    yield from _pools(losses, shown=worst)
     if clusters:
         yield from _harmful_losses(clusters[0])
-    yield from _of_loss(worst)
-    yield from _pools(losses, shown=worst)
 
 
 def _of_estate(clusters: Sequence[ClusterLosses], losses: Sequence[Loss]) -> Iterator[str]:
     """Yield a row for each cluster, and the reasons below."""
-    if len(losses) == 1:
-        yield _heading(losses[0])
     yield from _table("CLUSTER", {each.cluster: each.effects.values() for each in clusters})
     by_reason: dict[tuple[str, str], list[str]] = {}
     for each in clusters:
@@ -60,7 +69,10 @@ def _occasion(cluster: ClusterLosses) -> str:
 
 
 def _harmful_losses(cluster: ClusterLosses) -> Iterator[str]:
-    harmful = [(what, [it]) for what, it in cluster.effects.items() if it.left_out or it.overfilled]
+    effects = cluster.effects.items()
+    harmful = [
+        (what, [effect]) for what, effect in effects if effect.stay_down or effect.overfilled
+    ]
     if len(harmful) > 1:
         yield from _table("WITHOUT", dict(harmful[:_MOST_ROWS]))
     if len(harmful) > _MOST_ROWS:
@@ -74,11 +86,11 @@ def _table(title: str, rows: Mapping[str, Collection[ClusterLoss]]) -> Iterator[
     return columns.lines([column for column in table if not column.is_empty], table_width())
 
 
-def _of_loss(loss: Loss) -> Iterator[str]:
-    yield _heading(loss)
+def _details(loss: Loss) -> Iterator[str]:
     details = sentences(loss.left_out, _cannot_run(loss))
-    if loss.left_out and loss.by_hand:
-        details.append(f"an operator has to start {format_count(loss.by_hand, 'VM')} without HA")
+    if loss.by_hand:
+        vms = format_count(loss.by_hand, "VM")
+        details.append(f"other hosts have room for {vms} without HA, which an operator can start")
     if loss.overfilled:
         details.append(overfilling(loss.overfilled))
     if loss.busiest and (loss.overfilled or loss.cpu_short or not loss.left_out):
@@ -89,26 +101,8 @@ def _of_loss(loss: Loss) -> Iterator[str]:
         yield from paragraph(detail, "  ")
 
 
-def _heading(loss: Loss) -> str:
-    if not loss.left_out:
-        return f"{loss.what}: {_moved(loss)}"
-    vms = format_count(loss.vms, "VM")
-    return f"{loss.what}: {loss.without_host:,} of {vms} {_cannot_run(loss)}"
-
-
 def _cannot_run(loss: Loss) -> str:
     return "cannot run" if any(pool.blocked_vms for pool in loss.pools) else "cannot run elsewhere"
-
-
-def _moved(loss: Loss) -> str:
-    if not loss.vms:
-        return "no VM runs there"
-    moved = "its VM restarts" if loss.vms == 1 else f"its {loss.vms:,} VMs restart"
-    if loss.by_hand:
-        which = "" if loss.by_hand == loss.vms else f"{loss.by_hand:,} of them "
-        return f"{moved} elsewhere, {which}manually, since HA is off"
-    without = f", {loss.without_standby:,} without a standby" if loss.without_standby else ""
-    return f"{moved} elsewhere{without}"
 
 
 def _pools(losses: Sequence[Loss], shown: Loss | None) -> Iterator[str]:
@@ -135,6 +129,7 @@ def loss_document(written: str, loss: Loss) -> dict[str, Any]:
         "what": loss.what,
         "hosts": list(loss.hosts),
         "vms": loss.vms,
+        "stay_down": reasons_document(grouped(loss.staying_down)),
         "without_host": loss.without_host,
         "left_out": reasons_document(loss.left_out),
         "memory_load": loss.memory_load,

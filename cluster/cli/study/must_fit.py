@@ -40,11 +40,16 @@ def misfits_after_move(found: Relocation, tolerated: int | None) -> Iterator[str
         yield "not all VMs fit if a host dies"
 
 
-def verdict_text(misfits: Sequence[str], *, with_losses: bool = True) -> Iterator[str]:
+def verdict_text(
+    misfits: Sequence[str], *, with_losses: bool = True, needs_operator: bool = False
+) -> Iterator[str]:
     yield ""
+    condition = ", once an operator has started those without HA" if needs_operator else ""
     unjudged = "" if with_losses else "; a dead host is only judged with --tolerated-hosts 1"
     label = "fail: " if misfits else "pass: "
-    yield from paragraph("; ".join(misfits) or f"all VMs can run{unjudged}", label, indent=2)
+    yield from paragraph(
+        "; ".join(misfits) or f"all VMs can run{condition}{unjudged}", label, indent=2
+    )
 
 
 def verdict_document(misfits: Sequence[str]) -> dict[str, object]:

@@ -8,21 +8,21 @@ from pathlib import Path
 
 from cluster.files.reports.charts.elements import Child, Markup, element
 from cluster.files.reports.page import document, provenance, section
-from cluster.files.reports.tables import Cells, folded_table, grid
+from cluster.files.reports.tables import Cells, grid
 from cluster.studies.answers import Answers, TooLarge
-from cluster.studies.loss_phrases import figures, outcome, worst_case
 from cluster.studies.replacement import Replacement, format_watts
-from cluster.studies.report.basis import basis_list
+from cluster.studies.report.basis import basis_section
+from cluster.studies.report.losses import loss_section, loss_verdict
+from cluster.studies.report.style import style
 from cluster.studies.report.tables import Row, write_table
 from cluster.studies.resource_names import resource_name
 from fusion.base.shared_reasons import SharedReason
 from fusion.chaos.experiment.formatting import NOTHING
-from fusion.policy.availability.overfilled_hosts import overfilling
 from fusion.studies.growth import FullWhen, shown_months, soonest_first
 from fusion.studies.headroom import FewestHosts, Headroom
-from fusion.studies.loss_results import ClusterLosses, Loss, by_cluster
+from fusion.studies.loss_results import Loss
 from fusion.studies.pool_losses import PoolLoss
-from fusion.units import format_count, format_percent, format_size
+from fusion.units import format_count, format_size
 
 _MOST_ROWS = 200
 _MOST_NAMED = 5
@@ -34,11 +34,12 @@ _CLUSTER_FIGURES = (
 
 def answers_page(name: str, found: Answers, command: str, versions: Mapping[str, str]) -> Markup:
     """Return the page of ``found`` about the datacenter ``name``."""
-    title = f"What fits in {name}"
+    title = f"Failures in {name}" if found.losses else f"What fits in {name}"
     return document(
         title,
         element("header", element("p", "Study", class_="kicker"), element("h1", title)),
-        basis_list(found.basis),
+        [loss_verdict(written, losses) for written, losses in found.losses.items()],
+        [loss_section(written, losses) for written, losses in found.losses.items()],
         section("VMs without a host", _reasons(found.without_room)) if found.without_room else None,
         section("Fewest hosts", _fewest(found.fewest), _conditions(found))
         if found.fewest is not None
@@ -53,8 +54,9 @@ def answers_page(name: str, found: Answers, command: str, versions: Mapping[str,
         if found.full_when is not None
         else None,
         _too_large(found.too_large) if found.too_large is not None else None,
-        [_losses(written, losses) for written, losses in found.losses.items()],
+        basis_section(found.basis),
         section("To repeat it", provenance(command, versions)),
+        more_style=style(),
     )
 
 
@@ -87,68 +89,6 @@ def _reasons(reasons: Sequence[SharedReason]) -> Markup:
         (f"{len(each.vms):,}", ", ".join(each.vms[:_MOST_NAMED]), each.why) for each in reasons
     ]
     return grid("VMs without a host", ("#VMs", "Examples", "Reason"), rows)
-
-
-def _losses(written: str, losses: Sequence[Loss]) -> Markup:
-    """Return the losses for which ``written`` stands, the worst first."""
-    worst = sorted(losses, key=lambda loss: loss.harm, reverse=True)
-    bad = sum(bool(loss.left_out) for loss in losses)
-    return section(
-        f"Without {written}",
-        [
-            _cluster_table(by_cluster(losses)),
-            _loss_table("VMs without a host", worst[:bad]),
-            _loss_table("All VMs find another host", worst[bad:]),
-        ],
-        f"{format_count(len(losses), 'failure')}: {outcome(losses)}",
-    )
-
-
-def _cluster_table(clusters: Sequence[ClusterLosses]) -> Markup | None:
-    if len(clusters) < 2:
-        return None
-    columns = figures([each.effects.values() for each in clusters])
-    rows: list[Cells] = [
-        (each.cluster, *cells, each.worst[0], worst_case(each))
-        for each, *cells in zip(clusters, *columns.values(), strict=True)
-    ]
-    headings = ("Cluster", *(f"#{title}" for title in columns), "Worst loss", "Reason")
-    return grid("Highest figures of each cluster", headings, rows)
-
-
-def _loss_reasons(loss: Loss) -> Iterator[str]:
-    yield from (each.why for each in loss.left_out[:1])
-    if loss.overfilled:
-        yield overfilling(loss.overfilled)
-    yield from map(str, loss.pools)
-
-
-def _loss_table(title: str, losses: Sequence[Loss]) -> Markup | None:
-    rows: list[Cells] = [
-        (
-            loss.what,
-            f"{loss.vms:,}",
-            f"{loss.without_host:,}",
-            format_percent(loss.memory_load),
-            format_percent(loss.cpu_load),
-            format_percent(loss.cpu_short),
-            "; ".join(_loss_reasons(loss)),
-        )
-        for loss in losses[:_MOST_ROWS]
-    ]
-    headings = (
-        "Lost",
-        "#VMs",
-        "#Without a host",
-        "#Memory in use",
-        "#Peak CPU demand",
-        "#Time overloaded",
-        "Reason",
-    )
-    more = f"; the first {_MOST_ROWS}, losses.csv has all" if len(losses) > _MOST_ROWS else ""
-    return folded_table(
-        title, f"{format_count(len(losses), 'case')}{more}", headings, rows, least=12
-    )
 
 
 def _fewest(found: Sequence[FewestHosts]) -> Markup:
@@ -238,12 +178,13 @@ def _too_large(answer: TooLarge) -> Markup:
 
 
 def _loss_rows(found: Mapping[str, Sequence[Loss]]) -> Iterator[Row]:
-    yield ("lose", "what", "hosts", "vms", "without_host", "memory_load", "cpu_load", "cpu_short")
+    loads = "memory_load", "cpu_load", "cpu_short"
+    yield ("lose", "what", "hosts", "vms", "without_host", *loads, "stay_down")
     for written, losses in found.items():
         for loss in losses:
             yield (
                 *(written, loss.what, len(loss.hosts), loss.vms, loss.without_host),
-                *(loss.memory_load, loss.cpu_load, loss.cpu_short),
+                *(loss.memory_load, loss.cpu_load, loss.cpu_short, len(loss.staying_down)),
             )
 
 

@@ -62,7 +62,7 @@ def write_overview(found: Overview, folder: Path) -> None:
 # A heading that begins with # is that of a numeric column.
 _CLUSTERS = (
     *("Cluster", "Fullest resource", "Without one host", "#CPU", "#Memory"),
-    *("#vCPUs per core", "#Hosts", "#VMs", "Fullest host"),
+    *("#vCPUs per core", "#Hosts", "#VMs", "#Without HA", "Fullest host"),
 )
 _DATASTORES = "Datastore", "If all volumes are full", "#In use", "#Size", "#Volumes"
 
@@ -108,6 +108,7 @@ def _clusters(found: Overview) -> Iterator[Cells]:
             f"{each.vcpus_per_core:.1f}",
             f"{each.hosts:,}",
             f"{each.vms:,}",
+            f"{each.vms_without_ha:,}",
             fullest_host(each).replace(" %", "\N{NO-BREAK SPACE}%"),
         )
 
@@ -130,11 +131,12 @@ def _cluster_rows(found: Overview) -> Iterator[Row]:
         *("vcpus_per_core", "memory_bytes", "memory_allocated_bytes", "cpu_load", "memory_load"),
         *("survives", "assumed_loads", "hosts_without_power"),
     )
-    yield (*plain, "first", "fullest_host", "fullest_host_share", "hosts_with_assumed_power")
+    later = "hosts_with_assumed_power", "vms_without_ha"
+    yield (*plain, "first", "fullest_host", "fullest_host_share", *later)
     for each in found.clusters:
         host = each.fullest_host
         values = (getattr(each, name) for name in plain)
-        more = host.host, host.share, each.hosts_with_assumed_power
+        more = host.host, host.share, each.hosts_with_assumed_power, each.vms_without_ha
         yield (*values, each.first.resource, *more)
 
 

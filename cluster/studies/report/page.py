@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
-from importlib.resources import files
 
 import numpy as np
 
@@ -14,14 +13,15 @@ from cluster.files.reports.charts.elements import Child, Markup, element
 from cluster.files.reports.charts.lanes import group, lane
 from cluster.files.reports.charts.plots import background, scale
 from cluster.files.reports.page import document, provenance, section
-from cluster.files.reports.tables import Cells, folded_table
+from cluster.files.reports.tables import Cells, folded_table, grid
 from cluster.studies.basis import Basis, basis_of
 from cluster.studies.comparison import Compared, Request
 from cluster.studies.overview import Overview
-from cluster.studies.report.basis import basis_list
+from cluster.studies.report.basis import basis_section
 from cluster.studies.report.heat_map import heat_map, key
 from cluster.studies.report.lines import lines_of
 from cluster.studies.report.overview import overview_section
+from cluster.studies.report.style import style
 from cluster.studies.report.tariff import energy_over_time
 from cluster.studies.report.tradeoff import tradeoff
 from cluster.studies.verdict import Verdict, verdict_of
@@ -37,6 +37,12 @@ from fusion.units import format_duration
 
 #: Variants whose time series are drawn; the tables have all.
 _MOST_DRAWN = 12
+
+#: Label of the usual policy in charts that compare it with no other.
+_AS_CONFIGURED = "as configured"
+
+#: Share of its peak by which a course has to change, or its chart is a flat line.
+_FLAT = 0.01
 
 
 def page(
@@ -60,6 +66,21 @@ def page(
         basis = replace(basis_of(estate, until_s=until_s), has_energy=True, has_capacity=False)
     verdict = verdict_of(results)
     about = None if overview is None else overview_section(overview, leads=verdict is None)
+    tariff, currency = tariff_of(estate.settings or NO_SETTINGS), currency_of(estate.settings)
+    details = [
+        _without("host", [each.without_room for each in results], results),
+        _without("standby", [each.without_standby for each in results], results),
+        _failures(results),
+    ]
+    # Without a comparison, readers want the figures of their clusters, and not those of research.
+    is_as_configured = len(results) == 1 and names == [USUAL] and overview is not None
+    if is_as_configured and not request.repeats:
+        table = _as_configured(results[0], estate.cluster_names, currency)
+    else:
+        table = _table(results, request.repeats, currency)
+        details += [_published(results), _clusters(results, estate.cluster_names)]
+    has_prices = any(name in each.measures for each in results for name in PRICES)
+    varies = not is_as_configured or has_prices or _varies(results[0])
     return document(
         title,
         element(
@@ -68,28 +89,15 @@ def page(
             element("h1", title),
         ),
         None if verdict is None else _verdict(verdict),
-        basis_list(basis, request.notes),
         about if verdict is None else None,
-        section("Results", _table(results, request.repeats, currency_of(estate.settings))),
+        section("Results", table),
         section(chart[0], chart[1]) if chart else None,
-        section(
-            "Over time",
-            _courses(results, tariff_of(estate.settings or NO_SETTINGS)),
-            _left_out(results),
-        ),
+        section("Over time", _courses(results, tariff), _left_out(results)) if varies else None,
         None if verdict is None else about,
-        section(
-            "In detail",
-            [
-                _without("host", [each.without_room for each in results], results),
-                _without("standby", [each.without_standby for each in results], results),
-                _failures(results),
-                _published(results),
-                _clusters(results, estate.cluster_names),
-            ],
-        ),
+        section("In detail", details) if any(details) else None,
+        basis_section(basis, request.notes),
         section("To repeat it", provenance(command, versions)),
-        more_style=files(__package__).joinpath("study.css").read_text(encoding="utf-8"),
+        more_style=style(),
     )
 
 
@@ -100,14 +108,43 @@ def _verdict(verdict: Verdict) -> Markup:
     )
 
 
-def _table(results: Sequence[Compared], repeats: int, currency: str) -> list[Child]:
+def _titles(results: Sequence[Compared], currency: str) -> dict[str, str]:
+    """Return the titles of the main figures by their names, without those that are always 0."""
     names = [
         name for name in TOLD if any(name in r.measures and r.measures[name].value for r in results)
     ]
-    titles = {
+    return {
         name: FIGURES[name].title + (f" in {currency}" if currency and name in PRICES else "")
         for name in names
     }
+
+
+def _as_configured(result: Compared, clusters: Sequence[str], currency: str) -> list[Child]:
+    """Return the figures of the datacenter, and below them those of its clusters."""
+    titles = _titles([result], currency)
+    rows: list[Cells] = [("All clusters", *(_cell(name, result) for name in titles))]
+    if len(clusters) > 1:
+        rows += [
+            (cluster, *_shown(measures, titles))
+            for cluster, measures in zip(clusters, result.clusters, strict=True)
+        ]
+    headings = ("Cluster", *(f"#{title}" for title in titles.values()))
+    note = "VMs are placed and moved by the settings of their clusters."
+    return [grid("Results", headings, rows), element("p", note, class_="note")]
+
+
+def _shown(measures: Mapping[str, float], names: Iterable[str]) -> list[str]:
+    return [FIGURES[name].shown(measures[name]) if name in measures else NOTHING for name in names]
+
+
+def _varies(result: Compared) -> bool:
+    """Return whether the demand or the hosts in use change enough to show in a chart."""
+    courses = result.course.demand_mhz, result.course.hosts_on
+    return any(np.ptp(course) > _FLAT * course.max() for course in courses)
+
+
+def _table(results: Sequence[Compared], repeats: int, currency: str) -> list[Child]:
+    titles = _titles(results, currency)
     head = [
         element("th", title, scope="col", class_="number", title=FIGURES[name].meaning)
         for name, title in titles.items()
@@ -191,7 +228,9 @@ def _courses(results: Sequence[Compared], tariff: Tariff) -> Markup:
     """Return the charts over time, with a line for each variant."""
     drawn = results[:_MOST_DRAWN]
     axis = TimeAxis(drawn[0].course.until_s)
-    lanes = partial(lines_of, axis, [each.variant.name for each in drawn])
+    is_alone = [each.variant.name for each in drawn] == [USUAL]
+    names = [_AS_CONFIGURED] if is_alone else [each.variant.name for each in drawn]
+    lanes = partial(lines_of, axis, names)
     pictured = [each for each in drawn if len(each.course.picture)]
     periods = max(len(each.course.migrations) for each in drawn)
     return element(
@@ -202,7 +241,7 @@ def _courses(results: Sequence[Compared], tariff: Tariff) -> Markup:
             "Utilisation of each host",
             [
                 lane(
-                    _label(each),
+                    _AS_CONFIGURED if is_alone else _label(each),
                     heat_map(each.course, each.variant.name, alone=len(pictured) == 1),
                     "gauge",
                 )
@@ -294,14 +333,7 @@ def _published(results: Sequence[Compared]) -> Markup | None:
 def _clusters(results: Sequence[Compared], clusters: Sequence[str]) -> Markup | None:
     names = [name for name in FIGURES if any(name in m for r in results for m in r.clusters)]
     rows: list[Cells] = [
-        (
-            result.variant.name,
-            cluster,
-            *(
-                FIGURES[name].shown(measures[name]) if name in measures else NOTHING
-                for name in names
-            ),
-        )
+        (result.variant.name, cluster, *_shown(measures, names))
         for result in results
         for cluster, measures in zip(clusters, result.clusters, strict=True)
     ]

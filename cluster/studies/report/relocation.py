@@ -19,7 +19,7 @@ from cluster.studies.relocation_phrases import (
     wave_rows,
 )
 from cluster.studies.report.answers import full_when_table
-from cluster.studies.report.basis import basis_list
+from cluster.studies.report.basis import basis_section
 from cluster.studies.report.tables import Row, write_table
 from cluster.studies.resource_names import resource_name
 from fusion.studies.capacity.limits import Limits
@@ -55,7 +55,6 @@ def relocation_page(
         title,
         element("header", element("p", "Study", class_="kicker"), element("h1", title)),
         element("ul", [element("li", each) for each in short]) if short else None,
-        basis_list(basis),
         section("VMs that do not fit", _left_out(found)) if found.left_out else None,
         section(
             "Clusters", _clusters(found), "; ".join(filter(None, ("after the move", f"{limits}")))
@@ -73,6 +72,7 @@ def relocation_page(
         section("Months until full", full_when_table(found.full_when), "after the move")
         if found.full_when is not None
         else None,
+        basis_section(basis),
         section("To repeat it", provenance(command, versions)),
     )
 

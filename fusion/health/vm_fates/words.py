@@ -111,8 +111,13 @@ def reason_of(wait: Wait) -> str:
     return reason_for(wait.cause, wait.subject, wait.key)
 
 
+def with_end(reason: str, until: Until | None) -> str:
+    """Return a reason with the end of the outage, if that is known."""
+    return reason if until is None else f"{reason}, {_UNTIL[until]}"
+
+
 def _with_end(fate: VmFate) -> str:
-    return fate.reason if fate.until is None else f"{fate.reason}, {_UNTIL[fate.until]}"
+    return with_end(fate.reason, fate.until)
 
 
 def _format_paused(fates: Sequence[VmFate]) -> str:

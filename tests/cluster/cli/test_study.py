@@ -90,7 +90,7 @@ def test_the_report_has_all_answers(estate: str, tmp_path: Path, fusion: Fusion)
     said = fusion("study", estate, "--lose=host:any", *questions, f"--report={folder}").out
     assert f"report: {folder / 'report.html'}" in said
     page = (folder / "report.html").read_text(encoding="utf-8")
-    assert "4 failures: 4 leave VMs without a host" in page
+    assert "4 of 4 failures (host:any) would leave VMs down" in page
     assert "3 lack memory (at most 3 GiB free, 8 GiB needed)" in page
     assert "8 vCPUs could be reclaimed" in page
     lines = {file.stem: file.read_text("utf-8").count("\n") for file in folder.glob("*.csv")}

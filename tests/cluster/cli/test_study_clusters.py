@@ -45,10 +45,9 @@ def test_each_cluster_has_a_row_with_its_harm(fusion, tmp_path):
     assert rows["manual"] == ["1", "-", "-", "-", "1", "2"]
     assert rows["calm"] == ["1", "-", "-", "-", "-", "2"]
     assert "local without host local1: phone cannot run: local disks" in done.out
-    assert (
-        "1 leaves VMs without a host; 1 leaves VMs without their disks; 2 overfill hosts; "
-        "1 stops VMs without HA"
-    ) in " ".join(done.out.split())
+    text = " ".join(done.out.split())
+    assert "3 would leave VMs down; hosts are overfilled in 2 of the cases" in text
+    assert "manual1: 1 VM would stay down: manual-vm (HA is off in the cluster)" in text
 
 
 @pytest.mark.parametrize(("db_memory", "overfilled"), [("32GiB", []), ("33GiB", ["full2"])])
@@ -106,4 +105,7 @@ def test_each_cluster_is_named_with_its_own_worst_loss(fusion, tmp_path):
 
 def test_the_overview_marks_a_cluster_without_ha(fusion, tmp_path):
     lines = fusion("study", estate(tmp_path)).out.splitlines()
-    assert [line.split()[0] for line in lines if "no HA" in line] == ["manual"]
+    rows = lines[: lines.index("")]
+    assert [row.split()[0] for row in rows if "no HA" in row] == ["manual"]
+    text = " ".join(" ".join(lines).split())
+    assert "1 of 8 VMs has no HA: it would stay down if its host failed; HA is off in 1" in text

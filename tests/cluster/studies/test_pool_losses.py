@@ -72,7 +72,8 @@ def test_any_finds_the_only_monitor(tmp_path: Path, capsys: pytest.CaptureFixtur
     file = written(tmp_path, 5, {"monitors": "h4", "not_modelled": "erasure coding"})
     study(file, lose=["host:any"], report=tmp_path / "out")
     text = " ".join(capsys.readouterr().out.split())
-    assert "host h4: 5 of 5 VMs cannot run" in text
+    assert "host h4: 5 VMs would stay down" in text
+    assert "(pool tank blocked)" in text
     for answer in (text, (tmp_path / "out/report.html").read_text()):
         assert "blocked by pool tank (no quorum) until a repair" in answer
         assert "erasure coding" in answer

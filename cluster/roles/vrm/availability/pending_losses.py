@@ -17,7 +17,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import Desired, Vm
 from cluster.rpc.v1.vrm_pb2 import States
-from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.left_off import wait_without_ha
 from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
 from fusion.spec import StorageFault
@@ -29,9 +29,6 @@ LATE = 1.5
 
 #: Heartbeat intervals without a report after which the VMs of a host count as waiting.
 _WAITING_AFTER = 2.5
-
-#: Detail of the wait for a host to which the VM belongs.
-OWN_HOST = "the VM belongs to it"
 
 #: States of hosts that may have died without being detected yet.
 _IN_DOUBT = (
@@ -145,15 +142,7 @@ def why_not_restarted(inventory: Inventory, vm: Vm) -> str:
 
 def wait_without_restart(inventory: Inventory, vm: Vm, from_s: float) -> Wait | None:
     """Return the wait of a lost VM that should run, if HA does not restart it."""
-    if vm.spec.belongs_to_host:
-        return Wait(vm.name, Cause.HOST_DOWN, vm.spec.pinned_to, from_s, detail=OWN_HOST)
-    if not inventory.cluster(vm.spec.cluster).ha:
-        return Wait(vm.name, Cause.HA_OFF, vm.name, from_s, other_key="clusters.ha")
-    if not vm.spec.ha:
-        return Wait(vm.name, Cause.HA_OFF, vm.name, from_s)
-    if not vm.spec.volumes:
-        return Wait(vm.name, Cause.HA_OFF, vm.name, from_s, detail="it has no volumes")
-    return None
+    return wait_without_ha(vm.spec, inventory.cluster(vm.spec.cluster), from_s)
 
 
 def overdue_before_s(core: Core) -> float:

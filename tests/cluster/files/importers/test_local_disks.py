@@ -24,7 +24,9 @@ def test_vms_of_proxmox_on_local_storage_restart_nowhere(tmp_path: Path, fusion:
         json.dumps([each | {"node": f"pve{n}", "vmid": n} for n in (1, 2) for each in kinds])
     )
     assert "pinned: 2 VMs with a disk that only" in fusion("import", str(source), file).out
-    assert "1 of 1 VM cannot run elsewhere" in fusion("study", file, "--lose", "host:pve1").out
+    said = fusion("study", file, "--lose", "host:pve1").out
+    assert "1 VM would stay down" in said
+    assert "cannot run elsewhere: the disks are on the local datastore" in " ".join(said.split())
 
 
 @pytest.mark.parametrize(
