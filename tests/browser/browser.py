@@ -150,7 +150,9 @@ class Page:
     def messages(self) -> list[str]:
         """Return what the browser has said about the page, except for what is expected."""
         self._messages += [entry["message"] for entry in self.driver.get_log("browser")]  # type: ignore[no-untyped-call]
-        return [text for text in self._messages if not any(part in text for part in self.expected)]
+        # Without a network, Chromium complains about its own first tab.
+        of_page = (text for text in self._messages if not text.startswith("chrome://"))
+        return [text for text in of_page if not any(part in text for part in self.expected)]
 
     def forget(self) -> None:
         """Leave the page, and all that was said about it."""

@@ -6,11 +6,13 @@ import asyncio
 import sys
 from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
 from types import SimpleNamespace
 from typing import Any, TypeVar
 
 import grpc
 
+from cluster.api.operations.present_state import read
 from cluster.api.worlds.simulated_deployment import connect_to
 from cluster.live.timing.clock import LiveClock
 from cluster.roles.faults.service import FaultService
@@ -21,6 +23,8 @@ from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.console.dispatcher import RequestDispatcher
 from cluster.tools.console.faults import FaultRequests
 from cluster.tools.console.party_requests import PartyRequests
+from cluster.tools.fault_forecast.present import Present
+from cluster.tools.fault_forecast.running import present_with
 
 T = TypeVar("T")
 
@@ -103,10 +107,16 @@ class WorldFaults:
         ]
 
 
+async def _present(world: SimulatedWorld) -> Present:
+    running = world.datacenter
+    asked = read(world.network("operator"), switched=running.network is not None)
+    return present_with(running, outside(lambda: world.run(asked)), [])
+
+
 def dispatcher_of(world: SimulatedWorld) -> tuple[RequestDispatcher, FaultRequests]:
     """Return what answers the page's orders in ``world``."""
     clock = SimpleNamespace(now=world.loop.time, sleep=asyncio.sleep)
-    faults = FaultRequests(WorldFaults(world), clock)
+    faults = FaultRequests(WorldFaults(world), clock, partial(_present, world))
     network = SimpleNamespace(channel=lambda *_: WorldChannel(world))
     connection = connect_to(world, network, LiveClock(0.0, 1.0), "console")
     return RequestDispatcher(connection, faults, _party_requests(world)), faults

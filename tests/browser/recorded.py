@@ -34,8 +34,10 @@ FAULTS = (
 )
 
 
-def record(folder: Path, datacenter: Datacenter, faults: tuple[Fault, ...] = FAULTS) -> Path:
-    """Simulate ``datacenter``, with its pictures in ``folder``."""
+def record(
+    folder: Path, datacenter: Datacenter, faults: tuple[Fault, ...] = FAULTS, *, moves: bool = True
+) -> Path:
+    """Simulate ``datacenter``, with its pictures in ``folder``. An operator ``moves`` db-01."""
     folder.mkdir()
     request = RunRequest(datacenter, for_s=float(END_S))
     with (
@@ -50,7 +52,7 @@ def record(folder: Path, datacenter: Datacenter, faults: tuple[Fault, ...] = FAU
             await vrm.MigrateVm(order, timeout=1.0)
 
         orders: dict[int, Callable[[], Coroutine[Any, Any, None]]] = {}
-        if len(datacenter.hosts) > 1:
+        if moves and len(datacenter.hosts) > 1:
             orders[MOVED_S] = move
         world.launch()
         world.spawn(FaultRunner(world, faults).run())

@@ -39,6 +39,7 @@ from cluster.telemetry.state_history.sections.tasks import Tasks
 from cluster.telemetry.state_history.states import NOT_ON_HOST, HostDisplayState
 from fusion.availability.assumed_values import has_objective
 from fusion.availability.platforms import PLATFORMS
+from fusion.base.host_names import HostNames
 from fusion.spec import Datacenter
 
 log = Logger(__name__)
@@ -212,6 +213,7 @@ def _host_facts(places: _Places) -> dict[str, Any]:
         "racks": racks,
         "rack": [racks.index(rack) for rack, _ in places.values()],
         "hosts": list(places),
+        "domain": HostNames(places).shared_domain,
         "cluster": [cluster for _, cluster in places.values()],
     }
 
@@ -229,6 +231,7 @@ def about(datacenter: Datacenter, source: str) -> dict[str, Any]:
         "speed": datacenter.speed,
         **_host_facts(_places(datacenter)),
         "clusters": [cluster.name for cluster in datacenter.clusters],
+        "ha_off": [cluster.name for cluster in datacenter.clusters if not cluster.ha],
         "other_site": datacenter.second_site.datacenter.name if datacenter.second_site else "",
         "service_specs": [
             asdict(service) | {"has_objective": has_objective(service, datacenter)}

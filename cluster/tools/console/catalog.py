@@ -11,6 +11,7 @@ from cluster.telemetry.state_history.health.tables import with_health
 from cluster.telemetry.state_history.history_file import FRAMES, TABLES, HistoryFile, summary_of
 from cluster.tools.console.older_runs import TableRun, has_tables
 from cluster.tools.console.recorded_programs import with_programs
+from fusion.base.host_names import HostNames
 from fusion.errors import InvalidInput
 
 #: Most runs that a page offers, and those that stay in memory.
@@ -36,10 +37,16 @@ def read(folder: Path) -> Recording:
     """
     run = _as_recorded(folder)
     try:
-        run.document = with_health(with_programs(run.document, folder))
+        run.document = _with_domain(with_health(with_programs(run.document, folder)))
     except (AttributeError, LookupError, TypeError, ValueError):
         raise InvalidInput(f"{folder / TABLES} is damaged: a table has incomplete rows") from None
     return run
+
+
+def _with_domain(document: dict[str, Any]) -> dict[str, Any]:
+    """Add the domain that all hosts share, which the records of released versions lack."""
+    about = document["about"]
+    return {**document, "about": {**about, "domain": HostNames(about["hosts"]).shared_domain}}
 
 
 def _as_recorded(folder: Path) -> Recording:

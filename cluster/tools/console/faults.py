@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from glob import escape
 from typing import Any
@@ -15,11 +15,14 @@ from cluster.runtime.log import Logger
 from cluster.telemetry.state_history.sections.faults import Faults as FaultTable
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.tools.console.documents import Key, one_of, request_of, several, text, values_of
+from cluster.tools.fault_forecast.present import Present
+from cluster.tools.fault_forecast.staying_down import is_calculable, staying_down
 from fusion.chaos.faults.kinds import ENDS, FaultKind, PartyRole
 from fusion.chaos.faults.parameters import PLANES, Direction
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError, InvalidInput
+from fusion.health.vm_fates.words import format_staying_down
 from fusion.units import parse_duration
 
 log = Logger(__name__)
@@ -37,7 +40,10 @@ Json = dict[str, Any]
 class FaultRequests:
     """Starts, ends and lists faults for the page, and keeps their table."""
 
-    def __init__(self, service: FaultControl, clock: Clock) -> None:
+    def __init__(
+        self, service: FaultControl, clock: Clock, read_present: Callable[[], Awaitable[Present]]
+    ) -> None:
+        self._read_present = read_present
         self._service = service
         self._clock = clock
         self._table = FaultTable()
@@ -69,9 +75,9 @@ class FaultRequests:
         }
 
     async def reach(self, document: Json) -> Json:
-        """Return whom a fault would hit, as far as that is known."""
+        """Return whom a fault would hit and leave down, as far as that is known."""
         wanted = _wanted(document)
-        await self._service.plan(wanted)  # its mistakes are shown, unlike a silent VRM
+        fault = await self._service.plan(wanted)  # its mistakes are shown, unlike a silent VRM
         try:
             found = await self._service.reach(wanted)
         except FusionError:
@@ -81,7 +87,22 @@ class FaultRequests:
             "vms": len(found.vms),
             "watched": len(found.watched),
             "names": [*found.hosts, *found.vms][:MOST_NAMES],
+            "forecast": await self._forecast(fault, found.hosts),
         }
+
+    async def _forecast(self, fault: Fault, hosts: Sequence[str]) -> str:
+        """Return a sentence on the VMs that would stay down; empty if only a simulation shows."""
+        if not is_calculable(fault.kind):
+            return ""
+        try:
+            now = await self._read_present()
+            # A large datacenter takes seconds, in which other pages still need their samples.
+            reasons = await asyncio.to_thread(staying_down, now, fault, hosts)
+        except FusionError as failure:
+            return f"It is not known which VMs would stay down: {failure}."
+        if not reasons:
+            return "No VM would stay down."
+        return f"While it lasts, {format_staying_down(reasons)}."
 
     async def start(self, document: Json) -> Json:
         """Start a fault, and let it end after its time. A repeated request starts nothing."""

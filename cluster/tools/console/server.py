@@ -54,6 +54,7 @@ from cluster.tools.console.sessions import Sessions
 from cluster.tools.console.single_file import saved
 from cluster.tools.console.time_requests import TimeRequests, time_facts
 from cluster.tools.console.users import LoggedIn
+from cluster.tools.fault_forecast.running import read_running
 from fusion.spec import Datacenter
 
 #: Wall time limit for the launcher's answer: a sample is taken once a second.
@@ -73,7 +74,7 @@ async def _serve(run: RunState, port: int, place: Place) -> None:
     datacenter, control = load_datacenter(folder), TimeControl(run)
     clock, everybody = clock_of(run), network_beside(run)
     connection = RemoteConnection(run, everybody)
-    faults = FaultRequests(fault_control(run, everybody), clock)
+    faults = FaultRequests(fault_control(run, everybody), clock, lambda: read_running(run))
     dispatcher = RequestDispatcher(
         connection, faults, TimeRequests(control), PartyRequests(connection)
     )

@@ -258,7 +258,7 @@ class FaultKind(StrEnum):
             mode=FailureMode.POWER_LOSS,
             words=ConsoleWords(
                 choice="Loses its power",
-                consequence="VMs start on other hosts",
+                consequence="its VMs stop at once",
                 state="without power",
                 event="lost its power",
             ),
@@ -295,7 +295,7 @@ class FaultKind(StrEnum):
             mode=FailureMode.POWER_LOSS,
             words=ConsoleWords(
                 choice="Is switched off",
-                consequence="by power control; VMs start on other hosts",
+                consequence="by power control; its VMs stop at once",
                 state="switched off",
                 event="was switched off",
             ),

@@ -11,7 +11,8 @@
  * @typedef {{ kind: "service" | "vm", name: string, began: number, ended: number | null, need: string, vms?: number,
  *   phases: Phase[], outlooks: Outlook[] }} Account
  */
-import { plural, short } from "./format.js";
+import { plural } from "./format.js";
+import { short } from "./names.js";
 import { exact, lasted } from "./outages.js";
 import { isOver } from "./past.js";
 

@@ -41,4 +41,4 @@ export const ACTIONS = {
 
 /** What happens to the VMs of a host that is emptied. @type {[vms: string, text: string, more: string][]} */
 export const VMS_OF_HOST = [["migrate", "Migrate them to other hosts first", "they keep running"], ["shut-down",
-  "Shut them down first", "they stay off"], ["abandon", "Do not wait for them", "they restart on other hosts"]];
+  "Shut them down first", "they stay off"], ["abandon", "Do not wait for them", "HA restarts those that it can"]];

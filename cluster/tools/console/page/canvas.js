@@ -1,12 +1,13 @@
 /** What all canvases share: colours of the page, sizes, and texts that fit. */
 import { pixel } from "./lights.js";
+import { shorten, withoutDomain } from "./names.js";
 
 /** Steps of the scale of loads. */
 export const LEVELS = 24;
 const NAMES = /** @type {const} */ (["paper", "card", "rule", "ink", "quiet", "faint", "accent", "slot", "dead", "raised", "lost", "waits",
-  "boots", "moves"]);
+  "boots", "moves", "stopped"]);
 /** Colours of VMs by look; those that work have one by their load. */
-export const LOOK_COLOURS = /** @type {const} */ (["accent", "lost", "waits", "boots", "moves", "faint", "faint", "quiet", "quiet", "accent", "lost", "lost", "faint", "lost"]);
+export const LOOK_COLOURS = /** @type {const} */ (["accent", "lost", "waits", "boots", "moves", "stopped", "faint", "quiet", "quiet", "accent", "lost", "lost", "faint", "lost"]);
 
 /**
  * @typedef {{ [name in typeof NAMES[number]]: string } & { theme: string, light: boolean, font: string, ramp: string[],
@@ -69,23 +70,6 @@ export function box(c, x, y, w, h, radius, fill, stroke = null) {
   }
 }
 
-/** Texts as they fit, since measuring takes long. @type {Map<string, string>} */
-const fitted = new Map();
-
-/** Leaves out the middle of a text that is too wide: names differ at their ends. @param {CanvasRenderingContext2D} c @param {string} text @param {number} most */
-function fit(c, text, most) {
-  const key = `${c.font}|${most | 0}|${text}`, before = fitted.get(key);
-  if (before !== undefined) return before;
-  let short = text;
-  for (let left = text.length - 1; left > 1 && c.measureText(short).width > most; left--) {
-    const head = Math.floor(left * .35);
-    short = `${text.slice(0, head)}…${text.slice(text.length - (left - head))}`;
-  }
-  if (fitted.size > 20_000) fitted.clear();
-  fitted.set(key, short);
-  return short;
-}
-
 /**
  * @param {CanvasRenderingContext2D} c
  * @param {string} text
@@ -99,5 +83,5 @@ export function write(c, text, x, y, colour, font, align = "left", most = Infini
   c.font = font;
   c.fillStyle = colour;
   c.textAlign = align;
-  c.fillText(most === Infinity ? text : fit(c, text, most), x, y);
+  c.fillText(most === Infinity ? withoutDomain(text) : shorten(text, most, (part) => c.measureText(part).width, font), x, y);
 }

@@ -10,6 +10,7 @@ import { Answers } from "./answers.js";
 import { called, ROLES, wordsOf } from "./fault_words.js";
 import { select } from "./fields.js";
 import { plural } from "./format.js";
+import { short } from "./names.js";
 import { order } from "./orders.js";
 import { byHost } from "./run.js";
 import { h } from "./ui.js";
@@ -88,20 +89,21 @@ const firstOf = (names, role) => names[role]?.length ? { role, name: names[role]
 const hostsOf = (about, rack) =>
   about.hosts.filter((/** @type {string} */ _, /** @type {number} */ i) => about.racks[about.rack[i]] === rack);
 
-/** Whom it hits, in a sentence. @param {any} reach @param {string} does */
+/** Whom it hits, and who would stay down. @param {any} reach @param {string} does */
 function said(reach, does) {
   if (!reach) return does;
   if (reach.vms === undefined) return `${does} The affected VMs are unknown while the VRM does not answer.`;
   const hit = [reach.hosts > 1 && plural(reach.hosts, "host"), reach.vms > 0 && plural(reach.vms, "VM")].filter(Boolean).join(
     " and ",
   );
-  if (!hit) return `${does} This affects no VM directly.`;
+  const forecast = reach.forecast ? ` ${reach.forecast}` : "";
+  if (!hit) return `${does} This affects no VM directly.${forecast}`;
   const clients = reach.watched
     ? (reach.watched === reach.vms
       ? (reach.vms === 1 ? "with clients" : "all with clients")
       : `${reach.watched} of them with clients`)
     : "without clients";
-  return `${does} This affects ${hit}, ${clients}.`;
+  return `${does} This affects ${hit}, ${clients}.${forecast}`;
 }
 
 /** The thing, what is near it, and everything else that can fail. @param {Page} page @param {Thing} thing @param {{ [role: string]: string[] }} names */
@@ -133,7 +135,7 @@ function Near({ run, frame, state, go }, thing, names) {
     && h("div.choice",
       first.map(([role, name]) =>
         h("button", { key: role, class: role === thing.role && name === thing.name && "on", title: name,
-          onclick: () => choose(`${role}:${name}`) }, role === "rack" ? `rack ${name}` : name)
+          onclick: () => choose(`${role}:${name}`) }, role === "rack" ? `rack ${short(name, 8)}` : short(name, 12))
       )),
     select(there ? "" : `${thing.role}:${thing.name}`, (menu) => menu && choose(menu), { class: "other",
       "aria-label": "What fails" }, h("option", { value: "" }, "Something else …"),

@@ -6,9 +6,9 @@
  *   { choice: string, consequence: string, state: string, event: string, extent: string } }}
  */
 export const KINDS = {
-  host_crash: { choice: "Loses its power", consequence: "VMs start on other hosts", state: "without power", event: "lost its power", extent: "target" },
+  host_crash: { choice: "Loses its power", consequence: "its VMs stop at once", state: "without power", event: "lost its power", extent: "target" },
   host_hang: { choice: "Hangs", consequence: "continues later, with its state intact", state: "hangs", event: "hung", extent: "process" },
-  power_off: { choice: "Is switched off", consequence: "by power control; VMs start on other hosts", state: "switched off", event: "was switched off", extent: "target" },
+  power_off: { choice: "Is switched off", consequence: "by power control; its VMs stop at once", state: "switched off", event: "was switched off", extent: "target" },
   reboot: { choice: "Restarts", consequence: "power off and on", state: "restarts", event: "was rebooted", extent: "target" },
   slow_host: { choice: "Runs slower", consequence: "its VMs share what is left", state: "slowed down", event: "", extent: "target" },
   clock_offset: { choice: "Has a wrong clock", consequence: "ahead, or behind", state: "has a wrong clock", event: "", extent: "target" },

@@ -33,6 +33,16 @@ export const hostSpec = (run, name) => /** @type {HostSpec | undefined} */ (name
 /** Bytes that the VMs of a host use. @param {Run} run @param {string} name @param {number} time */
 export const memoryUsed = (run, name, time) => knownAt(/** @type {HostMemory[] | undefined} */ (named(run.about.host_memory, name)), time)?.used;
 
+/** Whether HA restarts a VM, in a few words. The setting of its cluster comes first. @param {Run} run @param {VmSpec} spec */
+export const haOf = ({ about }, { cluster, priority }) => (about.ha_off?.includes(cluster) ? "off in cluster" : priority ? "on" : "off");
+
+/** Returns the numbers of VMs in the networks that their cards name. @param {Run} run @param {number} time */
+export function networksOfVms({ about }, time) {
+  const specs = presentAt(/** @type {VmSpec[] | undefined} */ (about.vm_specs), time);
+  const names = specs.flatMap(({ cards }) => [...new Set(cards.map(([network]) => network))]).filter(Boolean).sort();
+  return [...Map.groupBy(names, (name) => name)].map(([name, { length }]) => ({ name, vms: length }));
+}
+
 /** @param {VmSpec | undefined} spec */
 export const addressesOf = (spec) => spec?.cards.flatMap(([, , addresses]) => addresses) ?? [];
 

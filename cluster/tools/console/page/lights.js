@@ -38,7 +38,7 @@ export class Lights {
   }
 
   /**
-   * A shape for each state, as tiles have.
+   * A shape for each state, as tiles have. That of a VM in trouble is one piece, so that people can count them.
    * @param {number} x @param {number} y @param {number} w @param {number} h
    * @param {number} state
    * @param {number} colour
@@ -46,9 +46,11 @@ export class Lights {
   vm(x, y, w, h, state, colour) {
     if (state === RUNS) this.rect(x, y, w, h, colour);
     else if (state === LOST) {
-      const part = Math.max(1, h * .36);
+      const slit = Math.min(3, h * .2), part = (h - slit) / 2;
       this.rect(x, y, w, part, colour);
       this.rect(x, y + h - part, w, part, colour);
+      this.rect(x, y, w * .25, h, colour);
+      this.rect(x + w * .75, y, w * .25, h, colour);
     } else if (state === WAITS) {
       const part = Math.min(1.5, w / 4);
       this.rect(x, y, w, part, colour);
@@ -61,13 +63,17 @@ export class Lights {
     } else if (state === MOVES) {
       this.rect(x, y, w * .36, h, colour);
       this.rect(x + w * .64, y, w * .36, h, colour);
+      this.rect(x, y + h * .4, w, h * .2, colour);
     } else if (state === PROTECTED) {
       this.rect(x, y, w, h * .3, colour);
       this.rect(x, y + h * .7, w, h * .3, colour);
       this.rect(x, y, w * .3, h, colour);
       this.rect(x + w * .7, y, w * .3, h, colour);
     } else if (state === ABANDONED) this.rect(x + w * .3, y + h * .25, w * .4, h * .5, colour);
-    else if (state === OFF || state === ELSEWHERE) this.rect(x, y + h - 2, w, 2, colour);
+    else if (state === OFF) {
+      const side = Math.min(w, h, 10);
+      this.rect(x + (w - side) / 2, y + h - side, side, side, colour);
+    } else if (state === ELSEWHERE) this.rect(x, y + h - 2, w, 2, colour);
     else if (state === UNREACHABLE) this.rect(x, y, w, h * .55, colour);
     else if (state === FROZEN) this.rect(x, y + h * .3, w, h * .4, colour);
     else if (state === PAUSED) this.rect(x, y + h / 2 - 1, w, 2, colour);

@@ -9,6 +9,7 @@ import { branchOf } from "./comparison.js";
 import { listen } from "./keys.js";
 import { Live } from "./live.js";
 import { Menu, WhatIf } from "./menu.js";
+import { learnNames } from "./names.js";
 import { isStale, nothing, noteOf, stateOf } from "./notes.js";
 import { Orders } from "./orders.js";
 import { keepPlace } from "./place.js";
@@ -67,6 +68,7 @@ function drawNow() {
   const time = Math.max(run.first, Math.min(state.at ?? run.last, run.last));
   // The present is there at once. Without a connection, the note says so.
   for (const each of [run, other]) each?.reach(time).then((came) => came && draw(), () => {});
+  learnNames(other ? [run, other] : [run]);
   const index = indexAt(run, time), frame = shownFrame(run, index);
   /** @type {Page} */
   const page = { run, other, runs: source.runs ?? null, problem: source.problem ?? "", index, frame, time, state, go,

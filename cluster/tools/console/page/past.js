@@ -28,11 +28,3 @@ export function knownAt(rows, time, fits = () => true) {
 
 /** Whether an instant was reached. @param {number | null | undefined} instant @param {number} time */
 export const isOver = (instant, time) => instant != null && instant <= time;
-
-/**
- * A long name by its beginning and end, since names of a series differ at their end.
- * @param {string} name
- * @param {number} most characters
- */
-export const short = (name, most) =>
-  name.length <= most ? name : `${name.slice(0, Math.ceil(most / 2) - 1)}…${name.slice(-Math.floor(most / 2))}`;

@@ -3,7 +3,8 @@
  * @import { Page } from "./types.js"
  */
 import { Answers } from "./answers.js";
-import { number, percent, plural, seconds, short } from "./format.js";
+import { number, percent, plural, seconds } from "./format.js";
+import { short } from "./names.js";
 import { isPresent, may, order, ROLL, sentence, withoutOptions } from "./orders.js";
 import { h } from "./ui.js";
 

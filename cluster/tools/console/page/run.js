@@ -8,6 +8,7 @@
  * @typedef {{ datacenter: string, source: string, starts: number | null, interval: number, speed: number,
  *   time?: { speed: number, paused: boolean, hindrance: string, fixed: boolean }, racks: string[],
  *   rack: number[], hosts: string[], clusters: string[], cluster: string[], vms: string[], launched?: number,
+ *   domain?: string, ha_off?: string[],
  *   dashboards?: { host?: string, vm?: string },
  *   [table: string]: any }} About
  *
@@ -17,7 +18,7 @@
  * @typedef {{ chunk: (number: number) => Promise<Uint8Array | null>, follow?: () => unknown }} Source
  * @typedef {{ bytes: Uint8Array, columns: number[][] }} Columns of a frame, each with its place and size
  */
-export const STATES = ["runs", "silent", "waits", "boots", "moves", "off", "gone", "paused", "hibernated", "protected",
+export const STATES = ["runs", "silent", "waits", "boots", "moves", "stopped", "gone", "paused", "hibernated", "protected",
   "stays off", "frozen", "at other site", "no answer"];
 export const [RUNS, LOST, WAITS, BOOTS, MOVES, OFF, GONE, PAUSED, HIBERNATED, PROTECTED, ABANDONED, FROZEN, ELSEWHERE, UNREACHABLE] = STATES.keys();
 export const HOST_STATES = ["in use", "silent", "dead", "boots", "off", "in maintenance", "on standby", "cut off",
@@ -123,6 +124,8 @@ export class Run {
     this.key = "";
     /** Grows with every change of a table. */
     this.revision = 0;
+    /** Grows with every change of the names of VMs. */
+    this.renamings = 0;
     /** Whether the page showed an earlier start of this datacenter, or another one. */
     this.replaces = false;
     /** @type {About} */
@@ -141,8 +144,8 @@ export class Run {
     /** @type {number | null | undefined} number of the chunk that is on its way */
     this.coming = null;
     this.room = 1;
-    /** Whether there was a VM without a host, so that its place stays. */
-    this.homeless = false;
+    /** Number of VMs for which the hosts have their places on the map. */
+    this.plannedVms = 0;
     this.reader = new Reader(whole.about.hosts.length, whole.about.added_hosts);
     this.change(whole);
   }
@@ -166,6 +169,7 @@ export class Run {
     for (const [name, rows] of Object.entries(tables)) {
       if (name === "vms") {
         for (const [row, [vm]] of Object.entries(rows)) this.about.vms[Number(row)] = vm;
+        this.renamings++;
         continue;
       }
       const table = (this.tables[name] ??= new Map());

@@ -5,7 +5,8 @@
  */
 import { colours, prepare, write } from "./canvas.js";
 import { labelsOf } from "./charts/axis.js";
-import { number, short } from "./format.js";
+import { number } from "./format.js";
+import { short } from "./names.js";
 import { downtimes, serviceRows, totalsOf } from "./health.js";
 import { ABANDONED, BOOTS, FROZEN, LOST, WAITS } from "./run.js";
 import { news } from "./words.js";

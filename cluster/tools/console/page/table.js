@@ -33,7 +33,7 @@ function natural(text) {
 
 /** The rows that have all words of `filter`, in the order of a column. @param {List} list @param {string} filter @param {Column} column @param {boolean} down */
 export function arranged({ rows, text }, filter, column, down) {
-  const words = filter.toLowerCase().split(/\s+/).filter(Boolean), sign = down ? -1 : 1;
+  const words = filter.normalize().toLowerCase().split(/\s+/).filter(Boolean), sign = down ? -1 : 1;
   /** @type {{ row: number, key: string | number }[]} */
   const known = [];
   /** @type {number[]} */

@@ -24,7 +24,7 @@ export function drawTile(c, look, { x, y, w, h }, { name, state, load, from }) {
   else if (state === MOVES) {
     c.fillRect(x, y, 3, h);
     c.fillRect(x + w - 3, y, 3, h);
-  } else if (state === OFF) c.fillRect(x, y + h - 2, w, 2);
+  } else if (state === OFF) c.fillRect(x + w - 12, y + 4, 8, 8);
   else if (state === PROTECTED) box(c, x + 2.5, y + 2.5, w - 5, h - 5, 2.5, null, load > .5 === look.light ? "#ffffffb0" : look.accent);
   else if (state === FROZEN) for (let at = x + 4; at < x + w - 6; at += 8) c.fillRect(at, y + h - 4, 6, 3);
   else if (state === UNREACHABLE) c.fillRect(x, y, w, 4);

@@ -7,7 +7,7 @@
  */
 import { drawLines } from "../charts/lines.js";
 import { bytes, clock, percent, plural, rate } from "../format.js";
-import { hostSpec, memoryUsed, presentAt, rulesOf, vmSpec } from "../inventory.js";
+import { haOf, hostSpec, memoryUsed, presentAt, rulesOf, vmSpec } from "../inventory.js";
 import { isOver } from "../past.js";
 import { reports } from "../run.js";
 import { h } from "../ui.js";
@@ -53,7 +53,7 @@ export function VmDetails(page, row) {
         Line(addresses.join(", ") || "no address", portGroup, mac, security.length > 0 && `security: ${security.join(", ")}`))],
       ["Volumes", Volumes(page, name)],
       ["Snapshots", snapshots.map((one) => Line(one.name, clock(one.taken, about.starts), one.memory && "with memory", one.size != null && bytes(one.size)))],
-      ["HA", spec && (spec.priority ? `restart priority ${spec.priority}` : "off")],
+      ["HA", spec && (haOf(run, spec) === "on" ? `restart priority ${spec.priority}` : haOf(run, spec))],
       ["Pinned to", spec?.pinned],
       ["Rules", spec && rulesOf(run, time, "vms", name, spec.cluster).map(Rule)],
       ["Site group", group && Line(group.name, `served by ${group.served_by}`)],
@@ -80,6 +80,8 @@ export function HostDetails(page, row) {
   return [
     Load(page, name, (each) => each.hostLoad[row]),
     Facts(
+      ["Full name", about.domain && h("code", name)],
+      ["Cluster", about.ha_off?.includes(about.cluster[row]) && `${about.cluster[row]}, with HA off`],
       ["Processors", spec && Line(`${plural(spec.cores, "core")} at ${gigahertz(spec.mhz)}`, plural(spec.sockets, "socket"), spec.generation)],
       ["Memory", spec && (used === undefined ? bytes(spec.memory)
         : [Line(`${bytes(used)} of ${bytes(spec.usable)} used`, `${bytes(spec.memory)} installed`),

@@ -3,10 +3,11 @@ import { alarmed } from "../health.js";
 import { clock, number, percent, plural, seconds } from "../format.js";
 import { HostActions } from "../host_actions.js";
 import { movesUntil, stateAt } from "../migrations.js";
+import { short } from "../names.js";
 import { downAt } from "../accounts.js";
 import { Outlook } from "./account.js";
 import { gapOf, takeovers } from "../outages.js";
-import { byHost, GONE, HOST_STATES, MOVES, NO_QUORUM, PROTECTED, reports, RUNS, STATES, UNREACHABLE } from "../run.js";
+import { byHost, GONE, HOST_STATES, MOVES, NO_QUORUM, OFF, PROTECTED, reports, RUNS, STATES, UNREACHABLE } from "../run.js";
 import { h } from "../ui.js";
 import { VmActions } from "../vm_actions.js";
 import { HostDetails, reveal, VmDetails } from "./details.js";
@@ -33,7 +34,7 @@ export function Host(page) {
     HostDetails(page, host),
     h("div.list.vms", shown.map((vm) => {
       const s = frame.vmState[vm], share = frame.vmLoad[vm] / 255, title = about.vms[vm];
-      return h("button.vm", { key: vm, class: title === state.vm && "on", title, onclick: () => go({ vm: title === state.vm ? null : title }) }, h("span", title),
+      return h("button.vm", { key: vm, class: title === state.vm && "on", title, onclick: () => go({ vm: title === state.vm ? null : title }) }, h("span", short(title, 18)),
         s === RUNS ? h("span.meter", h("i", { style: `width:${share * 100}%` })) : h("i.sign", { class: STATES[s] }),
         h("em", s === RUNS ? percent(share) : STATES[s]));
     })),
@@ -48,7 +49,7 @@ export function Vm(page) {
   const account = downAt(run, time).flat().find(({ kind, name }) => kind === "vm" && name === state.vm);
   const look = frame.vmState[row], host = run.about.hosts[frame.vmHost[row]], ways = waysOf(page, state.vm ?? "");
   return h("section", { key: "vm", paint: reveal(state.vm ?? "") },
-    h("h2", state.vm, h("small", [host ? `on ${host}` : "on no host", look === undefined ? "not created yet" : look === UNREACHABLE ? `${frame.gap ? "" : "runs, but "}gives no answer` : STATES[look], works(look) && `CPU ${percent(frame.vmLoad[row] / 255)}`]
+    h("h2", state.vm, h("small", [host ? `on ${host}` : look !== OFF && "on no host", look === undefined ? "not created yet" : look === UNREACHABLE ? `${frame.gap ? "" : "runs, but "}gives no answer` : STATES[look], works(look) && `CPU ${percent(frame.vmLoad[row] / 255)}`]
       .filter(Boolean).join(" · "))),
     account && h("div.account", Outlook(account, time)),
     VmActions(page, state.vm ?? ""),

@@ -5,7 +5,7 @@
  * @import { Page } from "../types.js"
  */
 import { clock, number } from "../format.js";
-import { vmSpec } from "../inventory.js";
+import { networksOfVms, vmSpec } from "../inventory.js";
 import { rowOf } from "../panels/host.js";
 import { partiesAt } from "../parties.js";
 import { knownAt } from "../past.js";
@@ -67,6 +67,7 @@ function others(page) {
   }
   for (const { name } of datastores) add(name, "datastore", { view: "storage", store: name });
   const settings = knownAt(/** @type {Settings[] | undefined} */ (about.networks), page.time);
+  for (const { name } of settings ? [] : networksOfVms(page.run, page.time)) add(name, "network", { view: "network" });
   for (const { name } of settings?.groups ?? []) add(name, "port group", { view: "network" });
   for (const { name } of settings?.security ?? []) add(name, "security group", { view: "network" });
   for (const { name, network } of settings?.subnets ?? []) add(network, `subnet ${name}`, { view: "network" });
@@ -89,6 +90,9 @@ function search(page, text) {
   return ranks.flat();
 }
 
+/** The text of the field, in the form of names. @param {Page["state"]} state */
+const typedIn = ({ find = "" }) => find.trim().normalize().toLowerCase();
+
 /** Empties the field at once, since the next key may come before the page is drawn. */
 function leave() {
   const field = /** @type {HTMLInputElement} */ (document.getElementById("find"));
@@ -98,7 +102,7 @@ function leave() {
 
 /** @param {Page} page */
 export function Find(page) {
-  const { run, frame, state, go } = page, text = (state.find ?? "").trim().toLowerCase(), found = text ? search(page, text) : [],
+  const { run, frame, state, go } = page, text = typedIn(state), found = text ? search(page, text) : [],
     shown = found.slice(0, SHOWN), chosen = Math.min(state.found ?? 0, shown.length - 1);
   /** @param {Entry} entry */
   const show = ({ vm, changes }) => {
@@ -110,7 +114,7 @@ export function Find(page) {
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step && shown.length) go({ found: (chosen + step + shown.length) % shown.length });
     else if (event.key === "Enter") {
-      const typed = (state.find ?? "").trim().toLowerCase(), // keys can come faster than the page is drawn
+      const typed = typedIn(state), // keys can come faster than the page is drawn
         wanted = typed === text ? shown[chosen] : typed && search(page, typed)[0];
       if (wanted) show(wanted);
     } else if (event.key === "Escape") {

@@ -49,9 +49,9 @@ function Vms(page) {
     all = working(count) + struck(count) + resting;
   if (isUnknown(page)) return Figure("VMs", null, all, unreachable > 0 && `${number(unreachable)} with no answer`);
   const launches = about.launch_end == null || time < about.launch_end,
-    troubles = Object.entries({ silent: count[LOST], frozen: count[FROZEN], waiting: count[WAITS], booting: count[BOOTS], off: count[ABANDONED], "with no answer": unreachable }).filter(([, n]) => n);
+    troubles = Object.entries({ silent: count[LOST], frozen: count[FROZEN], waiting: count[WAITS], booting: count[BOOTS], down: count[ABANDONED], "with no answer": unreachable }).filter(([, n]) => n);
   return Figure("VMs", working(count) - unreachable, all, !launches && troubles.length > 0 && `${number(struck(count) + unreachable)} ${troubles.length > 1 ? "affected" : troubles[0][0]}`,
-    count[ELSEWHERE] > 0 ? `${number(count[ELSEWHERE])} at ${about.other_site || "the other site"}` : resting ? `${number(resting)} not in use` : "");
+    count[ELSEWHERE] > 0 ? `${number(count[ELSEWHERE])} at ${about.other_site || "the other site"}` : resting ? `${number(resting)} ${resting === count[OFF] ? "stopped" : "not in use"}` : "");
 }
 
 /** @param {Page} page */

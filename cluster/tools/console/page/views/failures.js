@@ -6,7 +6,8 @@
  * @typedef {NonNullable<ReturnType<typeof read>>} Shown
  */
 import { closestToUsers, downAt, downtimeOf, isOpen, lostUntil, phaseOn } from "../accounts.js";
-import { clock, number, plural, short } from "../format.js";
+import { clock, number, plural } from "../format.js";
+import { columnsOf, short } from "../names.js";
 import { healthAt } from "../health.js";
 import { nothing } from "../notes.js";
 import { exact, gapsByVm, outagesUntil, takeovers, titleOf } from "../outages.js";
@@ -78,7 +79,7 @@ function Lanes(page, shown) {
       onclick: isVm && (() => go({ vm: name === state.vm ? null : name })) },
       h("span", short(name, NAME)), lane(parts), h("em", exact(lost)), h("em.way", { title: remark }, remark));
   };
-  const services = linesOf("service"), vms = linesOf("vm"), longest = accounts.reduce((most, { name }) => Math.max(most, name.length), 8);
+  const services = linesOf("service"), vms = linesOf("vm"), longest = accounts.reduce((most, { name }) => Math.max(most, columnsOf(name)), 8);
   const went = takeovers(run.about).filter(({ at }) => at >= first && at <= Math.min(time, first + span)).length;
   return h("div.card.lanes", { style: `--name:${Math.min(NAME, longest) + 2}ch` },
     h("h2", titleOf(run, outage), h("small", `at ${clock(outage.at, run.about.starts)}`),

@@ -4,7 +4,7 @@
  * @import { Page } from "../types.js"
  */
 import { bytes, clock, percent } from "../format.js";
-import { addressesOf, hostSpec, memoryUsed, vmSpec } from "../inventory.js";
+import { addressesOf, haOf, hostSpec, memoryUsed, vmSpec } from "../inventory.js";
 import { Host, Vm } from "../panels/host.js";
 import { ABSENT, byHost, GONE, HOST_STATES, isDown, reports, STATES } from "../run.js";
 import { Table } from "../table.js";
@@ -23,6 +23,15 @@ function vms({ run, frame, time, state, go }) {
   const { about } = run, rows = [], spec = (/** @type {number} */ row) => vmSpec(run, about.vms[row], time),
     host = (/** @type {number} */ row) => about.hosts[frame.vmHost[row]] ?? "", look = (/** @type {number} */ row) => STATES[frame.vmState[row]];
   for (let row = 0; row < frame.vmState.length; row++) if (frame.vmState[row] !== GONE) rows.push(row);
+  const ha = (/** @type {number} */ row) => {
+    const found = spec(row);
+    return found && haOf(run, found);
+  };
+  /** @type {Column[]} */
+  const placed = [
+    { id: "cluster", title: "Cluster", minor: true, value: (row) => spec(row)?.cluster },
+    { id: "ha", title: "HA", minor: true, value: ha },
+  ];
   /** @type {Column[]} */
   const configured = [
     figures("vcpus", "vCPUs", (row) => spec(row)?.vcpus, String, true),
@@ -35,12 +44,13 @@ function vms({ run, frame, time, state, go }) {
       { id: "name", title: "Name", value: (row) => about.vms[row] },
       { id: "state", title: "State", value: look, cell: (row) => [h("i.sign", { class: look(row) }), look(row)] },
       { id: "host", title: "Host", value: host },
+      ...(about.vm_specs ? placed : []),
       figures("cpu", "CPU", (row) => frame.vmLoad[row] / 255, percent),
       ...(about.vm_specs ? configured : []),
     ],
     text: (row) => {
       const found = spec(row);
-      return `${about.vms[row]} ${look(row)} ${host(row)} ${found ? `${found.id} ${found.cluster} ${found.cards}` : ""}`;
+      return `${about.vms[row]} ${look(row)} ${host(row)} ${found ? `${found.id} ${found.cluster} ${ha(row)} ${found.cards}` : ""}`;
     },
     chosen: (row) => about.vms[row] === state.vm,
     choose: (row) => go(about.vms[row] === state.vm ? { vm: null, host: null } : { vm: about.vms[row], host: host(row) || null }) };
@@ -54,6 +64,7 @@ function hosts({ run, frame, time, state, go }) {
     const found = memoryUsed(run, about.hosts[row], time), usable = spec(row)?.usable;
     return found !== undefined && usable && reports(frame.hostState[row]) ? found / usable : undefined;
   };
+  const ha = (/** @type {number} */ row) => (about.ha_off?.includes(about.cluster[row]) ? "off" : "on");
   const configured = [figures("used", "Memory used", used, percent), figures("cores", "Cores", (row) => spec(row)?.cores, String, true),
     figures("memory", "Memory", (row) => spec(row)?.memory, bytes, true)];
   return { what: "host", rows: [...about.hosts.keys()].filter((row) => frame.hostState[row] !== ABSENT), usual: "name",
@@ -61,6 +72,7 @@ function hosts({ run, frame, time, state, go }) {
       { id: "name", title: "Name", value: (row) => about.hosts[row] },
       { id: "state", title: "State", value: look, cell: (row) => h("span", { class: isDown(frame.hostState[row]) && "bad" }, look(row)) },
       { id: "cluster", title: "Cluster", minor: true, value: (row) => about.cluster?.[row] },
+      ...(about.ha_off ? [{ id: "ha", title: "HA", minor: true, value: ha }] : []),
       { id: "rack", title: "Rack", minor: true, value: rack },
       figures("vms", "VMs", (row) => start[row + 1] - start[row], String),
       figures("cpu", "CPU", (row) => (reports(frame.hostState[row]) ? frame.hostLoad[row] / 255 : undefined), percent),
@@ -101,7 +113,8 @@ export function main(page) {
   return h("div.sheet.inventory",
     Table(page, LISTS[shown][1](page), h("div.choice.wide", Object.entries(LISTS).map(([list, [title]]) =>
       h("button", { class: list === shown && "on", "aria-pressed": String(list === shown), onclick: () => go({ list, sort: null, filter: null, page: null }) }, title)))),
-    shown !== "events" && !run.about.host_specs && !run.live && h("p.quiet", "This run was recorded without sizes and addresses."));
+    shown !== "events" && !run.about.host_specs && !run.live && h("p.quiet", "This run was recorded without sizes and addresses."),
+    shown === "vms" && run.about.vm_specs && !run.about.ha_off && h("p.quiet", "This run was recorded without the HA settings of clusters; the column has those of the VMs."));
 }
 
 /** @param {Page} page */

@@ -3,6 +3,7 @@
  * @import { Frame, Run } from "../run.js"
  * @import { Page } from "../types.js"
  */
+import { boxesOf } from "../boxes.js";
 import { percent, plural } from "../format.js";
 import { drawMap, hostAt, vmAt } from "../map.js";
 import { nothing } from "../notes.js";
@@ -13,8 +14,8 @@ import { Party } from "../panels/party.js";
 import { Programs } from "../panels/programs.js";
 import { Services } from "../panels/services.js";
 import { Parties } from "../parties.js";
-import { boxesOf } from "../plan.js";
 import { byHost, HOST_STATES, isDown, STATES } from "../run.js";
+import { withoutHost } from "../tray.js";
 import { h } from "../ui.js";
 
 /** Hosts without room for their names are named below the pointer. */
@@ -37,13 +38,14 @@ export function main(page) {
     go({ host: at < 0 || again ? null : about.hosts[at], vm: again ? null : name ?? null, party: null, menu: null, tip: null });
   };
   return [h("div.racks",
-    h("canvas.whole", { role: "img", "aria-label": `${plural(about.hosts.length, "host")} in ${plural(about.racks.length, "rack")}`,
+    h("canvas.whole.map", { role: "img", "aria-label": `${plural(about.hosts.length, "host")} in ${plural(about.racks.length, "rack")}`,
       paint: (/** @type {HTMLCanvasElement} */ canvas) => drawMap(canvas, run, index, { host, vm }), onpointermove: about.hosts.length > MANY && tip,
       onpointerleave: () => state.tip && go({ tip: null }), onclick: choose }),
     over >= 0 && about.hosts[over] && h("div.tip", { style: `left:${x + 14}px;top:${y + 14}px` }, about.vms[below] ?? about.hosts[over],
       h("small", [about.vms[below] && STATES[frame.vmState[below]], about.vms[below] && about.hosts[over], boxesOf(about).names[boxesOf(about).of[over]], !about.vms[below] && HOST_STATES[frame.hostState[over]]].filter(Boolean).join(" · ")))),
     Parties(page),
-    h("div.unseen", about.hosts.length > 100 ? RackTable(run, frame) : HostTable(run, frame)),
+    h("div.unseen", about.hosts.length > 100 ? RackTable(run, frame) : HostTable(run, frame),
+      withoutHost(frame, about.hosts.length).map(({ text }) => h("p", `${text}.`))),
   ];
 }
 

@@ -4,7 +4,8 @@
  * @import { Page } from "../types.js"
  */
 import { bytes, number, plural } from "../format.js";
-import { isOver, short } from "../past.js";
+import { isOver } from "../past.js";
+import { short } from "../names.js";
 import { h } from "../ui.js";
 
 /** Volumes that a section lists. */
