@@ -1,6 +1,7 @@
 """``study --lose`` on an estate: a row for each cluster, with its own figures."""
 
 import json
+import re
 
 import pytest
 
@@ -38,7 +39,8 @@ def estate(folder, db_memory="64GiB"):
 
 def test_each_cluster_has_a_row_with_its_harm(fusion, tmp_path):
     done = fusion("study", estate(tmp_path), "--lose", "host:any")
-    rows = {words[0]: words[1:7] for words in map(str.split, done.out.splitlines()) if words}
+    table = "".join(re.findall(r"^\w+  +\d.*\n", done.out, re.MULTILINE))
+    rows = {words[0]: words[1:7] for words in map(str.split, table.splitlines())}
     # VMs, no host, no disks, overfilled hosts, no HA, and memory in per cent
     assert rows["single"] == ["1", "1", "-", "-", "-", "-"]
     assert rows["full"] == ["2", "-", "-", "1", "-", "200"]

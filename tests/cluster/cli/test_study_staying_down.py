@@ -80,8 +80,8 @@ def test_the_overview_counts_vms_without_ha(fusion, tmp_path, changes, count):
 
 @pytest.mark.parametrize("varies", [True, False])
 def test_the_page_of_an_overview_has_charts_only_if_loads_vary(fusion, tmp_path, varies):
-    step = {"kind": "step", "steps": [{"at": "0s", "percent": 10}, {"at": "30m", "percent": 80}]}
-    file = written(tmp_path, {"workload": step if varies else "20%"})
+    step = {"kind": "step", "levels": [{"at": "0s", "percent": 10}, {"at": "30m", "percent": 80}]}
+    file = written(tmp_path, {"workload": step if varies else {"kind": "constant", "percent": 20}})
     fusion("study", file, "--for", "1h", "--report", str(tmp_path / "out"))
     text = page_text(tmp_path / "out")
     assert ("Over time" in text) == varies

@@ -18,7 +18,7 @@ const NAMED = ["volumes", "datastores", "service_specs"];
 
 /** The runs that are shown, and a text that changes with their names. @type {{ runs: Run[], version: string }} */
 let known = { runs: [], version: "" };
-/** Short names of hosts, by their full names. @type {Map<string, string>} */
+/** Short names of hosts and of their local datastores, by their full names. @type {Map<string, string>} */
 let shortHosts = new Map();
 /** All names in their order. They are sorted only once a name is too long. @type {string[] | null} */
 let sorted = null;
@@ -31,9 +31,17 @@ export function learnNames(runs) {
   const areSame = runs.length === known.runs.length && runs.every((run, i) => run === known.runs[i]);
   if (areSame && version === known.version) return;
   known = { runs, version };
-  shortHosts = new Map(runs.flatMap(({ about: { domain, hosts } }) => (domain ? hosts.map((host) => [host, host.slice(0, -domain.length - 1)]) : [])));
+  shortHosts = new Map(runs.flatMap(({ about }) => shortNames(about)));
   sorted = null;
   cache.clear();
+}
+
+/** @param {Run["about"]} about @returns {[full: string, short: string][]} */
+function shortNames({ domain, hosts, datastores = [] }) {
+  if (!domain) return [];
+  const all = new Set(hosts), endsWithHost = (/** @type {string} */ name) => [...name.matchAll(/\./g)].some(({ index }) => all.has(name.slice(index + 1)));
+  const local = /** @type {{ name: string }[]} */ (datastores).map(({ name }) => name).filter(endsWithHost);
+  return [...hosts, ...local].map((name) => [name, name.slice(0, -domain.length - 1)]);
 }
 
 /** Returns a text with the hosts in it, and their uplinks, as views show them. @param {string} text */

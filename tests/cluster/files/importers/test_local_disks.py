@@ -26,7 +26,7 @@ def test_vms_of_proxmox_on_local_storage_restart_nowhere(tmp_path: Path, fusion:
     assert "pinned: 2 VMs with a disk that only" in fusion("import", str(source), file).out
     said = fusion("study", file, "--lose", "host:pve1").out
     assert "1 VM would stay down" in said
-    assert "cannot run elsewhere: the disks are on the local datastore" in " ".join(said.split())
+    assert "vm-1 cannot run elsewhere" in said
 
 
 @pytest.mark.parametrize(

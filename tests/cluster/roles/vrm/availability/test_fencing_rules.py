@@ -297,7 +297,12 @@ def test_a_vm_that_was_given_up_stays_lost_after_a_restart_of_the_vrm(
     ("fields", "cause", "fenced", "running"),
     [
         ({}, Cause.DEAD, "storage san-1 accepts no more writes", "after the loss of cna-1 (dead)"),
-        (TWO_ARRAYS, Cause.GUEST_FAULT, "storage san-1 and san-2 accept nothing", "of its guest"),
+        (
+            TWO_ARRAYS,
+            Cause.GUEST_FAULT,
+            "storage san-1 and san-2 accept no more writes",
+            "of its guest",
+        ),
     ],
 )
 def test_events_name_the_arrays_and_the_cause_of_a_failover(
