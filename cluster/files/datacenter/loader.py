@@ -193,7 +193,8 @@ class CheckedFile:
             found = programs(self.file, self.vms, self.content.origins)
             datacenter = with_programs(datacenter, found)
         datacenter = with_separable_hosts(datacenter)
-        notes = *datacenter.notes, *unprotected(datacenter), *idle_delays(self.own)
+        idle = map(self.content.origins.with_own_place, idle_delays(self.own))
+        notes = *datacenter.notes, *unprotected(datacenter), *idle
         notes += tuple(unmatched_unknowns(self.file, self.vms))
         return replace(
             datacenter,
@@ -228,7 +229,7 @@ def check_file(
     if speed is not None:
         content.origins.fixed.add("speed")
     with content.origins.adding_lines(with_changes=False):
-        own = _validate(content.tree, [*content.mistakes], source, replaced, inherited or {})
+        own = _validate(content, replaced, inherited or {})
     with content.origins.adding_lines():
         file = with_platform(own)
         if speed is not None:
@@ -279,12 +280,11 @@ def _checked(
 
 
 def _validate(
-    tree: object,
-    mistakes: list[str],
-    source: str,
-    replaced: Mapping[str, Any],
-    inherited: Mapping[str, Any],
+    content: FileContent, replaced: Mapping[str, Any], inherited: Mapping[str, Any]
 ) -> DatacenterFile:
+    tree = content.tree
+    source = content.origins.top.name
+    mistakes = list(content.mistakes)
     written: dict[str, str] = {}
     if isinstance(tree, dict) and "question" in tree:
         raise DatacenterFileError(
@@ -302,7 +302,7 @@ def _validate(
     try:
         file = DatacenterFile.read(tree)
     except Unreadable as error:
-        for sentence in sentences(error.flaws, tree, top=DatacenterFile):
+        for sentence in sentences(content.origins.distinct(error.flaws), tree, top=DatacenterFile):
             key = sentence.partition(":")[0]
             mistakes.append(sentence.replace(key, written.get(key, key)))
     if mistakes:

@@ -113,6 +113,18 @@ def test_a_folder_is_searched_and_what_is_skipped_is_named(fusion: Fusion) -> No
     assert (planned.code, verdicts()) == (0, ["planned"] * 2)
 
 
+def test_a_file_with_a_base_is_a_datacenter_unless_it_is_of_another_tool(fusion: Fusion) -> None:
+    experiment("ci/a.yaml")
+    write("ci/mine.yaml", "base: dc.yaml\nservices: [{name: s, needs: {any: web}}]")
+    write("ci/snap.yaml", "name: tool\nbase: core22")
+    done = fusion("validate", "ci", "--json")
+    assert (done.code, [it["file"] for it in done.document["skipped"]]) == (0, ["ci/snap.yaml"])
+    assert fusion("chaos", "run", "ci", "--dry-run").code == 0
+    assert "is a datacenter file" in fusion("chaos", "run", "ci/mine.yaml").err
+    write("ci/mine.yaml", "base: dc.yaml\nservice: []")
+    assert fusion("validate", "ci").code == 2
+
+
 @pytest.mark.parametrize("text", ["", "question: [", "- question: Up?", "datacenter: x", "\x07"])
 def test_a_broken_file_is_never_skipped(fusion: Fusion, text: str) -> None:
     write("ci/机房\x1b<&.yaml", text)

@@ -179,6 +179,16 @@ def test_a_file_is_resumed_only_as_it_was_launched() -> None:
         assert "small.yaml has changed" in stores.record.warnings[0]
 
 
+def test_a_file_is_resumed_only_with_the_base_of_its_launch() -> None:
+    base = Path("small.yaml").rename("estate.yaml")
+    Path("small.yaml").write_text("base: estate.yaml")
+    folder = ended_run(1)
+    assert find_origin("small.yaml", "").folder == folder
+    base.write_text(base.read_text().replace("count: 3, vcpus", "count: 4, vcpus"))
+    with pytest.raises(Refused, match="or its base has changed"):
+        find_origin("small.yaml", "")
+
+
 def test_a_missing_policy_is_refused(tmp_path: Path) -> None:
     (cluster,) = world_state().datacenter.clusters
     ended_run(1, clusters=(replace(cluster, policy=f"{tmp_path}/mine.py:Mine"),))

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
+from typing import NamedTuple
 
 from cluster.files.datacenter.bases.changed_entry import ChangedEntry
 from cluster.files.datacenter.schema.mistakes import shown
 from cluster.files.datacenter.schema.values import listed
 from fusion.base.host_names import AmbiguousHostError, HostNames
 from fusion.base.name_index import NameIndex
+from fusion.base.valid_names import composed
 from fusion.errors import InvalidInput
 
 
@@ -18,6 +20,14 @@ class NothingMatches(InvalidInput):
     def __init__(self, pattern: str) -> None:
         super().__init__(pattern)
         self.pattern = pattern
+
+
+class Selection(NamedTuple):
+    """The ``members`` of an entry that wildcards or names have selected, as indices."""
+
+    entry: ChangedEntry
+    members: Sequence[int]
+    is_whole: bool
 
 
 class EntryIndex:
@@ -43,11 +53,8 @@ class EntryIndex:
     def names(self) -> Sequence[str]:
         return self._index.names
 
-    def select(self, match: object) -> Iterator[tuple[ChangedEntry, Sequence[int] | None]]:
-        """Yield entries with the indices of the selected members, or ``None`` for all of them.
-
-        Raises ``InvalidInput`` before the first one if any part of ``match`` selects nothing.
-        """
+    def select(self, match: object) -> list[Selection]:
+        """Return what ``match`` selects. Raises ``InvalidInput`` if any part selects nothing."""
         whole: set[int] = set()
         places: set[int] = set()
         for pattern in _patterns(match):
@@ -59,9 +66,8 @@ class EntryIndex:
         for place in sorted(places):
             row, index = self._members[place]
             members.setdefault(row, []).append(index)
-        for row, indices in members.items():
-            is_whole = row in whole or len(indices) == self._counts[row]
-            yield self._entries[row], None if is_whole else indices
+        whole.update(row for row, indices in members.items() if len(indices) == self._counts[row])
+        return [Selection(self._entries[row], it, row in whole) for row, it in members.items()]
 
     def _places_of(self, pattern: str) -> Sequence[int]:
         places = self._index.places_of(pattern)
@@ -83,4 +89,4 @@ def _patterns(match: object) -> list[str]:
             raise InvalidInput(
                 f'{shown(pattern)} is not a name or a pattern; write one in quotes, such as "db-*"'
             )
-    return list(dict.fromkeys(patterns))
+    return list(dict.fromkeys(map(composed, patterns)))

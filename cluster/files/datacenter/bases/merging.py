@@ -31,6 +31,9 @@ from fusion.errors import InvalidInput
 #: Limit of the values that all matches stand for: each is checked as if it were written out.
 MAX_MATCHED = MAX_ALIASED
 
+#: Selected names that take as long as one value.
+_NAMES_PER_VALUE = 20
+
 #: Keys of which a mapping can have only one, by the place of that mapping.
 _ALTERNATIVES: dict[str, Iterable[tuple[str, str]]] = {
     "": LATER_NAMES.items(),
@@ -85,7 +88,8 @@ class Merger:
         if entry is not None:
             forms = (list, dict) if shapes.takes_single_entry(kind) else (list,)
         layers = _in_effect(layers, forms)
-        value, self._origins.of_values[place] = layers[-1]
+        value, origin = layers[-1]
+        self._origins.of_values[place] = origin
         if not isinstance(value, forms):
             return value
         if entry is None:
@@ -108,6 +112,12 @@ class Merger:
             if matches:
                 self._change(self._index(kind, entries, layer.origin), matches, added)
             entries += added
+        return self._flattened(entries, malformed, place)
+
+    def _flattened(
+        self, entries: Sequence[ChangedEntry], malformed: Sequence[_Written], place: str
+    ) -> list[Any]:
+        """Return the list at ``place``, in which each part of a group is an entry."""
         merged: list[Any] = []
         for entry in entries:
             group = f"{place}[{len(merged)}]"
@@ -142,22 +152,21 @@ class Merger:
         for written, origin in matches:
             values = {key: value for key, value in written.items() if key != "match"}
             try:
-                selected = list(index.select(written["match"]))
+                selected = index.select(written["match"])
             except NothingMatches as error:
                 self._add(origin.at_key("match"), _why_nothing(error.pattern, index, added))
                 continue
             except InvalidInput as error:
                 self._add(origin.at_key("match"), str(error))
                 continue
-            values_each = count_values(values)
-            self._spend(values_each * len(selected), origin)
-            for entry, members in selected:
-                of_group = [key for key in GROUP_KEYS if key in values]
-                if members is not None and of_group:
-                    self._add(origin.at_key(of_group[0]), _why_not_for_some(entry))
-                    continue
-                self._spend(len(members or ()), origin)
-                entry.add_change(Change(values, origin, members))
+            names = sum(len(each.members) for each in selected)
+            self._spend(count_values(values) * len(selected) + names // _NAMES_PER_VALUE, origin)
+            group_key = next((key for key in GROUP_KEYS if key in values), None)
+            for entry, members, is_whole in selected:
+                if is_whole or group_key is None:
+                    entry.add_change(Change(values, origin, None if is_whole else members))
+                else:
+                    self._add(origin.at_key(group_key), _why_not_for_some(entry))
 
     def _record(self, part: Part, origin: Origin, place: str, group: str) -> None:
         """Record the origins of the entry at ``place``, and its position in its group."""
@@ -168,9 +177,8 @@ class Merger:
         if values.applied:
             self._origins.of_changes[place] = values.applied[-1]
         if part.in_group is not None:
-            self._spend(
-                count_values(values.tree) + len(values.applied), [origin, *values.applied][-1]
-            )
+            last_origin = values.applied[-1] if values.applied else origin
+            self._spend(count_values(values.tree) + len(values.applied), last_origin)
             self.parts.of_groups[place] = GroupPart(group, part.in_group, part.in_matches)
         if values.resizes_flavour:
             self.parts.resized.add(place)

@@ -13,10 +13,11 @@ from typing import NamedTuple
 
 from cluster.files.datacenter.reading.lines import END_OF_KEY, WrittenFile
 from cluster.files.datacenter.reading.sources import Source
-from cluster.files.datacenter.schema.mistakes import DatacenterFileError
+from cluster.files.datacenter.schema.mistakes import DatacenterFileError, place_of
+from cluster.files.datacenter.schema.readers import Flaw
 
 #: Entry that a sentence refers to, as in "is also a name in vms[3]".
-_OTHER_ENTRY = re.compile(r"(?<= )[a-z_.]+\[[0-9]+\]")
+_OTHER_ENTRY = re.compile(r"(?<= )(?P<list>[a-z_.]+)\[[0-9]+\](?:\.[a-z_]+|\[[0-9]+\])*")
 
 
 class Origin(NamedTuple):
@@ -60,6 +61,17 @@ class Origins:
         file, written = self.origin_of(place)
         return written if file is (seen_from or self.top) else f"{written} of {file.name}"
 
+    def with_own_place(self, note: str) -> str:
+        """Return a note that begins with a place, with that place as users find it."""
+        place, colon, sentence = note.partition(": ")
+        return f"{self.described(place)}{colon}{sentence}"
+
+    def distinct(self, flaws: Iterable[Flaw]) -> Iterable[Flaw]:
+        """Return ``flaws`` without the copies that one ``match`` has given to many entries."""
+        if not self.of_changes:
+            return flaws
+        return {(self.origin_of(place_of(it.path)), it.kind): it for it in flaws}.values()
+
     def mistake_in(self, file: Source, mistake: str, note: str = "") -> str:
         """Return a mistake whose place is one of ``file``, and keep its line for the message."""
         named = mistake if file is self.top else f"{file.name}: {mistake}"
@@ -94,7 +106,12 @@ class Origins:
             return mistake
         place, colon, sentence = mistake.partition(": ")
         file, written = self.origin_of(place)
-        sentence = _OTHER_ENTRY.sub(lambda entry: self.described(entry[0], file), sentence)
+
+        def described(entry: re.Match[str]) -> str:
+            is_merged = entry["list"] in self.of_values  # others count from the mistake's place
+            return self.described(entry[0], file) if is_merged else entry[0]
+
+        sentence = _OTHER_ENTRY.sub(described, sentence)
         note = self._note_on_change(place, file) if with_changes else ""
         return self.mistake_in(file, f"{written}{colon}{sentence}", note)
 

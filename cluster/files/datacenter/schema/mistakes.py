@@ -274,16 +274,18 @@ def _example(path: Path, examples: Mapping[str, str]) -> str:
 def _written_path(loc: Path, document: object, *, keep_last: bool) -> Path:
     """Return ``loc`` without the steps to what short forms in the document stand for."""
     path: list[str | int] = []
-    here = document
+    here: Any = document
     for index, step in enumerate(loc):
-        inside: dict[Any, Any] = here if isinstance(here, dict) else _by_index(here)
-        if step in inside:
-            here = inside[step]
+        if step in _steps_into(here):
+            here = here[step]
             path.append(step)
         elif keep_last and index == len(loc) - 1:
             path.append(step)
     return tuple(path)
 
 
-def _by_index(value: object) -> dict[int, object]:
-    return dict(enumerate(value)) if isinstance(value, list) else {}
+def _steps_into(value: object) -> Collection[object]:
+    """Return the keys of a mapping, or the indices of a list."""
+    if isinstance(value, list):
+        return range(len(value))
+    return value if isinstance(value, dict) else ()

@@ -47,7 +47,7 @@ def whole_files() -> Iterator[tuple[str, str]]:
         yield from ((str(it), it.read_text("utf-8")) for it in (released / folder).glob("*.yaml"))
     for name, page in pages.pages().items():
         for text in re.findall(r"```yaml\n(.*?)```", page.read_text("utf-8"), re.DOTALL):
-            if re.search(r"^(hosts|question):", text, re.MULTILINE):
+            if re.search(r"^(base|hosts|question):", text, re.MULTILINE):
                 yield name, text
 
 
@@ -193,3 +193,34 @@ def test_a_typical_mistake_is_marked(right: str, wrong: str, tmp_path: Path) -> 
     assert marks(kind, yaml.safe_load(file.read_text()))
     with pytest.raises(DatacenterFileError, match=r"file\.yaml, line \d: "):
         (load if kind == "datacenter" else experiment_file.load)(str(file))
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        "vms: [{match: 'db-*', boot: 3m}]",
+        "hosts: [{match: [a, b], rack: R1}]",
+        "networks: {port_groups: {match: web, vlan: 5}}",
+        "study: {prices: {tiers: [{match: gold, level: 9}]}}",
+        "flavours: {small: {memory: 2GiB}}",
+        "failure_rates: {host_crash: {lasts: 1h}}",
+    ],
+)
+def test_matches_and_missing_keys_need_a_base(keys: str) -> None:
+    tree = yaml.safe_load(keys)
+    assert marks("datacenter", {"base": "demo", **tree}) == []
+    assert marks("datacenter", {"hosts": [{"name": "h", "cores": 8, "memory": "9GiB"}], **tree})
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [
+        "vms: [{name: new, boot: 3m}]",
+        "vms: [{match: db, boot: soon}]",
+        "vms: [{match: 5}]",
+        "clients: [{match: client}]",
+        "hosts: [{match: h, nics: [{match: eth0}]}]",
+    ],
+)
+def test_mistakes_beside_a_base_are_marked(keys: str) -> None:
+    assert marks("datacenter", {"base": "demo", **yaml.safe_load(keys)})

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+import cluster
 from cluster.files.datacenter import load
 from cluster.files.datacenter.loader import NO_FILE, check_file
 from cluster.files.datacenter.room import foreseen_launch
@@ -271,3 +272,31 @@ def test_hosts_match_without_their_domain_if_no_full_name_does(
     files.write("estate.yaml", {"hosts": [host | size for host in hosts]})
     changed = files.load({"base": "estate.yaml", "hosts": [{"match": match, "rack": "R1"}]})
     assert [host.name for host in changed.hosts if host.rack == "R1"] == matched
+
+
+def test_a_match_is_composed_like_names(files: Files) -> None:
+    files.write("estate.yaml", f"{HOSTS}\nvms: [{{name: caf\u00e9-1, {SIZE}}}]")
+    changed = files.load("base: estate.yaml\nvms: [{match: 'cafe\u0301-*', boot: 1m}]")
+    assert changed.vms[0].spec.boot_s == 60
+
+
+def test_a_note_names_the_place_in_its_own_file(files: Files) -> None:
+    hosts = "hosts: [{name: h, cluster: a, cores: 8, memory: 64GiB}]"
+    files.write("estate.yaml", f"{hosts}\nclusters: [{{name: a, isolation_delay: 1m}}]")
+    changed = files.load("base: estate.yaml\nclusters: [{name: b, isolation_delay: 1m}]")
+    assert [note.partition(":")[0] for note in changed.notes] == [
+        *("clusters[0].isolation_delay of estate.yaml", "clusters[0].isolation_delay")
+    ]
+
+
+def test_a_member_runs_in_another_cluster_than_its_group(files: Files) -> None:
+    base = f"clusters: [{{name: a}}]\n{HOSTS}\nvms: [{{name: 'v-{{}}', count: 3, {SIZE}}}]"
+    own = """
+    base: estate.yaml
+    clusters: [{name: b}]
+    hosts: [{match: "*", cluster: a}, {match: h-3, cluster: b}]
+    vms: [{match: "*", cluster: a}, {match: v-2, cluster: b}]
+    """
+    files.write("estate.yaml", base)
+    with cluster.Datacenter.simulate(files.write("mine.yaml", own)) as running:
+        assert [vm.host == "h-3" for vm in running.vms] == [False, True, False]

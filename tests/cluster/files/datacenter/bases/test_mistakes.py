@@ -4,9 +4,10 @@ from pathlib import Path
 
 import pytest
 
-from cluster.files.datacenter import load
+from cluster.files.datacenter import DatacenterFileError, load
 from cluster.files.datacenter.bases import chain, merging
 from cluster.files.datacenter.resolved import resolved_text
+from cluster.tools.chaos import file as experiment_file
 from tests.support.bases import Files
 
 ESTATE = """
@@ -189,3 +190,16 @@ def test_no_names_are_made_for_a_base_past_the_limit(files: Files) -> None:
     files.write("estate.yaml", {"vms": groups})
     [message] = files.refusal("base: estate.yaml\nvms: [{match: g1-1, ha: false}]")
     assert "200,000,000 VMs in all are too many" in message
+
+
+def test_an_experiment_tells_mistakes_of_the_base_from_its_own(files: Files) -> None:
+    def refusal(keys: str) -> str:
+        question = "question: Why?\ndatacenter: mine.yaml\nduration: 1m\nrandom_faults: true"
+        with pytest.raises(DatacenterFileError) as refused:
+            experiment_file.load(files.write("ask.yaml", f"{question}\n{keys}"))
+        return str(refused.value)
+
+    files.write("mine.yaml", "base: estate.yaml\nhosts: [{match: '*', boot: 1m}]")
+    files.write("estate.yaml", ESTATE.replace("db, vcpus: 1", "db, vcpus: 0"))
+    assert refusal("").startswith("estate.yaml, line 6: vms[1].vcpus: ")
+    assert refusal("vms: [{match: db}]").startswith("ask.yaml, line 5: vms[0].match: unknown key")
