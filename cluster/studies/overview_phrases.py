@@ -71,12 +71,17 @@ def findings(found: Overview) -> Iterator[Finding]:
     that are too small for their volumes, and clusters with many vCPUs.
     """
     yield from _first_full(found)
-    yield from _without_spare(found)
-    yield from _without_ha(found)
-    yield from _troubled_pools(found)
+    yield from findings_on_failures(found)
     yield from nearly_full(found.datastores)
     yield from _full_datastores(found)
     yield from _many_vcpus(found)
+
+
+def findings_on_failures(found: Overview) -> Iterator[Finding]:
+    """Yield those of the ``findings`` that matter when a host fails."""
+    yield from _without_spare(found)
+    yield from _without_ha(found)
+    yield from _troubled_pools(found)
 
 
 def _first_full(found: Overview) -> Iterator[Finding]:

@@ -27,6 +27,11 @@ def storage_notes(datacenter: Datacenter) -> Iterator[str]:
             yield now
         elif later := pool.trouble(pool.worst(1)):
             yield f"if a host dies, {later}"
+    yield from blocking_racks(datacenter)
+
+
+def blocking_racks(datacenter: Datacenter) -> Iterator[str]:
+    """Yield a sentence for each pool that the loss of one rack can block."""
     rack_of = {host.name: host.rack for host in datacenter.hosts}
     for name, spec in datacenter.pools.items():
         if found := _blocking_rack(spec, rack_of):

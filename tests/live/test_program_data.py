@@ -11,7 +11,7 @@ import pytest
 
 from cluster import Datacenter
 from cluster.programs.places import ProgramPlaces
-from fusion.errors import FusionError, Refused
+from fusion.errors import FusionError, InvalidInput, Refused
 from tests.support.launches.live_launch import becomes, eventually
 from tests.support.programs.network_peers import Peers, launched_peers
 
@@ -95,6 +95,8 @@ def test_a_snapshot_has_one_instant_and_a_restore_boots_from_it(peers: Peers) ->
 def test_a_clone_runs_the_program_on_a_copy_and_is_deleted_with_it(peers: Peers) -> None:
     dc, places = peers.dc, peers.supervisor.places
     counts_on(places.data("db-2"))
+    with pytest.raises(InvalidInput, match="also its host name"):
+        dc.vms["db-2"].clone("副本")
     clone = dc.vms["db-2"].clone("twin", start=True)
     becomes(lambda: boots(places.data("twin")), ["db-2", "twin"])
     assert boots(places.data("db-2")) == ["db-2"]

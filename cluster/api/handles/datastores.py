@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from functools import partial
 from typing import Literal, TypeAlias, overload
 
@@ -104,6 +104,9 @@ class Datastores(Collection[Datastore]):
 
     async def _read(self, connection: Connection) -> list[Row]:
         return await operations.list_datastores(connection)
+
+    def _hosts_in(self, rows: Sequence[Row]) -> list[str]:
+        return [host for row in rows for host in row["hosts"]]
 
     @property
     def devices(self) -> Records[StorageDevice]:

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from typing import ClassVar, Generic, TypeVar
 
 from cluster.api import values
@@ -10,7 +11,7 @@ from cluster.api.connection import Connection
 from cluster.api.handles.records import Fields, Json, Records
 from cluster.api.operations.rows import Row
 from cluster.api.worlds.driver import Driver
-from fusion.base.host_names import HostNames
+from fusion.base.host_names import AmbiguousHostError, HostNames
 from fusion.base.names import closest
 from fusion.base.valid_names import composed
 from fusion.errors import NotFound
@@ -58,7 +59,7 @@ class Handle(Driven, Fields):
 
     def __eq__(self, other: object) -> bool:
         if isinstance(other, str):
-            return composed(other) == self._name
+            return self._name in (other, composed(other))
         if not isinstance(other, Handle):
             return NotImplemented
         return (type(other), other._driver, other._key) == (type(self), self._driver, self._key)
@@ -88,25 +89,31 @@ class Collection(Driven, Generic[H]):
         """Return the rows of all."""
         raise NotImplementedError
 
-    def _names(self, names: Sequence[str]) -> HostNames:
-        """Return the search among ``names``. Only hosts can be named without a domain."""
-        return HostNames(others=names)
+    def _hosts_in(self, rows: Sequence[Row]) -> Iterable[str]:
+        """Return the hosts whose domain can be left out of the names in ``rows``."""
+        return ()
+
+    def _names(self, rows: Sequence[Row]) -> HostNames:
+        return HostNames(self._hosts_in(rows)).among(map(self._name_in, rows))
+
+    def _name_in(self, row: Row) -> str:
+        return str(row.get("name") or row[self._handle._identity])
 
     async def _find(self, connection: Connection, name: str) -> Row:
         """Return the row of ``name``. Raises ``NotFound``."""
         rows = await self._read(connection)
-        name = self._names([row.get("name") or "" for row in rows]).full_name(name)
+        forms = (name, self._names(rows).full_name(composed(name)))
         for row in rows:
-            if name in (row.get("name"), row[self._handle._identity]):
+            if row.get("name") in forms or row[self._handle._identity] in forms:
                 return row
-        close = closest(name, [row.get("name") or row[self._handle._identity] for row in rows])
+        close = closest(name, map(self._name_in, rows))
         hint = f"; did you mean {close}?" if close else ""
         raise NotFound(f"there is no {self._noun} {name!r}{hint}")
 
     def __getitem__(self, name: str | H) -> H:
         if isinstance(name, Handle):
             return self._member(name)
-        wanted = values.name(name, self._noun)
+        wanted = values.text(name, self._noun)
         return self._handle(self._driver, self._driver.read(lambda it: self._find(it, wanted)))
 
     def _member(self, handle: H) -> H:
@@ -122,14 +129,16 @@ class Collection(Driven, Generic[H]):
         return len(self._driver.read(self._read))
 
     def __contains__(self, wanted: object) -> bool:
+        if isinstance(wanted, str):
+            with suppress(AmbiguousHostError):
+                wanted = self._names(self._driver.read(self._read)).full_name(wanted)
         return any(each == wanted for each in self)
 
     def matching(self, pattern: str) -> Records[H]:
         """Return the parts whose names match a pattern such as ``web-*``."""
         wanted = values.name(pattern, "pattern")
-        parts = list(self)
-        names = set(self._names([each.name for each in parts]).select(wanted))
-        return Records(each for each in parts if each.name in names)
+        names = set(self._names(self._driver.read(self._read)).select(wanted))
+        return Records(each for each in self if each.name in names)
 
     def to_dicts(self) -> list[dict[str, Json]]:
         """Return all as their command lists them with ``--json``, from one request."""

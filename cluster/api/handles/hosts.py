@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import warnings
 from collections.abc import Iterable, Sequence
-from contextlib import suppress
 from functools import partial
 from typing import Any, Literal, overload
 
@@ -27,7 +26,6 @@ from cluster.api.operations.rows import Row
 from cluster.api.values import Duration, Frequency, Size
 from cluster.api.worlds.driver import Driver, Operation
 from cluster.rpc.v1 import vrm_pb2
-from fusion.base.host_names import AmbiguousHostError, HostNames
 from fusion.errors import InvalidInput
 from fusion.hosts.states import HostState
 from fusion.vms.states import VmState
@@ -275,16 +273,8 @@ class Hosts(Collection[Host]):
     async def _read(self, connection: Connection) -> list[Row]:
         return [host_row(host) for host in await connection.hosts()]
 
-    def _names(self, names: Sequence[str]) -> HostNames:
-        return HostNames(names)
-
-    def __contains__(self, wanted: object) -> bool:
-        if not isinstance(wanted, str):
-            return super().__contains__(wanted)
-        names = [each.name for each in self]
-        with suppress(AmbiguousHostError):
-            return self._names(names).full_name(wanted) in names
-        return False
+    def _hosts_in(self, rows: Sequence[Row]) -> list[str]:
+        return [row["name"] for row in rows]
 
     @overload
     def add(

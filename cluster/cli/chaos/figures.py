@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from cluster.cli.terminal.columns import hidden_note
-from cluster.cli.terminal.text import paragraph, table_width
+from cluster.cli.terminal.text import padded, paragraph, table_width, width_of
 from cluster.files.reports.charts.values import short_difference, short_value
 from cluster.tools.chaos.report import ReportedCampaign, Trials
 from fusion.chaos.experiment.formatting import NOTHING, FigureKey
@@ -45,7 +45,7 @@ def distribution_lines(trials: Trials) -> Iterator[str]:
     if nonzero:
         names = [_name(each.key) for each in nonzero]
         columns = _distribution_columns(nonzero)
-        room = table_width() - len(GAP) - min(max(map(len, names)), NAME_WIDTH)
+        room = table_width() - len(GAP) - min(max(map(width_of, names)), NAME_WIDTH)
         hidden = []
         for heading in _DISPENSABLE:
             if sum(column.width + len(GAP) for column in columns) > room:
@@ -89,7 +89,7 @@ def comparison_lines(campaign: ReportedCampaign) -> Iterator[str]:
         cells = (_cell(key, means.get(key), found.get((trials.name, key))) for key in keys)
         columns.append(FigureColumn(trials.name, tuple(cells)))
     if keys:
-        room = table_width() - len(GAP) - min(max(map(len, names)), NAME_WIDTH)
+        room = table_width() - len(GAP) - min(max(map(width_of, names)), NAME_WIDTH)
         for number, part in enumerate(_parts(columns, room)):
             if number:
                 yield ""
@@ -149,7 +149,7 @@ def _table(title: str, names: Sequence[str], columns: Sequence[FigureColumn]) ->
     """Yield a table of ``columns``, a row for each of ``names``; long names take several lines."""
     left = table_width() - len(GAP) - sum(len(GAP) + column.width for column in columns)
     folded_names = [folded(name, max(NAME_WIDTH, left)) for name in names]
-    width = max(len(line) for lines in ([title], *folded_names) for line in lines)
+    width = max(width_of(line) for lines in ([title], *folded_names) for line in lines)
     height = max(len(column.lines) for column in columns)
     for line in range(height):
         above = [[""] * (height - len(column.lines)) + column.lines for column in columns]
@@ -162,7 +162,7 @@ def _table(title: str, names: Sequence[str], columns: Sequence[FigureColumn]) ->
 
 def _row(name: str, width: int, columns: Sequence[FigureColumn], cells: Sequence[str]) -> str:
     aligned = (cell.rjust(each.width) for cell, each in zip(cells, columns, strict=True))
-    return f"{GAP}{GAP.join([name.ljust(width), *aligned])}".rstrip()
+    return f"{GAP}{GAP.join([padded(name, width), *aligned])}".rstrip()
 
 
 def folded(name: str, width: int) -> list[str]:

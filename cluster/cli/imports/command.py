@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
+from cluster.cli.imports.next_command import command_on, next_sentence, survey_command
 from cluster.cli.terminal import output
 from cluster.cli.terminal.notation import DateOrder, DecimalMark
 from cluster.cli.terminal.options import Json, PlatformName
+from cluster.cli.terminal.short_names import show_hosts, verbatim
 from cluster.files.output_files import STANDARD_OUTPUT, title_of, whole_file
 from cluster.system.shell import quote
 from fusion.availability.platforms import NO_PLATFORM
+from fusion.base.host_names import HostNames
 from fusion.errors import InvalidInput
 from fusion.units import format_count, format_size
 
@@ -89,6 +92,7 @@ def import_estate(
 
     VMs start on the hosts on which they ran. Values that the export lacks are assumed, and marked
     as assumptions in the file. The file names the platform of the export, whose timers then apply.
+    The command ends with the weak spots that it found, and the command to run next.
     """
     if json and str(file) == STANDARD_OUTPUT:
         raise InvalidInput("--json: standard output has the datacenter file; name a file instead")
@@ -113,7 +117,6 @@ def import_estate(
             raise InvalidInput(f"{option}: there are no loads; add --loads FILE")
     from cluster.files.importers.loads.files import LoadFiles
     from cluster.files.importers.rvtools.reader import is_export
-    from cluster.files.importers.totals import warnings
     from cluster.files.importers.trace_draft import draft, is_trace_set
     from cluster.files.tables import Notation
 
@@ -129,8 +132,10 @@ def import_estate(
         _write(file, made.text, force=force)
         facts = {"platform": platform or NO_PLATFORM, "timers": made.timers}
         document = {"notes": list(made.summary), "assumptions": list(made.assumptions), **facts}
-        assumed = (f"assumed: {sentence}" for sentence in made.assumptions)
-        _report(file, json, document, (*made.summary, *assumed, made.timers))
+        # Traces have no real hosts, so there is no weak spot to find, and no failure to try.
+        document |= {"decisive_assumptions": [], "findings": []}
+        sentences = (*made.summary, made.timers, *_assumed((), len(made.assumptions)))
+        _report(file, json, document, sentences, command_on(file, "study"))
         return
     measured = None
     if loads:
@@ -142,9 +147,25 @@ def import_estate(
         )
     traces = measured.traces(imported.inventory) if measured else ()
     _write(file, imported.text, traces, force=force)
-    for sentence in warnings(imported.inventory):
+    _report_inventory(file, json, imported)
+
+
+def _report_inventory(file: Path, json: bool, imported: Imported) -> None:
+    """Print what was imported, then what was found in it, and the command that comes next."""
+    from cluster.cli.imports.findings import findings_of
+    from cluster.files.importers.totals import warnings
+
+    inventory = imported.inventory
+    hosts = [host.name for host in inventory.hosts]
+    others = [it.name for it in inventory.clusters] + [it.name for it in inventory.datastores]
+    show_hosts(HostNames(hosts, others))
+    for sentence in warnings(inventory):
         output.warning(sentence)
-    _report(file, json, _document(imported), _sentences(imported))
+    found = findings_of(imported.text, file.parent)
+    document = _document(imported) | {"findings": list(found.weak_spots)}
+    sentences = (*_sentences(imported), *(f"found: {each}" for each in found.sentences))
+    command = survey_command(file) if found.can_be_surveyed else command_on(file, "validate")
+    _report(file, json, document, sentences, command)
 
 
 @contextmanager
@@ -176,16 +197,23 @@ def _write(file: Path, text: str, traces: Iterable[tuple[Path, str]] = (), *, fo
         stream.write(text.encode())
 
 
-def _report(file: Path, json: bool, document: dict[str, Any], sentences: Iterable[str]) -> None:
-    """Print the result; where standard output has the file itself, on standard error."""
+def _report(
+    file: Path, json: bool, document: dict[str, Any], sentences: Iterable[str], command: str
+) -> None:
+    """Print the result and the next ``command``.
+
+    Where standard output has the file itself, they go to standard error.
+    """
     if json:
-        output.document({"file": str(file), **document})
+        output.document({"file": str(file), **document, "next": command})
         return
     say = output.note if str(file) == STANDARD_OUTPUT else print
     first, *others = sentences
     say(f"{title_of(file)}: {first}")
     for sentence in others:
         say(sentence)
+    with verbatim():
+        say(next_sentence(file, command))
 
 
 def _document(imported: Imported) -> dict[str, Any]:
@@ -205,6 +233,7 @@ def _document(imported: Imported) -> dict[str, Any]:
         "timers": timers(inventory),
         "left_out": list(left_out(inventory)),
         "assumptions": list(inventory.assumptions),
+        "decisive_assumptions": inventory.decisive_assumptions,
         "differences": inventory.differences,
         "pinned": [vm.name for vm in inventory.vms if vm.is_pinned],
         "belongs_to_host": [vm.name for vm in inventory.vms if vm.belongs_to_host],
@@ -241,10 +270,20 @@ def _sentences(imported: Imported) -> Iterator[str]:
     yield from host_vms(imported.inventory)
     yield from pinned(imported.inventory)
     yield f"platform: {imported.inventory.platform}; {timers(imported.inventory)}"
-    yield from (f"assumed: {sentence}" for sentence in imported.inventory.assumptions)
+    yield from _assumed(
+        imported.inventory.decisive_assumptions, len(imported.inventory.assumptions)
+    )
     count = sum(map(len, imported.renamed.values()))
     if count:
         yield f"names changed: {count}; comments in the file give the original names"
+
+
+def _assumed(decisive: Sequence[str], total: int) -> Iterator[str]:
+    """Yield the assumptions that can reverse an answer, and the number of the others."""
+    yield from (f"assumed: {sentence}" for sentence in decisive)
+    if others := total - len(decisive):
+        noun = "further detail" if decisive else "detail"
+        yield f"assumed: {format_count(others, noun)}; comments in the file and --json list all"
 
 
 def _summary(inventory: Inventory) -> str:

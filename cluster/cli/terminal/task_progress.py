@@ -11,6 +11,8 @@ from rich.table import Column
 
 from cluster.api.operations.tasks import ENDED, task_status
 from cluster.cli.terminal.migration_figures import progress_phrase
+from cluster.cli.terminal.short_names import shorten
+from cluster.cli.terminal.text import width_of
 from cluster.rpc.rolling import ROLL
 from cluster.rpc.v1 import vrm_pb2 as vrm
 
@@ -27,7 +29,7 @@ class TaskProgress:
     """A bar per task, or one for all of them; removed when the tasks have ended."""
 
     def __init__(self, console: Console, tasks: Sequence[vrm.Task]) -> None:
-        longest = min(NAME_WIDTH, max(len(task.entity_name or task.entity) for task in tasks))
+        longest = min(NAME_WIDTH, max(width_of(_name_of(task)) for task in tasks))
         # Migrations and rolls show their state instead, since 80 columns have no room for both.
         terse = len(tasks) <= BARS and all(task.kind in (MIGRATION, ROLL) for task in tasks)
         self._progress = Progress(
@@ -44,7 +46,7 @@ class TaskProgress:
         self._together: TaskID | None = None
         if len(tasks) <= BARS:
             for task in tasks:
-                name = task.entity_name or task.entity
+                name = _name_of(task)
                 title = name if terse else f"{task.kind} {name}"
                 self._bars[task.id] = self._progress.add_task(title, total=100, reason="")
         else:
@@ -73,6 +75,10 @@ class TaskProgress:
         self._progress.update(
             self._bars[task.id], completed=task.progress_percent, reason=_detail(task)
         )
+
+
+def _name_of(task: vrm.Task) -> str:
+    return shorten(task.entity_name or task.entity)
 
 
 def _uncut(width: int) -> Column:

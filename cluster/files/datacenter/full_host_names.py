@@ -41,7 +41,7 @@ def with_full_host_names(
     if not any(map(domain_of, names)):
         return file
     of_hosts, storage = HostNames(names), file.storage
-    arrays = [each.name for each in (*storage.arrays, *storage.pools)]
+    arrays = [array.name for array in storage.arrays] + [pool.name for pool in storage.pools]
     tables = (
         (_OF_HOSTS, of_hosts),
         (_OF_PARTIES, HostNames(names, [VRM, ARBITER, GATEWAY, *arrays])),

@@ -80,7 +80,7 @@ def _fit_storage(inventory: Inventory) -> None:
 
 def _assume_places(inventory: Inventory) -> None:
     """State what a table of racks and arrays would add."""
-    inventory.assume("hosts", "hosts reserve nothing for a management domain (dom0)")
+    inventory.assume("hosts", "hosts reserve nothing for a management domain (dom0)", is_minor=True)
     if not all(host.rack for host in inventory.hosts):
         inventory.assume(
             "hosts",

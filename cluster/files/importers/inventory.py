@@ -235,6 +235,7 @@ class Inventory:
     """Content of an export.
 
     ``assumptions`` are sentences on what it lacks, by the key of the file to which they apply.
+    Those among ``minor`` change details of answers, and not whether VMs survive a failure or fit.
     ``differences`` are sentences on sums of the export that its rows contradict.
     ``left_out`` has the entries with an HA setting that the file lacks, by that setting, and
     ``assumed_of`` those to which an assumption applies.
@@ -254,6 +255,7 @@ class Inventory:
     datastores: list[Datastore] = field(default_factory=list)
     skipped: dict[str, Skipped] = field(default_factory=dict)
     assumptions: dict[str, str] = field(default_factory=dict)
+    minor: set[str] = field(default_factory=set)
     differences: list[str] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
     omitted: list[str] = field(default_factory=list)
@@ -269,6 +271,11 @@ class Inventory:
     def pools(self) -> list[Datastore]:
         return [each for each in self.datastores if each.product is not None]
 
+    @property
+    def decisive_assumptions(self) -> list[str]:
+        """The assumptions that can reverse an answer."""
+        return [sentence for sentence in self.assumptions if sentence not in self.minor]
+
     def vms_by_datastore(self) -> dict[Datastore, list[Vm]]:
         """Return all datastores, each with the VMs that have a volume on it."""
         found: dict[Datastore, list[Vm]] = {each: [] for each in self.datastores}
@@ -281,31 +288,36 @@ class Inventory:
         """Record a row that is left out."""
         self.skipped.setdefault(reason, Skipped(reason, source, noun)).rows.append(row)
 
-    def assume(self, key: str, sentence: str) -> None:
+    def assume(self, key: str, sentence: str, *, is_minor: bool = False) -> None:
         """Record an assumption on the values below ``key``, once."""
         self.assumptions[sentence] = key
+        if is_minor:
+            self.minor.add(sentence)
 
-    def assume_counted(self, key: str, write: Callable[[], str]) -> None:
+    def assume_counted(self, key: str, write: Callable[[], str], *, is_minor: bool = False) -> None:
         """Record an assumption that counts entries. ``write`` returns it, or "" if there are none.
 
         ``state_entries`` calls it again, since entries may be left out until then.
         """
         if sentence := write():
-            self.assume(key, sentence)
+            self.assume(key, sentence, is_minor=is_minor)
             self._counters[sentence] = write
 
     def leave_out(self, entry: Entry, setting: str) -> None:
         """Record an HA setting of ``entry`` that the file will not have."""
         self.left_out.setdefault(setting, []).append(entry)
 
-    def assume_of(self, entry: Entry, sentence: str) -> None:
+    def assume_of(self, entry: Entry, sentence: str, *, is_minor: bool = False) -> None:
         """Record an assumption on one entry; ``state_entries`` joins equal ones."""
         self.assumed_of.setdefault(sentence, []).append(entry)
+        if is_minor:
+            self.minor.add(sentence)
 
     def assume_state(self, entry: Host | Vm, state: str) -> None:
         """Record that ``entry`` has a ``state`` that is neither on nor off."""
         written = f"the state {state[:40]!r}" if state else "a missing state"
-        self.assume_of(entry, f"{written} counts as {'running' if entry.start else 'stopped'}")
+        sentence = f"{written} counts as {'running' if entry.start else 'stopped'}"
+        self.assume_of(entry, sentence, is_minor=not entry.start)
         entry.remarks.append(f"{state[:40] or 'no state'} in the export")
 
     def state_entries(self) -> None:
@@ -313,12 +325,16 @@ class Inventory:
         recounted = {sentence: write() for sentence, write in self._counters.items()}
         self.assumptions = {recounted.get(it, it): key for it, key in self.assumptions.items()}
         self.assumptions.pop("", None)
+        self.minor = {recounted.get(sentence, sentence) for sentence in self.minor}
         for sentence, entries in self.assumed_of.items():
-            self.assume(_SECTIONS[type(entries[0])], f"{sentence}: {counted(entries)}")
+            # A host that counts as stopped takes room from its cluster.
+            is_minor = sentence in self.minor and not any(isinstance(it, Host) for it in entries)
+            key = _SECTIONS[type(entries[0])]
+            self.assume(key, f"{sentence}: {counted(entries)}", is_minor=is_minor)
 
     def state_power(self) -> None:
         """State how many hosts have a power that follows from their processors."""
-        self.assume_counted("hosts", self._on_power)
+        self.assume_counted("hosts", self._on_power, is_minor=True)
 
     def _on_power(self) -> str:
         known = sum(bool(host.power_class) for host in self.hosts)

@@ -98,4 +98,6 @@ def _fit_reservations(inventory: Inventory) -> None:
                 continue
             taken[vm.host] += raised_bytes
         if raised_bytes > vm.reservation_bytes:
-            inventory.assume_of(vm, f"smaller memory reservations count as {least} of the VM")
+            inventory.assume_of(
+                vm, f"smaller memory reservations count as {least} of the VM", is_minor=True
+            )

@@ -28,7 +28,9 @@ def fill_used_memory(inventory: Inventory) -> None:
             running.setdefault(vm.host, []).append(vm)
         elif not vm.used_bytes:
             vm.used_bytes = vm.memory_bytes
-            inventory.assume_of(vm, "stopped VMs use all their memory once they run (memory_used)")
+            inventory.assume_of(
+                vm, "stopped VMs use all their memory once they run (memory_used)", is_minor=True
+            )
     for host, vms in running.items():
         if unknown := [vm for vm in vms if not vm.used_bytes]:
             share, sentence = (1.0, _ALL) if host is None else _assumed_share(host, vms)
@@ -62,7 +64,7 @@ def _assumed_share(host: Host, vms: Sequence[Vm]) -> tuple[float, str]:
 def assume_migrations(inventory: Inventory) -> None:
     """State what no export says about migrations."""
     for key, sentence in migration_assumptions(inventory.platform):
-        inventory.assume(key, sentence)
+        inventory.assume(key, sentence, is_minor=True)
 
 
 def migration_assumptions(platform: str) -> Iterator[tuple[str, str]]:

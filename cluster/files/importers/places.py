@@ -11,6 +11,7 @@ from cluster.files.importers.names import is_same_host, short
 from cluster.files.importers.tables.csv_files import read_csv
 from cluster.files.importers.tables.table import Columns, Row, Sheet, table_of
 from cluster.files.importers.tables.workbook import Workbook, is_workbook
+from fusion.base.host_names import AmbiguousHostError
 from fusion.base.names import closest
 from fusion.base.valid_names import usable
 from fusion.errors import InvalidInput
@@ -77,7 +78,12 @@ def _named(row: Row, key: str, entries: Sequence[Named]) -> list[Named]:
     found = found or [  # as the file calls the second of one name
         each for each in entries if f"{each.name}.{short(usable(each.group))}".casefold() == written
     ]
-    found = found or [each for each in entries if is_same_host(each.name, written)]
+    if not found:
+        found = [each for each in entries if is_same_host(each.name, written)]
+        full_names = list(dict.fromkeys(each.name for each in found))
+        # The name of a local datastore stands for those of all hosts.
+        if key == "host" and len(full_names) > 1:
+            raise InvalidInput(f"{row.place(key)}: {AmbiguousHostError(row.text(key), full_names)}")
     if not found:
         close = closest(short(written), (short(each.name) for each in entries))
         hint = f"did you mean {close}?" if close else f"name a {key} of the export"

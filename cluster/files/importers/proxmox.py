@@ -303,7 +303,9 @@ def _vm(
     if _word(resource, "status") not in ("running", "stopped"):
         inventory.assume_state(vm, cells.text(resource.get("status")))
     if resource["type"] == "lxc":
-        inventory.assume_of(vm, "containers migrate live like VMs, although Proxmox restarts them")
+        inventory.assume_of(
+            vm, "containers migrate live like VMs, although Proxmox restarts them", is_minor=True
+        )
     _set_ha(vm, _word(resource, "hastate"), inventory)
     return vm
 

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from cluster.files.importers.inventory import Vm
-from cluster.files.importers.names import Names
+from cluster.files.importers.names import Names, vm_name
 from cluster.files.importers.yaml_text import listing, scalar
 
 _NUMBER = re.compile(r"[0-9]+")
@@ -33,7 +33,7 @@ def offered_services(vms: Sequence[Vm]) -> Iterator[str]:
     yield "# The names of these VMs differ only in their number. Where one can stand in for the"
     yield "# others, remove the # before its service, and before 'services:'."
     yield "# services:"
-    names = Names("service")
+    names = Names("service", spell=vm_name)
     for (before, after), members in groups.items():
         name = scalar(names.of(before.rstrip("-_.") + after, (before, after)))
         listed = listing(scalar(vm.name) for vm in members)

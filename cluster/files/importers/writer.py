@@ -65,6 +65,8 @@ def _lines(inventory: Inventory) -> Iterator[str]:
     if inventory.datastores:
         yield from _section("storage", inventory)
         yield from storage_lines(inventory)
+    else:
+        yield from _assumptions("storage", inventory)
     yield from _section("hosts", inventory)
     for host in inventory.hosts:
         yield f"  - {_host(host, several)}{comment(host.remarks)}"
@@ -72,6 +74,8 @@ def _lines(inventory: Inventory) -> Iterator[str]:
         yield from _section("vms", inventory)
         for vm in inventory.vms:
             yield f"  - {_vm(vm, several, inventory)}{comment(vm.remarks)}"
+    else:
+        yield from _assumptions("vms", inventory)
     yield from offered_services(inventory.vms)
 
 

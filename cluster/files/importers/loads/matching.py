@@ -7,9 +7,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TypeVar
 
 from cluster.files.importers.inventory import Vm
-from cluster.files.importers.names import is_same_host, short
+from cluster.files.importers.names import is_same_host, short, vm_name
 from cluster.files.importers.tables.cells import text
-from fusion.base.valid_names import usable
 
 Key = TypeVar("Key", str, int)
 
@@ -38,7 +37,7 @@ class VmFinder:
         self._by_guest = _index(vms, lambda vm: vm.guest_name.casefold())
         self._by_short_guest = _index(vms, lambda vm: short(vm.guest_name))
         self._by_length = _index(vms, lambda vm: len(vm.name))
-        self._by_new_name = _index(vms, lambda vm: usable(vm.name).casefold())
+        self._by_new_name = _index(vms, lambda vm: vm_name(vm.name).casefold())
         self._trusts_identities = self._are_confirmed(pairs)
 
     def find(self, name: str, identity: str) -> Sequence[Vm]:
@@ -76,7 +75,7 @@ class VmFinder:
                 if _are_same(vm.guest_name, name)
             ]
             or self._with_lost_letters(folded)
-            or self._by_new_name.get(usable(name).casefold())
+            or self._by_new_name.get(vm_name(name).casefold())
             or self._by_identity.get(_plain(name), ())  # Proxmox has files by number
         )
 

@@ -17,8 +17,8 @@ def chosen_clusters(inventory: Inventory, wanted: Sequence[str]) -> set[Cluster]
 
     Raises ``InvalidInput`` for other names.
     """
-    names = Names("cluster")
-    in_file = {names.of(each.name, each, each.group): each for each in inventory.clusters}
+    names = Names("cluster").of_entries(inventory.clusters)
+    in_file = {name: cluster for cluster, name in names.items()}
     chosen: set[Cluster] = set()
     for written in wanted or in_file:
         if written in in_file:  # these come first, since only they tell namesakes apart

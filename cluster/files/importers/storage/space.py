@@ -79,4 +79,6 @@ def _fit_capacity(
         datastore.remarks.append(f"{format_size(datastore.capacity_bytes)} in the export")
         datastore.capacity_bytes += swap_bytes
         datastore.used_bytes = used_bytes + swap_bytes
-        inventory.assume_of(datastore, "swap files that do not fit get additional space")
+        inventory.assume_of(
+            datastore, "swap files that do not fit get additional space", is_minor=True
+        )

@@ -86,7 +86,7 @@ def test_live_optics(tmp_path):
 )
 def test_command_and_file_name_the_assumptions(tmp_path, fusion, platform, settings):
     source, file = proxmox_export(tmp_path, [{"type": "lxc"}], ["online"]), tmp_path / "e.yaml"
-    printed = fusion("import", str(source), str(file), "--platform", platform).out
+    printed = fusion("import", str(source), str(file), "--platform", platform, "--json").out
     for words in (settings, "10 Gbit/s", "write rates", "10s (assumed)", "Proxmox restarts them"):
         assert words in printed
         assert words in file.read_text()

@@ -181,3 +181,15 @@ def test_vms_and_templates_are_the_same_after_a_restart_of_the_vrm():
         assert await client.get("/vms") == before
 
     with_rest(FACTS, trial)
+
+
+def test_a_vm_keeps_a_name_in_any_script_in_the_emulator_too():
+    async def trial(client: RestClient) -> None:
+        for name in ("数据库-01", "数据库-01", "数据库 02"):
+            await client.task(await client.post("/vms", {"name": name, "autoBoot": False}))
+        vms = (await client.get("/vms"))["vms"][2:]
+        assert [vm["name"] for vm in vms] == ["数据库-01", "数据库-01", "数据库 02"]
+        first, twin, spaced = list(await client.world.vms())[2:]
+        assert (first, twin.isascii(), spaced.isascii()) == ("数据库-01", True, True)
+
+    with_rest(FACTS, trial)
