@@ -26,6 +26,14 @@ def write_both(files: Files, whole: dict[str, Any], seed: int) -> tuple[str, str
     return files.write("whole.yaml", whole), top_file
 
 
+def loaded(source: str) -> object:
+    """Return the datacenter, or the mistakes without their places: the generator draws some."""
+    try:
+        return load(source)
+    except DatacenterFileError as error:
+        return [mistake.rpartition(": ")[2] for mistake in error.mistakes]
+
+
 def digest_of(source: str) -> str | None:
     with Datacenter.simulate(source) as datacenter:
         datacenter.run("20s")
@@ -40,9 +48,10 @@ def seeds(short: int, nightly: int) -> list[Any]:
 @pytest.mark.parametrize("seed", seeds(20, 300))
 def test_a_generated_datacenter_is_the_same(files: Files, seed: int) -> None:
     whole, top = write_both(files, generate(seed).file, seed)
-    assert load(top) == load(whole)
+    assert loaded(top) == loaded(whole)
 
 
+@pytest.mark.filterwarnings("ignore::RuntimeWarning")  # some services have no answer at the launch
 @pytest.mark.parametrize("seed", seeds(2, 30))
 def test_a_generated_datacenter_has_the_same_digest(files: Files, seed: int) -> None:
     whole, top = write_both(files, generate(seed).file, seed)
