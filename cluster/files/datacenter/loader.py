@@ -77,9 +77,8 @@ def load(
     ``source`` is the name of a scenario, or a path: it names an existing file, contains a slash or
     ends in .yaml. ``speed`` replaces the speed of the file, ``policy`` (``path.py:Name``) the
     policies of all clusters, and ``replaced`` the values of its keys, in the form of the file.
-    Trace files are searched for beside the file that names them, in
-    ``datasets`` and in the current folder. Raises
-    ``DatacenterFileError`` with all mistakes found.
+    Trace files are searched for beside the file that names them, in ``datasets`` and in the
+    current folder. Raises ``DatacenterFileError`` with all mistakes found.
     """
     return load_checked(source, speed=speed, datasets=datasets, policy=policy, replaced=replaced)[0]
 

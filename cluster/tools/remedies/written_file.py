@@ -112,9 +112,8 @@ class WrittenDatacenter:
         sections = self._changed_sections(self._as_written(changes))
         replaced = {key: sections.get(key, value) for key, value in loaded.replaced.items()}
         own = {key: value for key, value in sections.items() if key not in replaced}
-        source, keys = (
-            (self._source, self._own | own) if own else (loaded.experiment.scenario, None)
-        )
+        source = self._source if own else loaded.experiment.scenario
+        keys = self._own | own if own else None
         datacenter, _ = loader.load_checked(
             source, datasets=loaded.datasets, replaced=replaced, keys=keys
         )

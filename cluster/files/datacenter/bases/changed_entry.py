@@ -39,11 +39,15 @@ class Values:
         self.tree = dict(written)
         #: The change that gave each key its value; the other keys are those of the entry.
         self.changes: dict[Any, Change] = {}
-        #: Whether the sizes replace some of the values of the flavour.
-        self.resizes_flavour = False
         #: Origins of all changes, in their order.
         self.applied: list[Origin] = []
         self._has_flavours = has_flavours
+        self._are_sizes_later = False  # than the flavour
+
+    @property
+    def resizes_flavour(self) -> bool:
+        """Whether the sizes replace some of the values of the flavour."""
+        return self._are_sizes_later and bool(_given(self.tree) & _FLAVOURS)
 
     def apply(self, change: Change) -> None:
         if self._has_flavours:
@@ -54,15 +58,14 @@ class Values:
 
     def _displace_sizes(self, values: Mapping[Any, Any]) -> None:
         """Remove what ``values`` displace. A flavour stays for as long as it fills a gap."""
-        given = {key for key, value in values.items() if value is not None}
+        given = _given(values)
         if given & _FLAVOURS:
             self._remove(_FLAVOURS | _SIZES)
-            self.resizes_flavour = False
+            self._are_sizes_later = False
         elif given & _SIZES:
-            present = {key for key, value in {**self.tree, **values}.items() if value is not None}
-            if present >= _REQUIRED_SIZES:
+            if _given({**self.tree, **values}) >= _REQUIRED_SIZES:
                 self._remove(_FLAVOURS)
-            self.resizes_flavour = not _FLAVOURS.isdisjoint(self.tree)
+            self._are_sizes_later = True
 
     def _remove(self, keys: frozenset[str]) -> None:
         for key in keys:
@@ -188,6 +191,10 @@ class ChangedEntry:
             return self._kind.reader(key)(self._common.tree[key])
         except Unreadable:
             return None
+
+
+def _given(values: Mapping[Any, Any]) -> set[Any]:
+    return {key for key, value in values.items() if value is not None}
 
 
 def _is_set_of_traces(load: object) -> bool:

@@ -46,6 +46,9 @@ CASES = {
     "vms: [{match: db, pinned_to: esx-1.b.org}]": (
         "estate.yaml, line 6 (changed in mine.yaml, line 2): vms[1].initial_host: the VM is pinned"
     ),
+    "vms: [{match: db, flavour: s}, {match: db, flavour: null, memory: 2GiB}]": (
+        "estate.yaml, line 6 (changed in mine.yaml, line 2): vms[1].vcpus: missing"
+    ),
     "vms: [db]": "mine.yaml, line 2: vms[0]: 'db' is not a mapping",
     "vms: {match: db}": "mine.yaml, line 2: vms: one entry without a list",
     "vms:": "mine.yaml, line 2: vms: empty",
