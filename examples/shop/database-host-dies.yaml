@@ -7,5 +7,5 @@ faults:
 hypotheses:
   - {name: all VMs run, that: vms_running_share >= 100%, when: edge}
 expectations:
-  - service_lost_s of shop <= 10s
+  - downtime_s of shop <= 10s
   - lost_durable_entries of db == 0

@@ -5,5 +5,5 @@ duration: 2m
 faults:
   - {kind: host_crash, targets: {host_of: db}, at: 20s, lasts: 1m}
 expectations:
-  - longest_gap_s <= 10s
+  - downtime_s <= 10s
   - lost_durable_entries == 0

@@ -22,6 +22,7 @@ from cluster.tools.survey.yearly.assumptions import (
     assumption_of_bound,
     assumptions_of,
     assumptions_of_deaths,
+    unknown_facts,
 )
 from cluster.tools.survey.yearly.causes import Cause, by_service, causes_of
 from cluster.tools.survey.yearly.moves import shifts_of
@@ -213,6 +214,8 @@ class SurveyResult:
     pairs_planned: bool = True
     #: Cases whose more exact run did not end, each with the reason in brackets.
     failed_repetitions: tuple[str, ...] = ()
+    #: Those of the ``assumptions`` that stand for facts which the file lacks.
+    unknown_facts: tuple[str, ...] = ()
     #: Whether it is of ``--quick``, which has no pairs, ``services`` and ``rates``.
     deaths_only: bool = False
 
@@ -290,6 +293,7 @@ def _of_trials(survey: Survey, spots: Sequence[Sequence[Finding]], basis: Basis)
         refuted_runs=len(survey.run.refuted),
         pairs_planned=survey.pairs_planned,
         failed_repetitions=tuple(f"{case} ({why})" for case, why in survey.run.unrepeated.items()),
+        unknown_facts=unknown_facts(datacenter),
         deaths_only=survey.is_quick,
     )
 

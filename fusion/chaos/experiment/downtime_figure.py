@@ -71,10 +71,11 @@ def whose_downtime(condition: Condition, run: Run) -> str:
         kind = "VM"
         vms = matching_vms(run.downtimes, condition.pattern)
         lost_s = {each.vm: each.total_s(run.lasted_s) for each in vms}
-    if any(lost_s.values()):
-        return f"for {kind} {max(lost_s, key=lambda name: lost_s[name])}"
-    names_one = condition.pattern and not WILDCARD.search(condition.pattern)
-    return f"for {kind} {condition.pattern}" if names_one else f"for every {kind}"
+    if condition.pattern and not WILDCARD.search(condition.pattern):
+        return f"for the {kind}"  # the title of the figure has its name
+    if not any(lost_s.values()):
+        return f"for every {kind}"
+    return f"for {kind} {max(lost_s, key=lambda name: lost_s[name])}"
 
 
 def why_no_downtime(condition: Condition, run: Run) -> str:

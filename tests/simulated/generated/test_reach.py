@@ -27,6 +27,7 @@ STOP = Step(3, order="vm stop db-1")
 PLANS = {
     "resume": (Check.NONE, STOP, Step(15, resume=True)),
     "outage": (Check.EXPERIMENT, CRASH),
+    "still down": (Check.EXPERIMENT, Step(3, fault="guest_hang", target="db-1")),
     "no outage": (Check.EXPERIMENT, Step(3, fault="vrm_crash", lasts_s=2)),
     "longer": (Check.LONGER_RUN, Step(3, fault="gateway_crash")),
     "record": (Check.RECORD, CRASH),
@@ -36,12 +37,16 @@ PLANS = {
     "split": (Check.NONE, Step(3, "partition", "h1", lasts_s=3, options={"peers": "san-1-a"})),
 }
 #: Keys that the files of some plans have in addition.
-FURTHER_KEYS = {"split": {"storage": {"standby": True}}}
+FURTHER_KEYS = {
+    "split": {"storage": {"standby": True}},
+    "still down": {"vms": [{**it, "on_guest_fault": "leave"} for it in FILE["vms"]]},
+}
 
 #: Patterns of the oracles that each plan has to reach.
 REACHED = {
     "resume": ("run", "launch", "resume.*", "healed.*", "metrics.*"),
     "outage": ("report.lost", "report.rto*", "lost.*", "clients.*", "state.*", "leader"),
+    "still down": ("report.downtime.*", "report.fates.*"),
     "no outage": ("report.verdict", "report.gauges", "report.leaders", "unmeasured.*"),
     "longer": ("report.longer",),
     "record": ("record.*", "console.*", "read-back", "accounts.*"),

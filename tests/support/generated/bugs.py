@@ -29,6 +29,7 @@ from fusion.chaos.splits import reachability
 from fusion.chaos.splits.pools import SplitPool
 from fusion.health.accounts import accounting
 from fusion.health.accounts.causes import Cause
+from fusion.health.vm_fates import downtime
 from tests.simulated.bugs.replacing import replaced
 
 Bug = AbstractContextManager[object]
@@ -127,6 +128,14 @@ def boot_ends_no_outage() -> Bug:
     return replaced(guest_record, "_continues", lambda _: lambda outage, step: True)
 
 
+def cut_is_no_downtime() -> Bug:
+    return replaced(downtime, "_cuts", lambda _: lambda vm, site, sites: [])
+
+
+def stopped_vm_is_down() -> Bug:
+    return replaced(downtime, "off_periods", lambda _: lambda *facts, is_start: ())
+
+
 def horizon_is_four_heartbeats() -> Bug:
     def horizon_s(experiment, datacenter):
         return 4 * datacenter.heartbeat_interval_s
@@ -220,6 +229,8 @@ BUGS: dict[str, Callable[[], Bug]] = {
         metrics_keep_removed_hosts,
         outage_begins_at_its_last_failure,
         boot_ends_no_outage,
+        cut_is_no_downtime,
+        stopped_vm_is_down,
         horizon_is_four_heartbeats,
         majority_ignores_links,
         majority_needs_all_links,

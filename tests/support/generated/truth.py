@@ -1,6 +1,6 @@
 """Facts of a simulated world: the guests that executed, and those that clients could reach.
 
-They are read from the hosts. Nothing here depends on the gateway or the VRM, which measure.
+They are read from the hosts. No measurement of the gateway or the VRM enters them.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from unittest import mock
 
 from cluster.roles.agent.networks.host_switches import HostSwitches
 from cluster.roles.agent.vms.vm_copy import FreezeCause
+from cluster.roles.vrm.inventory.records import Desired
 from cluster.runtime.network import Plane
 from cluster.runtime.parties import GATEWAY
 from cluster.simulated.invariants.scene import Scene
@@ -30,6 +31,7 @@ from tests.support.generated.periods import Period, within
 from tests.support.generated.splits import CutHistory, NamedLinks
 
 ALWAYS = (-math.inf, math.inf)
+_GOING_TO_SLEEP = (VmState.PAUSING, VmState.HIBERNATING)
 
 
 class Guests(NamedTuple):
@@ -64,6 +66,9 @@ class Truth:
         #: Host of each VM, and the instants at which each was found to have failed.
         self._host_of: dict[str, str] = {}
         self._failed_s: dict[str, list[float]] = defaultdict(list)
+        #: VMs that operators want to run, at each site and over time.
+        self._wanted_by_site: dict[Scene, frozenset[str]] = {}
+        self._wanted = [(-math.inf, frozenset[str]())]
         self._followed: set[HostSwitches] = set()
 
     @property
@@ -84,11 +89,28 @@ class Truth:
         if scene.world is self.world:
             self._note_failures(scene)
             self.cuts.read(self.world)
+        self._note_wishes(scene)
         self._by_site[scene] = _guests_of(scene)
         by_field = zip(*self._by_site.values(), strict=True)
         guests = Guests(*(frozenset().union(*names) for names in by_field))
         if guests != self.now:
             self._changes.append((self.world.loop.now_s, guests))
+
+    def _note_wishes(self, scene: Scene) -> None:
+        if (facts := scene.world.vrm_facts) is None:
+            return
+        vms = facts._inventory.vms.values()
+        running = (vm for vm in vms if vm.desired is Desired.RUNNING and not vm.paused)
+        wanted = (vm.name for vm in running if vm.state not in _GOING_TO_SLEEP)
+        self._wanted_by_site[scene] = frozenset(wanted)
+        anywhere = frozenset().union(*self._wanted_by_site.values())
+        if anywhere != self._wanted[-1][1]:
+            self._wanted.append((self.world.loop.now_s, anywhere))
+
+    def wanted_periods(self, vm: str) -> list[Period]:
+        """Return when operators wanted ``vm`` to run. Only this comes from the VRM."""
+        pairs = pairwise([*self._wanted, (math.inf, frozenset())])
+        return within([(from_s, to_s) for (from_s, it), (to_s, _) in pairs if vm in it], ALWAYS)
 
     def _note_failures(self, scene: Scene) -> None:
         host_of, working_hosts, failed = {}, set(), set()

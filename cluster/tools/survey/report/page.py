@@ -60,6 +60,9 @@ def page(
             element("p", f"Survey of {name}", class_="kicker"),
             element("h1", title),
             element("p", lead, class_="explained") if lead else None,
+            element("p", " ".join(result.unknown_facts), class_="explained")
+            if result.unknown_facts
+            else None,
             element("p", " ".join(extent(result)), class_="note explained"),
         ),
         section(f"Effect of {comparison.name}", changes(comparison, name, CHANGED_PAGE))

@@ -72,10 +72,19 @@ def assumption_of_bound(extra_s: float) -> str:
     )
 
 
-def _storage(datacenter: Datacenter) -> Iterator[str]:
+def unknown_facts(datacenter: Datacenter) -> tuple[str, ...]:
+    """Return a sentence on each fact that an import has lacked."""
     unknowns = all_unknowns(datacenter.unknowns, datacenter.arrays)  # every part fails in a survey
-    for note in (*unknown_sentences(unknowns), *pool_notes(datacenter.arrays)):
-        yield f"{note[0].upper()}{note[1:]}."
+    return tuple(map(_sentence, unknown_sentences(unknowns)))
+
+
+def _sentence(clause: str) -> str:
+    return f"{clause[0].upper()}{clause[1:]}."
+
+
+def _storage(datacenter: Datacenter) -> Iterator[str]:
+    yield from unknown_facts(datacenter)
+    yield from map(_sentence, pool_notes(datacenter.arrays))
     pools = pools_at_launch(datacenter)
     for name, pool in pools.items():
         if pool.missing:

@@ -11,6 +11,7 @@ from cluster.tools.chaos.simulated.repetition import read_repetition, write_repe
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Run
 from tests.support.generated.bounds import ServiceBounds, notice_s
 from tests.support.generated.findings import Findings
+from tests.support.generated.oracles.downtime import check_downtimes
 from tests.support.generated.oracles.recovery import check_recovery_time
 from tests.support.generated.oracles.services import check_gap, check_lost_time
 from tests.support.generated.periods import Period, within
@@ -39,6 +40,7 @@ def check_report(findings: Findings, truth: Truth, evidence: Evidence) -> None:
         if client.longest_gap_s is not None:
             check_gap(findings, truth, client.name, client.longest_gap_s, span)
     check_recovery_time(findings, truth, run)
+    check_downtimes(findings, truth, evidence)
     _check_gauges(findings, truth, run)
     if evidence.verdict.judgement is Judgement.PASS:
         missed = [it.name for it in run.faults if it.missed or not it.observed]
