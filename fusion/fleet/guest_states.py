@@ -24,6 +24,7 @@ _DOWN_CAUSES = {
     GuestFault.STUN: DownCause.GUEST_STUN,
     GuestFault.DISK_TIMEOUT: DownCause.DISK_TIMEOUT,
 }
+_SHUTTING_DOWN = (VmState.STOPPING, VmState.REBOOTING)
 _SUSPENDED = (VmState.PAUSING, VmState.PAUSED, VmState.RESUMING, VmState.HIBERNATING)
 _LEAVING = (VmState.MIGRATING, VmState.HIBERNATING)
 
@@ -66,7 +67,7 @@ def down_cause(domains: Domains, host: str, number: int) -> DownCause | None:
         return _DOWN_CAUSES[faulty.fault]
     match domains.vms.guest.item(row):
         case Guest.WORKING:
-            return None
+            return DownCause.SHUTTING_DOWN if domains.state_of(row) in _SHUTTING_DOWN else None
         case Guest.BOOTING:
             return DownCause.BOOTING
     suspension = domains.suspended.get((host_row, number))
@@ -93,6 +94,6 @@ def _state_of(domains: Domains, key: tuple[int, int], row: int) -> tuple[GuestSt
         return GuestState.PAUSED, "its VM hibernates" if hibernates else suspension.why
     if state is VmState.PAUSED:
         return GuestState.PAUSED, "its VM is paused"
-    if state in (VmState.STOPPING, VmState.REBOOTING):
+    if state in _SHUTTING_DOWN:
         return GuestState.STOPPING, "its guest shuts down"
     return GuestState.EXECUTING, ""

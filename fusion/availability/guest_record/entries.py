@@ -10,9 +10,10 @@ class DownCause(StrEnum):
     """Reason why a guest does not work. Saved states and reports have these values."""
 
     BOOTING = "booting"
+    SHUTTING_DOWN = "shutting-down"  # for a stop or a reboot; it no longer answers
     STOPPED = "stopped"
     SUSPENDED = "suspended"  # paused by an operator, or for a hibernation
-    PAUSED = "paused"  # for a migration or a snapshot, or while it shuts down
+    PAUSED = "paused"  # for a migration or a snapshot
     LEFT_HOST = "left-host"  # with its memory, for another host or for an image
 
     GUEST_CRASH = "guest-crash"

@@ -58,6 +58,8 @@ def _wait_of(
             left_s = spec.boot_s - _booted_s(outage, step) if spec else 0.0
             due_s = step.from_s + max(left_s, 0.0)
             return replace(wait, cause=Cause.GUEST_BOOT, due_s=due_s)
+        case DownCause.SHUTTING_DOWN:
+            return replace(wait, detail="its guest shuts down")
         case DownCause.HOST_DEAD:
             return replace(wait, cause=Cause.HOST_DOWN, subject=step.host)
         case DownCause.HOST_HANG:

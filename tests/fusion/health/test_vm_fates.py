@@ -39,7 +39,7 @@ def downtime(*sites, **intentions):
 
 LAUNCH = [guest(-20, "booting"), guest(-10)]
 RESTART = [guest(20, "booting", "h2", 2), guest(30, None, "h2", 2)]
-STOP = [guest(8, "paused"), guest(10, "stopped")]
+STOP = [guest(8, "shutting-down"), guest(10, "stopped")]
 MOVE = [guest(10, "paused"), guest(11, None, "h2", 2)]
 
 #: Entries after the launch, and the downtime.
@@ -49,7 +49,7 @@ RECORDS = {
     "no restart": ([death(10)], [(10, ENDLESS)]),
     "restart after the end": ([death(10), guest(120, None, "h2", 2)], [(10, ENDLESS)]),
     "death after the end": ([death(110)], []),
-    "reboot": ([guest(10, "booting"), guest(15)], [(10, 15)]),
+    "reboot": ([guest(8, "shutting-down"), guest(10, "booting"), guest(15)], [(8, 15)]),
     "migration": (MOVE, [(10, 11)]),
     "lost between hosts": ([guest(10, "paused"), guest(11, "left-host")], [(10, ENDLESS)]),
     "stop": (STOP, []),

@@ -66,7 +66,8 @@ def test_a_vm_that_users_cannot_reach_is_down(tmp_path, name):
         (["vm stop db", "vm start db"], 0),
         (["vm pause db", "vm resume db"], 0),
         (["vm hibernate db", "vm wake db"], 0),
-        (["vm reboot db"], 5),
+        (["vm reboot db"], 10),  # it does not answer while it shuts down
+        (["vm reboot db --mode force"], 5),
     ],
 )
 def test_a_vm_that_is_meant_to_be_off_does_not_count(tmp_path, orders, expected_s):

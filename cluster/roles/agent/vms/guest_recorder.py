@@ -20,6 +20,9 @@ _FREEZES = {
     FreezeCause.MEMORY: DownCause.STORAGE_WAIT,
 }
 
+#: Conditions in which a guest uses its disks.
+_NEED_STORAGE = (None, DownCause.BOOTING, DownCause.SHUTTING_DOWN, DownCause.DISK_TIMEOUT)
+
 #: Obstacle of a port that refuses all clients. Other rules may close only the port that is assumed.
 _REFUSES_CLIENTS = "refuses-clients"
 
@@ -109,8 +112,7 @@ class GuestRecorder:
             for freeze, cause in _FREEZES.items():
                 if freeze in copy.causes:
                     return cause, min(now_s, copy.lease_until_s)
-        needs_storage = of_model in (None, DownCause.BOOTING, DownCause.DISK_TIMEOUT)
-        if needs_storage and (wait := self._waits.wait_of(copy)):
+        if of_model in _NEED_STORAGE and (wait := self._waits.wait_of(copy)):
             return wait
         return of_model, now_s
 
