@@ -10,7 +10,7 @@ from cluster.api.connection import Connection
 from cluster.rpc.v1 import common_pb2
 from cluster.runtime.clock import Clock
 from cluster.tools.chaos.observation.measurements import VmSample
-from fusion.availability.guest_record.entries import RecordGap
+from fusion.availability.guest_record.entries import DownCause, RecordGap
 from fusion.availability.guest_record.record import GuestRecord
 from fusion.errors import FusionError
 
@@ -45,7 +45,8 @@ class ObservedGuests:
         """Return the record of the first site, and a clause on a journal that is wholly missing."""
         seen = sorted(self._seen)  # measurements go on during the reading
         record = await self.read()
-        missing = ((vm, host) for vm, host in seen if host not in record.hosts_of.get(vm, ()))
+        unlisted = ((vm, host) for vm, host in seen if host not in record.hosts_of.get(vm, ()))
+        missing = (pair for pair in unlisted if not _was_lost_on_the_way(*pair, record))
         return record, next((f"it has no entry of {vm} on {host}" for vm, host in missing), "")
 
     async def on_silent_hosts(self, vms: Sequence[VmSample], limit_s: float) -> dict[str, bool]:
@@ -64,3 +65,13 @@ class ObservedGuests:
         if record.why_incomplete(self._clock.now(), math.inf):
             return {}
         return {vm.name: record.works(vm.name) for vm in silent if vm.name in record.hosts_of}
+
+
+def _was_lost_on_the_way(vm: str, host: str, record: GuestRecord) -> bool:
+    """Return whether ``host`` has a journal, and may have died while ``vm`` was handed over to it.
+
+    The VRM then lists the VM there, although it never arrived.
+    """
+    steps = (step for outage in record.outages.get(vm, ()) for step in outage.steps)
+    has_left = any(step.cause is DownCause.LEFT_HOST for step in steps)
+    return has_left and any(host in hosts for hosts in record.hosts_of.values())

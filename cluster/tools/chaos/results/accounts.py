@@ -74,7 +74,7 @@ def _without_disk_waits(run: Run) -> dict[str, list[Period]]:
 
 def _guests(run: Run, record: GuestRecord, zero_s: float) -> dict[str, list[GuestOutage]]:
     """Return the failures of guests at both sites, and the ordered outages of those that stayed."""
-    moved = {vm for each in run.site_recoveries for step in each.steps for vm in step.vms}
+    moved = {vm for each in run.site_takeovers for step in each.steps for vm in step.vms}
     outages = (outage for vm, own in record.outages.items() if vm not in moved for outage in own)
     parts = (outage.within(zero_s, run.lasted_s) for outage in outages)
     ordered = [part for part in parts if part is not None and not part.failures]
@@ -85,7 +85,7 @@ def _guests(run: Run, record: GuestRecord, zero_s: float) -> dict[str, list[Gues
 
 
 def _site_recoveries(run: Run) -> Iterator[Wait]:
-    for recovery in run.site_recoveries:
+    for recovery in run.site_takeovers:
         due_s = math.inf if recovery.problem else recovery.began_s + recovery.bound_s
         wait = Wait("", Cause.SITE_RECOVERY, recovery.site, recovery.began_s, due_s=due_s)
         for step in recovery.steps:

@@ -46,7 +46,7 @@ def _procedures(run: Run) -> Iterator[Procedure]:
         if order.outcome is not OrderOutcome.REFUSED:
             to_s = math.inf if order.ended_s is None else order.ended_s
             yield Procedure(order.vm, order.at_s, to_s, order.outcome is OrderOutcome.DONE)
-    for recovery in run.site_recoveries:
+    for recovery in run.site_takeovers:
         to_s = math.inf if recovery.ended_s is None else recovery.ended_s
         for step in recovery.steps:
             # A recovery never means to leave a VM off.

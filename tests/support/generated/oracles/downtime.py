@@ -69,7 +69,9 @@ def _certain_outages(truth: Truth, vm: str, span: Period) -> list[Period]:
     for from_s, to_s in within(truth.silences(vm), (-math.inf, math.inf)):
         if from_s > span[0]:
             found += [(from_s, min(to_s, it[1])) for it in wanted if it[0] < from_s < it[1]]
-    return within(found, span)
+    # The VRM cannot end the lifetime of a VM on a silent host, and goes on wanting it.
+    ends_s = (it.deleted_s for it in truth.world.datacenter.vms if it.spec.name == vm)
+    return within(found, (span[0], min([span[1], *ends_s])))
 
 
 def _possible_outages(truth: Truth, vm: str, span: Period) -> list[Period]:
