@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from functools import partial, wraps
 from typing import Any
 
-from cluster.cli.terminal.short_names import names_of_run, shortening
+from cluster.cli.terminal.short_names import begin_output, names_of_run
 from fusion.base.host_names import HostNames
 from fusion.base.valid_names import composed
 
@@ -24,8 +24,8 @@ def with_names_of_people(callback: Callable[..., Any], parameters: Sequence[Any]
     def called(**arguments: Any) -> Any:
         arguments |= {name: _composed(arguments[name]) for name in texts if name in arguments}
         names = partial(names_of_run, arguments.get("datacenter")) if is_about_run else HostNames
-        with shortening(names, is_for_people=not arguments.get("json")):
-            return callback(**arguments)
+        begin_output(names, is_for_people=not arguments.get("json"))
+        return callback(**arguments)
 
     return called
 

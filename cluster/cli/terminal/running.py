@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import BrokeDown, ExitCode, exit_code_of
 from cluster.cli.terminal.names_of_people import with_names_of_people
+from cluster.cli.terminal.short_names import shortening
 from fusion.errors import FusionError, InvalidInput
 
 if TYPE_CHECKING:
@@ -60,6 +61,7 @@ def _take_names_of_people(command: Any) -> None:
         command.callback = with_names_of_people(command.callback, command.params)
 
 
+@shortening()
 def run(
     command: Callable[[], Any],
     arguments: Sequence[str],

@@ -52,16 +52,17 @@ class _ShorteningStream:
 
 
 @contextmanager
-def shortening(names: Callable[[], HostNames], *, is_for_people: bool) -> Iterator[None]:
-    """Shorten the output of a command by these ``names``, until it shows other hosts."""
+def shortening() -> Iterator[None]:
+    """Shorten the output of a command and its errors, once it has begun."""
     out: Any = _ShorteningStream(sys.stdout)
     errors: Any = _ShorteningStream(sys.stderr)
-    with (
-        _using(_Output(cache(names), is_for_people)),
-        redirect_stdout(out),
-        redirect_stderr(errors),
-    ):
+    with _using(_Output()), redirect_stdout(out), redirect_stderr(errors):
         yield
+
+
+def begin_output(names: Callable[[], HostNames], *, is_for_people: bool) -> None:
+    """Give the output of a command its ``names``, until the command shows other hosts."""
+    _outputs[-1] = _Output(cache(names), is_for_people)
 
 
 @contextmanager

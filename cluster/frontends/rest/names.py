@@ -32,11 +32,10 @@ async def with_free_name(
         try:
             return await order(name)
         except grpc.aio.AioRpcError as failure:
-            # A clone that gets a real program is refused a name beyond ASCII.
-            may_be_name = failure.code() in _REFUSALS and (
-                not name.isascii() or await is_taken(name)
-            )
-            if not may_be_name:
+            if failure.code() not in _REFUSALS:
+                raise
+            # A clone that gets a real program is refused a name beyond ASCII, even a free one.
+            if name.isascii() and not await is_taken(name):
                 raise
         name = emulator_name(shown, mark=call.request_id())
 

@@ -17,6 +17,7 @@ from cluster.frontends.rest.views.network_cards import Ports
 from cluster.frontends.rest.views.vms import template_id, vm_status
 from cluster.frontends.rest.vm_queries import volumes_of
 from cluster.rpc.v1 import clones_pb2, vrm_pb2
+from fusion.base.valid_names import composed
 from fusion.networks.switching.config import DEFAULT_GROUP
 
 Row: TypeAlias = vrm_pb2.Vm | clones_pb2.Template
@@ -135,10 +136,10 @@ def _with_urns(call: Call, rows: list[Row], linked: Mapping[str, str]) -> list[R
 
 def _exact_names_first(call: Call, rows: list[Row]) -> list[Row]:
     """Sort exact matches before partial ones: clients that look for one name take the first."""
-    exact = {name.lower() for name in call.query.texts("name")}
+    exact = {_folded(name) for name in call.query.texts("name")}
     if not exact:
         return rows
-    return sorted(rows, key=lambda row: name_of(row).lower() not in exact)
+    return sorted(rows, key=lambda row: _folded(name_of(row)) not in exact)
 
 
 async def _outside_groups(call: Call, rows: list[Row]) -> list[Row]:
@@ -158,7 +159,12 @@ Test: TypeAlias = Callable[[Row], bool]
 
 
 def _by_name(call: Call, value: str) -> Test:
-    return lambda row: value.lower() in name_of(row).lower()
+    return lambda row: _folded(value) in _folded(name_of(row))
+
+
+def _folded(name: str) -> str:
+    """Return ``name`` in the form in which filters compare it."""
+    return composed(name).lower()
 
 
 def _by_id(call: Call, value: str) -> Test:

@@ -87,6 +87,8 @@ def test_commands_on_a_running_datacenter(fusion):
     ):
         said = fusion(*words)
         assert (said.code, "esx-0" in said.out, "example" in said.out) == (0, True, False), said
+    refused = fusion("vm", "migrate", "数据库-01", "--to", "esx-01")
+    assert (refused.code, "esx-01" in refused.err, "example" in refused.err) == (2, True, False)
     shown = json.loads(fusion("host", "show", "esx-01", "--json").out)
     assert shown["name"] == "esx-01.example.org"
 

@@ -15,6 +15,7 @@ from cluster.frontends.libvirt.protocol.errors import Code, LibvirtError
 from cluster.frontends.libvirt.protocol.flags import CONFIG, INACTIVE, LIVE, SECURE
 from cluster.frontends.libvirt.protocol.xdr import Parameter
 from cluster.frontends.libvirt.topology import cpu_count
+from fusion.base.valid_names import composed
 
 T = TypeVar("T")
 
@@ -67,7 +68,8 @@ class DomainAnswers:
         return [each.name for each in self._found.all() if not each.active][: max(most, 0)]
 
     def domain_lookup_by_name(self, name: str) -> Domain:
-        return described(self._found.first(lambda machine: machine.name == name, repr(name)))
+        wanted = composed(name)
+        return described(self._found.first(lambda machine: machine.name == wanted, repr(name)))
 
     def domain_lookup_by_id(self, id: int) -> Domain:
         return described(

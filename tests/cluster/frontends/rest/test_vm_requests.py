@@ -189,7 +189,9 @@ def test_a_vm_keeps_a_name_in_any_script_in_the_emulator_too():
             await client.task(await client.post("/vms", {"name": name, "autoBoot": False}))
         vms = (await client.get("/vms"))["vms"][2:]
         assert [vm["name"] for vm in vms] == ["数据库-01", "数据库-01", "数据库 02"]
-        first, twin, spaced = list(await client.world.vms())[2:]
+        await client.task(await client.post("/vms", {"name": "Köln", "autoBoot": False}))
+        assert [vm["name"] for vm in (await client.get("/vms?name=ko%CC%88l"))["vms"]] == ["Köln"]
+        first, twin, spaced = list(await client.world.vms())[2:5]
         assert (first, twin.isascii(), spaced.isascii()) == ("数据库-01", True, True)
 
     with_rest(FACTS, trial)
