@@ -9,6 +9,7 @@ from typing import Any
 import grpc
 
 from cluster.api.connection import Connection, Result
+from cluster.api.deployment import Deployment
 from cluster.rpc.errors import NO_ANSWER, error_of, management_refusal
 from fusion.errors import FusionError
 
@@ -42,7 +43,12 @@ class PageConnection(Connection):
     ) -> None:
         super().__init__(of.name, of.network, of.clock, request)
         self.user = user
+        self._of = of
         self._request, self._repeatable, self._title = request, repeatable, title
+
+    @property
+    def deployment(self) -> Deployment:
+        return self._of.deployment
 
     def request_id(self) -> str:
         """Return the page's own mark, so that an order is carried out once if it comes again."""
