@@ -293,7 +293,7 @@ class _WithoutHost:
         self.counts = self._states.count(
             cluster_row=self._cluster_of[numbers], state=state[numbers]
         )
-        off = np.intersect1d(self._off, numbers, assume_unique=True)
+        off = self._off[np.isin(self._off, numbers)] if self._off.size else _NONE
         self.counts_off = self._states.count(cluster_row=self._cluster_of[off], state=state[off])
 
     def _find_off(self, facts: VrmInspection) -> None:
