@@ -98,6 +98,11 @@ def test_hosts_keep_their_names_and_places(page: Page, url: str, width: int, hei
     page.shows("The VRM does not answer")
 
 
+def test_a_fault_does_not_shorten_the_name_of_a_cluster(page: Page, url: str) -> None:
+    page.open(url, "map?at=40", 390, 844)
+    assert {"VDI · R1", "Mgmt-Test · R2"} <= set(drawn_texts(page))
+
+
 def test_hosts_keep_their_places_in_a_running_datacenter(page: Page, estate: Datacenter) -> None:
     with launched(estate, for_s=20) as live:
         page.open(live.url, "map", 1440, 900)

@@ -81,6 +81,6 @@ export function Parties(page) {
   return h("div.parties", { role: "group", "aria-label": "VRM, arrays and sites" },
     partiesAt(page).map(({ id, kind, title, level, state: said, faults }) =>
       h("button.party", { key: id, class: `${level}${id === state.party ? " on" : ""}`, title: `${kind}: ${said}`, "aria-pressed": String(id === state.party),
-        onclick: () => go({ party: id === state.party ? null : id, host: null, vm: null, menu: null }) },
+        style: `flex-grow:${said.length + 8}`, onclick: () => go({ party: id === state.party ? null : id, host: null, vm: null, menu: null }) },
         h("i"), h("b", title), h("small", level === "error" || !faults.length ? said : `${said} · injected fault`))));
 }
