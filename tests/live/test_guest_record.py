@@ -67,6 +67,19 @@ def test_faults_meet_a_host_that_an_order_switched_off_in_the_control(tmp_path):
 
 
 @pytest.mark.nightly
+@pytest.mark.usefixtures("own_home")
+def test_a_cut_and_a_closed_port_are_downtime_without_clients(tmp_path):
+    cut = fault("partition", 2, lasts=10, planes=["service"])
+    faults = [cut, fault("closed_port", 20, "db")]
+    file = write_experiment(tmp_path, {"networks": {}}, faults, 30)
+    _, output = fusion("chaos", "run", file, "--world", "live", "--speed", "5", "--json")
+    report = json.loads(output)
+    assert report["verdict"] == "observed"
+    assert report["why"] == "1 VM is still down: db (cut off from users)."
+    assert len(report["run"]["downtimes"][0]["cuts"]) == 2
+
+
+@pytest.mark.nightly
 def test_journals_come_from_other_machines_and_outlive_the_loss_of_one(tmp_path):
     with ray_machines(tmp_path) as (head, _, far):
         spread.launch(head, spread.FILE + "storage: {lease: 30s, renewal: 3s}")

@@ -91,6 +91,6 @@ def test_faults_have_their_parties() -> None:
 
 
 def test_a_role_that_a_datacenter_does_not_have_is_named() -> None:
-    without = Parties({**PARTIES.names, PartyRole.GATEWAY: ()}, PARTIES.rack_of)
-    with pytest.raises(NotFound, match="there is no gateway without clients"):
-        candidates(Selector(role="gateway"), (PartyRole.GATEWAY,), without)
+    without = Parties({**PARTIES.names, PartyRole.SITE: ()}, PARTIES.rack_of)
+    with pytest.raises(NotFound, match="there is no site without 'second_site'"):
+        candidates(Selector(role="site"), (PartyRole.SITE,), without)

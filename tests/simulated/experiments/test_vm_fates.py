@@ -114,6 +114,11 @@ def test_an_unfinished_outage_never_passes(tmp_path, limit, verdict):
     assert evidence.verdict.judgement == verdict
 
 
+def test_the_gateway_of_users_has_no_process_to_crash_without_clients(tmp_path):
+    with pytest.raises(InvalidInput, match="gateway_crash needs 'clients' in the datacenter file"):
+        load(write_experiment(tmp_path, {}, [fault("gateway_crash", 2, None)], 20))
+
+
 def test_a_pattern_of_no_service_and_no_vm_is_refused(tmp_path):
     file = write_experiment(tmp_path, SERVICE, [CRASH], 20, expectations=["downtime_s of erb < 1m"])
     with pytest.raises(InvalidInput, match=r"no service or VM has that name; did you mean erp\?"):

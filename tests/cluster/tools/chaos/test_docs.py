@@ -40,15 +40,17 @@ def test_it_names_everything(word: str) -> None:
 def test_it_says_what_patterns_select() -> None:
     rows = re.findall(r"^\| (`.+?`) \| .+? \|(.*?)\|", REFERENCE.partition("## Figures")[2], re.M)
     selects = {name: of.strip() for names, of in rows for name in re.findall(r"`(\w+)`", names)}
+    assert selects.pop("downtime_s") == "services, or else VMs"
     assert {name: of.rpartition(" ")[2] for name, of in selects.items()} == {
-        name: figure.by or "" for name, figure in FIGURES.items()
+        name: figure.by or "" for name, figure in FIGURES.items() if name != "downtime_s"
     }
 
 
 def test_exit_codes_are_as_it_says() -> None:
     page = (PAGES / "reference/commands.md").read_text(encoding="utf-8")
-    found = re.findall(r"^\| (\d) \| (\w+) \|", page, flags=re.MULTILINE)
-    assert {name: int(code) for code, name in found} == {k.value: v for k, v in EXIT_CODES.items()}
+    found = re.findall(r"^\| (\d) \| ([\w, ]+) \|", page, flags=re.MULTILINE)
+    codes = {name: int(code) for code, names in found for name in names.split(", ")}
+    assert codes == {k.value: v for k, v in EXIT_CODES.items()}
 
 
 def test_the_keys_of_an_experiment_are_those_of_the_schema() -> None:

@@ -397,7 +397,6 @@ def test_a_datacenter_file_is_looked_for_beside_the_experiment(tmp_path: Path) -
             for kind in ("power_off", "node_loss", "host_crash")
         ),
         ({"faults": []}, "faults: missing; write faults, orders, or random_faults: true"),
-        ({"hypotheses": []}, "hypotheses: missing; write hypotheses or expectations"),
         (
             {"hypotheses": [{"that": "vms_runing >= 1"}]},
             "hypotheses[0].that: vms_runing is not a known figure; did you mean vms_running?",
@@ -582,9 +581,8 @@ def test_entries_with_mistakes_hide_no_others(tmp_path: Path) -> None:
         *("expectations[0]", "faults[0].kind", "faults[1].targets", "faults[2].at"),
         *("orders[0]", "orders[1].migrate"),
     ]
-    assert (
-        "expectations[0]: downtime is not a known figure; write service_lost_s for a service"
-        in str(refused.value)
+    assert "expectations[0]: downtime is not a known figure; did you mean downtime_s?" in str(
+        refused.value
     )
 
 
