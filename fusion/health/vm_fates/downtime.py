@@ -70,12 +70,13 @@ class SiteGuests:
         recorded = self.record.places.get(vm, ())
         return [place._replace(from_s=place.from_s - self.zero_s) for place in recorded]
 
+    def first_worked_s(self, vm: str) -> float:
+        places = self.record.places.get(vm)
+        return places[0].from_s - self.zero_s if places else math.inf
+
     def working(self, vm: str) -> list[Period]:
         """Return when the guest of ``vm`` worked here, from the beginning of the run on."""
-        places = self.record.places.get(vm)
-        if not places:
-            return []
-        first_s = max(places[0].from_s - self.zero_s, 0.0)
+        first_s = max(self.first_worked_s(vm), 0.0)
         return without([(first_s, math.inf)], ((it.from_s, it.to_s) for it in self.outages(vm)))
 
 
@@ -101,7 +102,7 @@ def downtime_of(
             if vm in unwatched and is_excused:
                 continue
             outage = _until_it_works(recorded, working)
-            is_start = not _has_worked_before(site, outage)
+            is_start = outage.from_s < site.first_worked_s(vm)
             off = off_periods(outage, intentions, is_start=is_start)
             down = without([(outage.from_s, outage.to_s)], off)
             causes = [step.cause for step in outage.steps]
@@ -123,10 +124,6 @@ def _until_it_works(outage: GuestOutage, working: Sequence[Period]) -> GuestOuta
     """Return ``outage`` until the VM worked at any site."""
     later_s = (max(from_s, outage.from_s) for from_s, to_s in working if to_s > outage.from_s)
     return replace(outage, to_s=min([outage.to_s, *later_s]))
-
-
-def _has_worked_before(site: SiteGuests, outage: GuestOutage) -> bool:
-    return any(place.from_s <= outage.from_s for place in site.places(outage.vm)[:1])
 
 
 def _cuts(vm: str, site: SiteGuests, sites: Sequence[SiteGuests]) -> list[Period]:

@@ -226,6 +226,7 @@ class Result:
         quorum = QuorumLosses.of(run.events, case.repair_s)
         # Whether a failover after the end is read depends on a race with the repair.
         begun = (each for each in run.recoveries if each.began_s <= run.lasted_s)
+        problem = run.aborted or "; ".join(run.violations[:1]) or explain_unapplied(refused)
         return Result(
             case,
             {
@@ -236,7 +237,7 @@ class Result:
             _silent(run, case.stuck_s),
             _waits(run, case.repair_s),
             run.outcomes.get("lost_durable_entries", 0.0),
-            run.aborted or "; ".join(run.violations[:1]) or explain_unapplied(refused),
+            problem or run.unrecorded,
             bool(run.migrations) or any(each.from_s for each in run.protection),
             quorum=quorum,
             accounts={it.name: it for it in run.accounts if it.kind is AccountKind.SERVICE},
