@@ -18,6 +18,10 @@ def joined(periods: Iterable[Period]) -> list[Period]:
     return found
 
 
+def covers(periods: Iterable[Period], at_s: float) -> bool:
+    return any(from_s <= at_s < to_s for from_s, to_s in periods)
+
+
 def within(periods: Iterable[Period], from_s: float, to_s: float) -> list[Period]:
     """Return the parts of ``periods`` between two instants."""
     return joined((max(began_s, from_s), min(ended_s, to_s)) for began_s, ended_s in periods)

@@ -13,7 +13,7 @@ from fusion.availability.guest_record.entries import DownCause
 from fusion.availability.guest_record.outages import GuestOutage
 from fusion.availability.guest_record.places import Place, with_ends
 from fusion.availability.guest_record.record import GuestRecord
-from fusion.base.periods import Period, joined, within, without
+from fusion.base.periods import Period, covers, joined, within, without
 from fusion.health.host_vms import is_part_of_host_failure
 from fusion.health.vm_fates.switched_off import Intentions, off_periods
 from fusion.networks.switching.trace import Reason
@@ -49,7 +49,7 @@ class VmDowntime:
         return round(sum((to_s - from_s for from_s, to_s in periods), 0.0), 3)
 
     def is_down_at(self, at_s: float) -> bool:
-        return any(from_s <= at_s < to_s for from_s, to_s in self.periods)
+        return covers(self.periods, at_s)
 
 
 @dataclass(frozen=True, slots=True)

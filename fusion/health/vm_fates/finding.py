@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from fusion.base.periods import within
+from fusion.base.periods import covers, within
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 from fusion.health.accounts.waits import Wait
@@ -56,5 +56,6 @@ def _reason(downtime: VmDowntime, at_s: float, account: OutageAccount | None) ->
     wait = wait_at(at_s, account)
     if wait is not None and wait.cause is not Cause.NO_ANSWER:
         return reason_of(wait)
-    is_paused = any(from_s <= at_s < to_s for from_s, to_s in downtime.pauses)
-    return PAUSED if is_paused else reason_for(Cause.NO_ANSWER)
+    if covers(downtime.cuts, at_s):
+        return reason_for(Cause.NO_NETWORK)
+    return PAUSED if covers(downtime.pauses, at_s) else reason_for(Cause.NO_ANSWER)

@@ -3,7 +3,7 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fusion.base.periods import joined, within, without
+from fusion.base.periods import covers, joined, within, without
 
 PERIODS = st.lists(st.tuples(st.integers(0, 20), st.integers(0, 20)), max_size=5)
 
@@ -15,6 +15,7 @@ def seconds(periods):
 @given(PERIODS, PERIODS)
 def test_periods_behave_like_sets(ours, theirs):
     assert seconds(joined(ours)) == seconds(ours)
+    assert covers(ours, 7) == (7 in seconds(ours))
     assert seconds(within(ours, 5, 12)) == seconds(ours) & set(range(5, 12))
     assert seconds(without(ours, theirs)) == seconds(ours) - seconds(theirs)
 

@@ -154,7 +154,8 @@ def test_the_figures_are_those_of_a_run_without_it(tmp_path):
                 settled.run(loaded.experiment, disturbed=True, has_epilogue=has_epilogue).run
             )
     assert runs[0].epilogue_s
-    assert replace(runs[0], epilogue_s=0.0) == runs[1]
+    assert [fate.vm for fate in runs[0].late_fates] == ["db"]
+    assert replace(runs[0], epilogue_s=0.0, late_fates=()) == runs[1]
 
 
 @pytest.mark.parametrize("every", [1, 5])

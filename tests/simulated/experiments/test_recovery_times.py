@@ -96,11 +96,11 @@ def test_a_long_hang_counts_although_no_vrm_was_there_to_end_it(tmp_path):
     assert (outcomes["failovers"], outcomes["rto_s"]) == (0, pytest.approx(25, abs=0.5))
 
 
-def test_a_pass_names_longer_outages_that_ha_does_not_cover(tmp_path):
+def test_a_pass_counts_the_vms_that_ha_does_not_cover(tmp_path):
     vms = {"vms": [DB, DB | {"name": "batch", "ha": False}]}
     evidence = simulate(tmp_path, vms, [fault("host_crash", 1)], 25, expectations=LIMITS[:1])
     assert evidence.verdict.judgement == "pass"
-    assert evidence.verdict.why.endswith("do not count: batch.")
+    assert evidence.verdict.why.endswith("it leaves out 1 VM that is still down.")
 
 
 @pytest.mark.parametrize(("cause", "counts"), [("host-dead", False), ("guest-hang", True)])

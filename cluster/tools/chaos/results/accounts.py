@@ -56,20 +56,27 @@ def with_accounts(run: Run, observer: Observer, record: GuestRecord) -> Run:
         waits=waits,
         guests=None if run.unrecorded else _guests(run, record, observer.vrm_zero_s),
         gaps=gaps,
-        downtimes=_without_disk_waits(run),
+        downtimes=_unseen_downtimes(run),
         cuts={each.vm: each.cuts for each in run.downtimes},
         faults=faults,
     )
     return replace(run, waits=tuple(waits), accounts=all_accounts(facts))
 
 
-def _without_disk_waits(run: Run) -> dict[str, list[Period]]:
-    """Return the outages of each VM apart from mere waits for disks, which clients date better."""
-    waits: dict[str, list[Period]] = {}
+def _unseen_downtimes(run: Run) -> dict[str, list[Period]]:
+    """Return the outages of each VM, apart from those that accounts take from its clients.
+
+    Clients date a wait for a disk better than a host. They also show whether requests outlast a
+    short cut, and the console has only their view.
+    """
+    seen: dict[str, list[Period]] = {}
     for outage in run.guest_outages:
         if all(step.cause in OF_DISKS for step in outage.steps):
-            waits.setdefault(outage.vm, []).append((outage.from_s, outage.to_s))
-    return {it.vm: without(it.outages, waits.get(it.vm, ())) for it in run.downtimes}
+            seen.setdefault(outage.vm, []).append((outage.from_s, outage.to_s))
+    asked = {client.vm for client in run.clients}
+    for each in run.downtimes:
+        seen.setdefault(each.vm, []).extend(each.cuts if each.vm in asked else ())
+    return {each.vm: without(each.outages, seen[each.vm]) for each in run.downtimes}
 
 
 def _guests(run: Run, record: GuestRecord, zero_s: float) -> dict[str, list[GuestOutage]]:

@@ -50,7 +50,8 @@ class TerminalProgress(RunProgress):
 class SurveyInterruptedBeforePairs(Deaths):
     """Tries the death of each host, plans the pairs, and gets Ctrl-C before it runs any of them."""
 
-    def __init__(self, run: Trials) -> None:
+    def __init__(self, run: Trials, *, is_quick: bool) -> None:
+        assert not is_quick
         super().__init__(run, roles=("host",))
 
     def try_pairs(self, interrupted: Callable[[], bool]) -> None:

@@ -109,8 +109,14 @@ def test_a_reset_costs_the_boot_of_hosts(tmp_path: Path, repair_s: float, lost_s
 )
 def test_duties_set_hosts_apart(tmp_path: Path, cluster: Any, vrm: Any, classes: int) -> None:
     datacenter = load(design(tmp_path, 2, cluster, vrm=vrm))
-    equality = Equality(Outlook(datacenter), {"vm1": "h1", "own": "h2"})
+    equality = Equality(Outlook(datacenter), {"vm1": "h1"})
     assert len(equality.classes([*failures_of(datacenter, ())][:2])) == classes
+
+
+def test_a_vm_outside_services_sets_its_host_apart_if_it_stays_down(tmp_path: Path) -> None:
+    datacenter = load(design(tmp_path, 2, {}))
+    equality = Equality(Outlook(datacenter), {"vm1": "h1", "own": "h2"})
+    assert len(equality.classes([*failures_of(datacenter, ())][:2])) == 2
 
 
 @pytest.mark.parametrize(("tolerant", "hosts"), [(True, {"h1", "h2"}), (False, {"h1"})])

@@ -42,8 +42,8 @@ def test_many_failures_of_one_kind_hide_no_other_kind() -> None:
     found = result(["a", "b", "c"], failures=50)
     last = replace(found.singles[-1], failure="host cna-0049 hangs")
     text = printed(replace(found, singles=(*found.singles, last), services_from=Basis.VMS))
-    assert text[20].startswith("  host cna-0049 hangs")
-    assert text[21] == "  and 31 more; --report has all"
+    assert text[20].startswith("  - host cna-0049 hangs")
+    assert text[21] == "  and 31 more with an effect; --report has all"
 
 
 def test_weak_spots_are_numbered_in_the_order_in_which_they_are_shown() -> None:

@@ -12,6 +12,7 @@ from cluster.files.datacenter.loader import check_file, source_files
 from cluster.studies.file_columns import estate_of_file
 from tests.support.bases import Files, divided
 from tests.support.generated.generator import generate
+from tests.support.plugins.seeded_tests import rest_at_night
 
 
 def write_both(files: Files, whole: dict[str, Any], seed: int) -> tuple[str, str]:
@@ -40,26 +41,20 @@ def digest_of(source: str) -> str | None:
         return datacenter.digest
 
 
-def seeds(short: int, nightly: int) -> list[Any]:
-    later = (pytest.param(seed, marks=pytest.mark.nightly) for seed in range(short, nightly))
-    return [*range(short), *later]
-
-
-@pytest.mark.parametrize("seed", seeds(20, 300))
+@pytest.mark.parametrize("seed", rest_at_night(range(300), 20))
 def test_a_generated_datacenter_is_the_same(files: Files, seed: int) -> None:
     whole, top = write_both(files, generate(seed).file, seed)
     assert loaded(top) == loaded(whole)
 
 
 @pytest.mark.filterwarnings("ignore::RuntimeWarning")  # some services have no answer at the launch
-@pytest.mark.parametrize("seed", seeds(2, 30))
+@pytest.mark.parametrize("seed", rest_at_night(range(30), 2))
 def test_a_generated_datacenter_has_the_same_digest(files: Files, seed: int) -> None:
     whole, top = write_both(files, generate(seed).file, seed)
     assert digest_of(top) == digest_of(whole) is not None
 
 
-@pytest.mark.nightly
-@pytest.mark.parametrize("name", scenarios())
+@pytest.mark.parametrize("name", rest_at_night(scenarios()))
 def test_a_scenario_is_the_same_for_runs_and_studies(files: Files, name: str) -> None:
     whole, top = write_both(files, yaml.safe_load(source_files(name)[0].text), seed=1)
     try:
