@@ -174,7 +174,8 @@ class Survey:
         self.is_quick = is_quick
         self.failures = surveyed_failures(run.datacenter, is_quick=is_quick)
         self.outlook = Outlook(run.datacenter)
-        self.equality = Equality(self.outlook, run.placement)
+        # Pairs of failures would multiply the classes that VMs outside services add.
+        self.equality = Equality(self.outlook, run.placement, counts_all_vms=is_quick)
         self.classes = self.equality.classes(self.failures)
         self._class_of = {each: group for group in self.classes for each in group}
         self._is_small = sum(each.deadly for each in self.failures) <= FEW_DEATHS

@@ -12,6 +12,7 @@ from cluster.tools.survey.analysis.failures import DISKS, Failure, Part
 from cluster.tools.survey.analysis.outlook import Outlook, Room
 from cluster.tools.survey.analysis.side_effects import armed_hosts, standby_hosts
 from cluster.tools.survey.analysis.vm_signs import VmSigns, digest
+from fusion.health.accounts.left_off import wait_without_ha
 from fusion.hosts.chassis import chassis_of
 from fusion.spec import Datacenter
 
@@ -23,14 +24,17 @@ class Equality:
     """Signs of parts. Parts with one sign carry VMs of the same specification, services and rules.
 
     Hosts also have the same duties in pools, and VMs have their volumes on the same hosts.
-    Names and loads do not count. VMs of no service count only if they leave no room after a
-    failure, or stay down themselves.
+    Names and loads do not count. Of VMs of no service, the number that stays down counts,
+    and whether they leave room after a failure; ``counts_all_vms`` adds their boot times.
     Services of one form with equal VMs are equal too, except those that others need. ``placement``
     has the host of each VM. A part is signed when its failure is first compared.
     """
 
-    def __init__(self, outlook: Outlook, placement: Mapping[str, str]) -> None:
+    def __init__(
+        self, outlook: Outlook, placement: Mapping[str, str], *, counts_all_vms: bool = False
+    ) -> None:
         self._outlook = outlook
+        self._counts_all_vms = counts_all_vms
         self._pinned = {spec.only_host for spec in outlook.specs.values()}
         self._not_restarted = _not_restarted(outlook)
         self._plain = dict(self._plain_signs())
@@ -101,18 +105,22 @@ class Equality:
             bare = sorted((self._plain[Part("host", it)], self._duties[it]) for it in hosts)
             dead = hosts.union(self._dead)
             room = self._homeless(dead), self.room.overfills(dead)
-            others = self._others_left_down(part, dead)
+            others = self._sign_of_others(part, dead)
             return digest((bare, sorted(self._new_content(part).values()), room, others))
         if part in self._plain:
             others = sum(vm not in self._vms for vm in self._outlook.running_on(part, self.room))
             return digest((self._plain[part], sorted(self._new_content(part).values()), others))
         return str(part)
 
-    def _others_left_down(self, part: Part, dead: Collection[str]) -> int:
-        """Return how many VMs of no service are not restarted after the death of a host or rack."""
-        others = (vm for vm in self._outlook.vms_on(part, self.room) if vm not in self._vms)
-        homeless = self.room.homeless(dead)
-        return sum(vm in homeless or vm in self._not_restarted for vm in others)
+    def _sign_of_others(self, part: Part, dead: Collection[str]) -> tuple[int, list[float]]:
+        """Return how many VMs of no service stay down after the death of a host or a rack, and the
+        boot times of those that return.
+        """
+        others = {vm for vm in self._outlook.vms_on(part, self.room) if vm not in self._vms}
+        returning = others.difference(self.room.homeless(dead), self._not_restarted)
+        counted = returning if self._counts_all_vms else ()
+        boots_s = sorted(self._outlook.specs[vm].boot_s for vm in counted)
+        return len(others) - len(returning), boots_s
 
     def _homeless(self, dead: Collection[str]) -> list[str]:
         """Return the signs of the VMs of services that find no room without the hosts ``dead``."""
@@ -183,9 +191,9 @@ class Equality:
 
 def _not_restarted(outlook: Outlook) -> set[str]:
     """Return the VMs that HA starts on no other host, whatever room there is."""
-    with_ha = {cluster.name for cluster in outlook.datacenter.clusters if cluster.ha}
+    clusters = {cluster.name: cluster for cluster in outlook.datacenter.clusters}
     specs = outlook.specs.values()
-    return {vm.name for vm in specs if vm.only_host or not (vm.ha and vm.cluster in with_ha)}
+    return {vm.name for vm in specs if vm.only_host or wait_without_ha(vm, clusters[vm.cluster])}
 
 
 def _duties(datacenter: Datacenter, placement: Mapping[str, str]) -> dict[str, str]:

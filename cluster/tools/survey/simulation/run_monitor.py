@@ -67,6 +67,8 @@ class RunMonitor:
         self._expects_change = True
         #: Number of measurements in a row in which nothing could improve without the repair.
         self._steady_looks = 0
+        #: Number of measurements that it takes to show the end of all recoveries so far.
+        self._needed_looks = 0
 
     def _await_delays(self, failure: Failure, datacenter: Datacenter, at_s: float) -> None:
         """Wait for the responses to a fault of links or a hang, and for hosts that are reset."""
@@ -114,11 +116,13 @@ class RunMonitor:
             # Without a fault to repair early, the result is for the whole time of the case.
             self.outages_last = not any(it.kind.spec.has_duration for _, it in self._case.failures)
             return True
+        if self._recovers():
+            self._needed_looks = len(looks) + 2  # the next one still shows it under way
+        if len(looks) < self._needed_looks:
+            return False
         if looks and looks[-1].at_s > self._repair_s + self._takeover_s + CALM_LOOKS * LOOK_S:
-            self.outages_last = not self._recovers() and self._awaits_operator()
-        if self.outages_last:
-            return True
-        return all_answered(looks, self._effects_begun_s) and not self._recovers()
+            self.outages_last = self._awaits_operator()
+        return self.outages_last or all_answered(looks, self._effects_begun_s)
 
 
 def _is_plain_hang(failure: Failure, datacenter: Datacenter) -> bool:

@@ -13,7 +13,7 @@ from cluster.tools.survey.costs.rates import THE_FILE
 from cluster.tools.survey.costs.sources import FailureRate
 from fusion.availability.services.spec import vms_of
 from fusion.availability.timers import timers_of
-from fusion.base.names import format_names
+from fusion.base.names import capitalised, format_names
 from fusion.chaos.experiment.formatting import format_count
 from fusion.chaos.faults.uplinks import physical_switches_of
 from fusion.policy.planned_pools import pools_at_launch
@@ -79,7 +79,7 @@ def unknown_facts(datacenter: Datacenter) -> tuple[str, ...]:
 
 
 def _sentence(clause: str) -> str:
-    return f"{clause[0].upper()}{clause[1:]}."
+    return f"{capitalised(clause)}."
 
 
 def _storage(datacenter: Datacenter) -> Iterator[str]:

@@ -59,6 +59,15 @@ def test_vms_outside_services_are_not_hidden_by_an_equal_host(fusion, tmp_path):
     assert {failure.split()[0] for failure in singles} == {"host", "rack", "switch", "array"}
 
 
+def test_vms_outside_services_are_followed_until_they_return(fusion, tmp_path):
+    vms = [*VMS[:2], VM | {"name": "slow", "initial_host": "h3", "boot": "20s"}]
+    file = written(tmp_path, vms=vms, services=[{"name": "erp", "needs": [{"all": "db"}]}])
+    singles = json.loads(survey(fusion, file, "--json").out)["singles"]
+    fates = {it["failure"]: [(vm["vm"], vm["kind"]) for vm in it["vms"]] for it in singles}
+    assert fates["host h2 dies"] == [("web", "restarted")]
+    assert fates["host h3 dies"] == [("slow", "restarted")]
+
+
 def test_a_vm_that_its_host_starts_waits_only_for_the_repair(fusion, tmp_path):
     file = written(tmp_path, vms=[VMS[2] | {"autostart": True}])
     singles = {
