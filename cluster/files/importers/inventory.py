@@ -170,6 +170,7 @@ class Vm:
     missing_host: str = ""
     identity: str = ""
     guest_name: str = ""
+    has_made_up_name: bool = False  # its own was taken, or had no usable character
     samples: Samples | None = None
     trace: str = ""
     assumed_peak: str = ""

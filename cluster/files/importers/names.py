@@ -67,9 +67,11 @@ class Names:
         return self._found[key]
 
     def of_entries(self, entries: Sequence[Named]) -> dict[Named, str]:
-        """Return the name of each of ``entries``."""
+        """Return the name of each of ``entries``. The order of unequal names does not matter."""
         self.keep_valid({entry: entry.name for entry in entries})
-        return {entry: self.of(entry.name, entry, entry.group) for entry in entries}
+        for entry in sorted(entries, key=lambda entry: entry.name):
+            self.of(entry.name, entry, entry.group)
+        return {entry: self._found[entry] for entry in entries}
 
     def reserve(self, names: Iterable[str]) -> None:
         """Keep further entries from getting ``names``."""
@@ -139,6 +141,7 @@ def rename(inventory: Inventory) -> dict[str, dict[str, str]]:
     local = {each: local_name(each) for each in inventory.datastores if each.is_local}
     hosts = Names("host", MAX_NAME_LENGTH - _LOCAL_ROOM * bool(local))
     hosts.reserve([LOCAL_ROLE] if local else [])
+    spelled = {vm: cut_to_size(vm_name(vm.name), MAX_NAME_LENGTH) for vm in inventory.vms}
     renamed = {
         "clusters": _renamed(inventory.clusters, Names("cluster")),
         "hosts": _renamed(inventory.hosts, hosts),
@@ -151,6 +154,7 @@ def rename(inventory: Inventory) -> dict[str, dict[str, str]]:
     for host in inventory.hosts:
         host.rack = racks.of(host.rack) if host.rack else ""
     for vm in inventory.vms:
+        vm.has_made_up_name = vm.name != spelled[vm]
         vm.networks = tuple(networks.of(network) for network in vm.networks)
     renamed |= {"racks": racks.changed(), "networks": networks.changed()}
     return {kind: names for kind, names in renamed.items() if names}

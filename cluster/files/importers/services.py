@@ -15,7 +15,7 @@ _NUMBER = re.compile(r"[0-9]+")
 
 def numbered_groups(vms: Sequence[Vm]) -> dict[tuple[str, str], list[Vm]]:
     """Return running VMs whose names differ only in one number, by the text around it."""
-    patterns = {vm: _patterns(vm.name) for vm in vms if vm.start}
+    patterns = {vm: _patterns(vm.name) for vm in vms if vm.start and not vm.has_made_up_name}
     counts = Counter(pattern for found in patterns.values() for pattern in found)
     groups: dict[tuple[str, str], list[Vm]] = {}
     for vm, found in patterns.items():

@@ -48,7 +48,15 @@ def test_a_valid_name_stays_with_its_owner(tmp_path, written, names):
     assert imported_names(tmp_path, written) == names
 
 
-def test_so_does_that_of_a_host_and_of_a_rack(tmp_path):
+def test_the_order_of_rows_decides_no_name_and_made_up_numbers_suggest_no_service(tmp_path):
+    written = ["ERP (prod)", "ERP prod", "ERP/prod"]
+    names = ["ERP-prod", "ERP-prod-2", "ERP-prod-3"]
+    assert imported_names(tmp_path, written) == names
+    assert imported_names(tmp_path, written[::-1]) == names[::-1]
+    assert "# services:" not in (tmp_path / "estate.yaml").read_text("utf-8")
+
+
+def test_a_valid_name_of_a_host_or_a_rack_stays_with_its_owner(tmp_path):
     hosts = [HOST | {"Host": "h 1", "Rack": "R 1"}, HOST | {"Host": "h-1", "Rack": "R-1"}]
     found = import_export(vsphere_export(tmp_path, [{"Host": "h-1"}], {}, vHost=sheet(hosts)))
     places = [(host.name, host.rack) for host in found.inventory.hosts]
