@@ -111,7 +111,7 @@ def _is_folder(source: str, packaged: Collection[str]) -> bool:
     return found
 
 
-def _kind_of(source: str) -> _Kind:
+def _kind_of(source: str, built_on_it: tuple[Path, ...] = ()) -> _Kind:
     text = ""
     try:
         if not Path(source).is_file() or is_experiment(source):
@@ -120,17 +120,30 @@ def _kind_of(source: str) -> _Kind:
         tree, _ = document.parse(text, source)
     except (InvalidInput, OSError):
         tree = None
-    if isinstance(tree, dict) and ("hosts" in tree or "resolved" in tree or _has_base(tree)):
-        return _Kind.DATACENTER
+    if isinstance(tree, dict):
+        chain = (*built_on_it, Path(source).resolve())
+        if "hosts" in tree or "resolved" in tree or _has_base(tree, chain):
+            return _Kind.DATACENTER
     keys = _top_keys(text)
     return _Kind.FOREIGN if keys and keys.isdisjoint(_TYPICAL_KEYS) else _Kind.EXPERIMENT_OR_BROKEN
 
 
-def _has_base(tree: dict[object, object]) -> bool:
-    """Return whether ``tree`` builds on a datacenter. Files of other tools have a base too."""
-    base = str(tree.get("base", ""))
-    names_datacenter = Path(base).suffix in SUFFIXES or base in scenarios()
-    return names_datacenter or ("base" in tree and tree.keys() <= DatacenterFile.key_names())
+def _has_base(tree: dict[object, object], chain: tuple[Path, ...]) -> bool:
+    """Return whether ``tree``, the last file of ``chain``, builds on a datacenter.
+
+    Files of other tools have a base too.
+    """
+    if "base" not in tree:
+        return False
+    base = str(tree["base"])
+    if base in scenarios() or tree.keys() <= DatacenterFile.key_names():
+        return True
+    file = chain[-1].parent / base
+    try:
+        is_new_file = file.is_file() and file.resolve() not in chain
+    except OSError:  # the text cannot be the name of a file
+        return False
+    return is_new_file and _kind_of(str(file), chain) is _Kind.DATACENTER
 
 
 def _top_keys(text: str) -> set[str]:

@@ -117,8 +117,11 @@ def test_a_file_with_a_base_is_a_datacenter_unless_it_is_of_another_tool(fusion:
     experiment("ci/a.yaml")
     write("ci/mine.yaml", "base: dc.yaml\nservices: [{name: s, needs: {any: web}}]")
     write("ci/snap.yaml", "name: tool\nbase: core22")
+    write("ci/tool.yaml", "steps: []\nbase: snap.yaml")
+    write("ci/turn.yaml", "steps: []\nbase: turn.yaml")
     done = fusion("validate", "ci", "--json")
-    assert (done.code, [it["file"] for it in done.document["skipped"]]) == (0, ["ci/snap.yaml"])
+    skipped = [it["file"] for it in done.document["skipped"]]
+    assert (done.code, skipped) == (0, ["ci/snap.yaml", "ci/tool.yaml", "ci/turn.yaml"])
     assert fusion("chaos", "run", "ci", "--dry-run").code == 0
     assert "is a datacenter file" in fusion("chaos", "run", "ci/mine.yaml").err
     write("ci/mine.yaml", "base: dc.yaml\nservice: []")
