@@ -49,9 +49,9 @@ def fate_of_vms(loss: Loss) -> str:
     returning = loss.vms - len(loss.staying_down)
     without = f", {loss.without_standby:,} without a standby" if loss.without_standby else ""
     if not loss.staying_down:
-        moved = "its VM restarts" if returning == 1 else f"its {returning:,} VMs restart"
+        moved = "its VM returns" if returning == 1 else f"its {returning:,} VMs return"
         return f"{moved} elsewhere{without}"
-    moved = "1 other restarts" if returning == 1 else f"{returning:,} others restart"
+    moved = "1 other returns" if returning == 1 else f"{returning:,} others return"
     others = f"; {moved} elsewhere{without}" if returning else ""
     return f"{format_staying_down(loss.staying_down)}{others}"
 

@@ -230,9 +230,7 @@ class Losses:
                 all_turns(waiting, now.hosts, cluster, self._policy[name]) if waiting else ()
             ):
                 if turn.host is None:
-                    vm = vms[turn.waiting.vm_number]
-                    lost_own_host = vm.only_host if now.is_lost(vm.only_host) else ""
-                    why[vm.name] = _without_host(turn.why, lost_own_host)
+                    why[vms[turn.waiting.vm_number].name] = _without_host(turn.why)
                 else:
                     now.run(turn.waiting.request, turn.host)
         return why
@@ -340,9 +338,6 @@ class _Remaining:
     def has_taken_over(self, vm: str) -> bool:
         return vm in self._taken_over
 
-    def is_lost(self, host: str) -> bool:
-        return any(self.hosts.names[row] == host for row in self._lost)
-
     def renew_standbys(
         self, policy: Mapping[str, PlacementPolicy], without: Collection[str]
     ) -> int:
@@ -393,10 +388,7 @@ def _without_storage(why: str, place: str) -> _Down:
     return _Down(why, reason_for(Cause.NO_STORAGE, place))
 
 
-def _without_host(why: str, lost_own_host: str = "") -> _Down:
-    """Return the cause of a VM that no host takes. It may have lost its only possible one."""
-    if lost_own_host:
-        return _Down(why, reason_for(Cause.HOST_DOWN, lost_own_host))
+def _without_host(why: str) -> _Down:
     return _Down(why, reason_for(Cause.NO_ROOM if is_lack_of_room(why) else Cause.NO_HOST))
 
 

@@ -32,7 +32,7 @@ def page_text(folder):
         ({"cluster": {"ha": False}}, "HA is off in the cluster"),
         ({"neighbour": "12GiB"}, "no host has room"),
         ({"vm": {"ha": False}, "neighbour": "12GiB"}, "no HA"),
-        ({"vm": {"pinned_to": "h1"}}, "host h1 down"),
+        ({"vm": {"pinned_to": "h1"}}, "no suitable host"),
     ],
 )
 def test_a_vm_that_stays_down_leads_the_answer(fusion, tmp_path, changes, reason):
@@ -58,7 +58,7 @@ def test_with_ha_and_room_no_vm_stays_down(fusion, tmp_path):
 def test_the_vms_that_return_are_counted_too(fusion, tmp_path):
     file = written(tmp_path, {"ha": False, "initial_host": "h2"})
     text = " ".join(fusion("study", file, "--lose", "host:h2").out.split())
-    assert "a (no HA); 1 other restarts elsewhere" in text
+    assert "a (no HA); 1 other returns elsewhere" in text
 
 
 @pytest.mark.parametrize("ha", [True, False])
