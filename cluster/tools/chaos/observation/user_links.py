@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 
 from fusion.availability.services.silences import LONGEST_WAIT_S
 from fusion.base.periods import Period
@@ -30,7 +31,8 @@ class UserLinks:
     def read(self) -> None:
         for span in self._spans():
             if span.fault.kind.spec.mechanism in _OF_LINKS:
-                self._known[span.dated] = span
+                # A live fault gets its real length when it is healed, and is still the same one.
+                self._known[replace(span.dated, lasts_s=0.0)] = span
 
     def cut_hosts(self, zero_s: float, lasts_s: float) -> dict[str, list[Period]]:
         """Return when users could not reach each host, in a run that began at ``zero_s``."""
