@@ -52,7 +52,7 @@ class NotWithProgram(StrEnum):
         return f"VM {vm} has a real program, so {self}"
 
 
-def no_host_name(vm: str) -> str:
+def format_invalid_guest_name(vm: str) -> str:
     """Return the sentence that refuses a name beyond ASCII for a VM with a real program."""
     return (
         f"{vm!r} cannot be the name of a VM with a real program, since that is also its host name; "

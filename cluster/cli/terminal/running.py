@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any
 
 from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import BrokeDown, ExitCode, exit_code_of
-from cluster.cli.terminal.names_of_people import with_names_of_people
 from cluster.cli.terminal.short_names import shortening
+from cluster.cli.terminal.typed_names import with_typed_names
 from fusion.errors import FusionError, InvalidInput
 
 if TYPE_CHECKING:
@@ -35,7 +35,7 @@ def command_of(app: typer.Typer) -> Any:
 
     command = get_command(app)
     _join_help_lines(command)
-    _take_names_of_people(command)
+    _accept_typed_names(command)
     return command
 
 
@@ -52,13 +52,13 @@ def _join_help_lines(command: Any) -> None:
         _join_help_lines(each)
 
 
-def _take_names_of_people(command: Any) -> None:
+def _accept_typed_names(command: Any) -> None:
     """Let ``command`` and its subcommands take and show names as people write them."""
     if subcommands := getattr(command, "commands", None):
         for each in subcommands.values():
-            _take_names_of_people(each)
+            _accept_typed_names(each)
     elif command.callback is not None:
-        command.callback = with_names_of_people(command.callback, command.params)
+        command.callback = with_typed_names(command.callback, command.params)
 
 
 @shortening()

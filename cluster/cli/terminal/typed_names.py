@@ -15,7 +15,7 @@ from fusion.base.valid_names import composed
 _PASSED_ON = ("command",)
 
 
-def with_names_of_people(callback: Callable[..., Any], parameters: Sequence[Any]) -> Any:
+def with_typed_names(callback: Callable[..., Any], parameters: Sequence[Any]) -> Any:
     """Return ``callback`` with composed texts as arguments, and short names in its output."""
     texts = [it.name for it in parameters if it.type.name == "text" and it.name not in _PASSED_ON]
     is_about_run = any("--datacenter" in each.opts for each in parameters)

@@ -12,7 +12,7 @@ from cluster.files.datacenter.expansion.plan import Mistakes
 from cluster.files.datacenter.expansion.vm_plans import VmPlans
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
-from fusion.programs.data import NotWithProgram, no_host_name
+from fusion.programs.data import NotWithProgram, format_invalid_guest_name
 from fusion.programs.spec import MOST_VMS
 from fusion.units import format_duration
 
@@ -29,7 +29,7 @@ def check_programs(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> No
             )
     for plan in vms:
         if plan.group.program is not None and not plan.names[0].isascii():
-            mistakes.add(f"{plan.place}.name", no_host_name(plan.names[0]))
+            mistakes.add(f"{plan.place}.name", format_invalid_guest_name(plan.names[0]))
         if plan.group.program is not None and plan.group.disk_timeout is not None:
             refusal = NotWithProgram.DISK_TIMEOUT.about(plan.names[0])
             mistakes.add(f"{plan.place}.disk_timeout", f"{refusal}; leave it out")

@@ -6,7 +6,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.runtime.program_data import ProgramData
 from fusion.errors import InvalidInput, Refused
-from fusion.programs.data import NotWithProgram, no_host_name
+from fusion.programs.data import NotWithProgram, format_invalid_guest_name
 from fusion.storage.attached_volumes import is_first
 
 
@@ -33,7 +33,7 @@ def check_no_program(core: Core, vm: Vm, operation: NotWithProgram) -> None:
 def check_clone_name(core: Core, source: Vm, name: str) -> None:
     """Raise ``InvalidInput`` if a clone would get a program and cannot give it a host name."""
     if not name.isascii() and core.hooks.has_program(source):
-        raise InvalidInput(f"name: {no_host_name(name)}")
+        raise InvalidInput(f"name: {format_invalid_guest_name(name)}")
 
 
 def check_no_data(core: Core, vm: Vm | None, index: int, operation: NotWithProgram) -> None:
