@@ -57,6 +57,11 @@ def suggestion(written: str, possible: Iterable[str], otherwise: str) -> str:
     return f"did you mean {close}?" if close else otherwise
 
 
+def capitalised(text: str) -> str:
+    """Return ``text`` as the beginning of a sentence. Unlike ``str.capitalize``, it keeps "VM"."""
+    return text[:1].upper() + text[1:]
+
+
 def format_names(names: Sequence[str], most: int) -> str:
     """Return the first ``most`` of ``names``, and the number of the others."""
     more = len(names) - most

@@ -10,6 +10,7 @@ from cluster.cli.terminal.text import paragraph
 from cluster.tools.chaos.simulated.seeds import SeedOutcome
 from fusion.chaos.experiment.evidence import Judgement, Remark
 from fusion.health.accounts.words import format_causes, main_phase
+from fusion.health.vm_fates.words import format_reasons
 
 #: Judgements in the order in which one of them determines the exit code of many runs.
 WORST = (
@@ -47,6 +48,7 @@ def seed_lines(outcomes: Sequence[SeedOutcome]) -> Iterator[str]:
     yield from remark_lines(telling.answer.remarks(), depth=4)
     others = [each for each in outcomes if each is not telling]
     yield from _other_failures(telling, others)
+    yield from remark_lines(_vms_left_down(outcomes))
     first_seeds: dict[Remark, int] = {}
     for outcome in others:
         for notice in outcome.answer.notices:
@@ -56,6 +58,16 @@ def seed_lines(outcomes: Sequence[SeedOutcome]) -> Iterator[str]:
     yield from remark_lines(notices[:MOST_LISTED])
     if more := notices[MOST_LISTED:]:
         yield f"  and {len(more)} more such remarks; --junit writes all"
+
+
+def _vms_left_down(outcomes: Sequence[SeedOutcome]) -> list[Remark]:
+    """Return a remark on the VMs that are still down under any of several seeds."""
+    harmful = [each.answer.vms_down for each in outcomes if each.answer.vms_down]
+    if not harmful or len(outcomes) == 1:
+        return []
+    vms = format_reasons([fate for fates in harmful for fate in fates])
+    seeds = f"in {len(harmful):,} of {len(outcomes):,} seeds"
+    return [Remark("still down", f"{seeds}: {vms}; figures count only the time until the end")]
 
 
 def _other_failures(telling: SeedOutcome, others: Sequence[SeedOutcome]) -> Iterator[str]:

@@ -8,6 +8,7 @@ from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.page import section
 from cluster.files.reports.tables import Cells, folded_table
 from cluster.studies.loss_phrases import fate_of_vms, figures, other_harms, worst_case, worst_of
+from fusion.base.names import capitalised
 from fusion.health.vm_fates.words import format_by_reason
 from fusion.policy.availability.overfilled_hosts import overfilling
 from fusion.studies.loss_results import ClusterLosses, Loss, by_cluster
@@ -34,7 +35,7 @@ def loss_verdict(written: str, losses: Sequence[Loss]) -> Markup:
     else:
         answer = f"After each of {len(losses):,} failures ({written}), all VMs find another host"
         details = harms
-    sentences = [element("span", f"{each[0].upper()}{each[1:]}.") for each in details]
+    sentences = [element("span", f"{capitalised(each)}.") for each in details]
     hue = "fail" if fatal else "inconclusive" if harms else "pass"
     text = element("p", element("strong", f"{answer}."), sentences)
     return element("div", text, class_=f"verdict losses {hue}")

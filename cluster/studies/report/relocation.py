@@ -22,6 +22,7 @@ from cluster.studies.report.answers import full_when_table
 from cluster.studies.report.basis import basis_section
 from cluster.studies.report.tables import Row, write_table
 from cluster.studies.resource_names import resource_name
+from fusion.base.names import capitalised
 from fusion.studies.capacity.limits import Limits
 from fusion.studies.relocation.result import Filled, Relocation
 from fusion.units import format_size
@@ -49,7 +50,7 @@ def relocation_page(
     be spare.
     """
     answer = headline(found, tolerated)
-    title = answer[0].upper() + answer[1:]
+    title = capitalised(answer)
     short, about = list(details(found, tolerated)), list(sentences(found))
     return document(
         title,

@@ -52,6 +52,10 @@ class GuestOutage:
         """Time from its first failure until the guest worked again."""
         return self.to_s - self.down_since_s
 
+    def cause_at(self, at_s: float) -> DownCause | None:
+        """Return the cause of the last step by ``at_s``; None before the outage."""
+        return next((step.cause for step in reversed(self.steps) if step.from_s <= at_s), None)
+
     def time_in_s(self, causes: Collection[DownCause]) -> float:
         """Return the total length of the steps with these ``causes``."""
         return sum(to_s - step.from_s for step, to_s in self.periods() if step.cause in causes)

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from fusion.availability.alarms import ALARMS
 from fusion.availability.services.error_budget import format_used
-from fusion.base.names import WILDCARD
+from fusion.base.names import WILDCARD, capitalised
 from fusion.chaos.experiment.evidence import Finding, Judgement
 from fusion.chaos.experiment.figures import (
     ERROR_BUDGET_USED,
@@ -94,7 +94,7 @@ class FigureKey:
     def title(self) -> str:
         """The name in words, as a heading: ``Longest gap of web-*``, ``VMs running, share``."""
         suffix = ", share" if self.figure.endswith("_share") else ""
-        return f"{self.phrase[:1].upper()}{self.phrase[1:]}{suffix}"
+        return f"{capitalised(self.phrase)}{suffix}"
 
     @property
     def phrase(self) -> str:
@@ -182,13 +182,13 @@ def format_finding(finding: Finding) -> str:
         return f'"{finding.of.name}" {predicate}'
     measured = not finding.sentence.startswith(UNMEASURED)
     subject = f"{FigureKey.of(finding.of).phrase}:" if measured else format_condition(finding.of)
-    return f"{subject[:1].upper()}{subject[1:]} {predicate}"
+    return f"{capitalised(subject)} {predicate}"
 
 
 def format_outcome(shown: str, condition: Condition) -> str:
     """Return a measured value with the bound of ``condition``: ``30s (expected ≤ 20s)``."""
     bound = format_bound(condition).removeprefix("= ")
-    return f"{shown[:1].upper()}{shown[1:]} (expected {bound})"
+    return f"{capitalised(shown)} (expected {bound})"
 
 
 def explain_finding(finding: Finding) -> str:

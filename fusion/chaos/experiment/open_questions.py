@@ -5,11 +5,13 @@ from __future__ import annotations
 import math
 
 from fusion.availability.services.clients import OFTEN_S
+from fusion.base.names import capitalised, some_of
 from fusion.chaos.experiment.evidence import Finding, Judgement, OrderOutcome, Run
 from fusion.chaos.experiment.figures import DOWNTIME
 from fusion.chaos.experiment.formatting import format_seconds
 from fusion.chaos.experiment.spec import Comparison, Condition
 from fusion.health.vm_fates.words import format_fates
+from fusion.units import format_count
 
 #: Stands for the question of such an experiment, where its worst outage is to be explained.
 ANY_DOWNTIME = Finding(Condition(DOWNTIME, Comparison.AT_MOST, 0.0), Judgement.OBSERVED, "")
@@ -19,7 +21,18 @@ def what_became_of_vms(run: Run) -> str:
     """Return a clause on the VMs that were down, which every answer has."""
     if run.unrecorded:
         return f"it is unknown what became of the VMs, since {run.unrecorded}"
-    return format_fates(run.fates)
+    return format_fates(run.fates, run.switched_off)
+
+
+def observation(run: Run) -> str:
+    """Return the sentence of the verdict ``observed``."""
+    clauses = [what_became_of_vms(run)]
+    outages = {service.name: service.outages for service in run.services}
+    down = [name for name, steps in outages.items() if steps and steps[-1].to_s >= run.lasted_s]
+    if down:
+        verb = "is" if len(down) == 1 else "are"
+        clauses.append(f"{format_count(len(down), 'service')} {verb} still down: {some_of(down)}")
+    return f"{capitalised('; '.join(clauses))}."
 
 
 def why_control_is_unhealthy(control: Run) -> str:

@@ -63,7 +63,7 @@ def left_out_vms(figure: str, run: Run) -> str:
         clauses.append(
             f"{count} that returned without a failover, within {format_longest(returned)}"
         )
-    return f"it leaves out {' and '.join(clauses)}" if clauses else ""
+    return f"this figure leaves out {' and '.join(clauses)}" if clauses else ""
 
 
 def explain_nothing_to_recover(condition: Condition, run: Run) -> str:

@@ -27,7 +27,7 @@ from fusion.chaos.experiment.hypotheses import (
     judge_hypothesis,
     unsteady_hypotheses,
 )
-from fusion.chaos.experiment.open_questions import what_became_of_vms, why_control_is_unhealthy
+from fusion.chaos.experiment.open_questions import observation, why_control_is_unhealthy
 from fusion.chaos.experiment.order_times import failure_without_room
 from fusion.chaos.experiment.spec import Condition, Experiment, Hypothesis
 
@@ -54,10 +54,7 @@ def judge(experiment: Experiment, control: Run, run: Run) -> Verdict:
     if overruling := _overruling(experiment, control, run, findings, unsteady):
         return Verdict(*overruling, tuple(findings), is_by_findings=False)
     if not findings:
-        told = what_became_of_vms(run)
-        return Verdict(
-            Judgement.OBSERVED, f"{told[:1].upper()}{told[1:]}.", (), is_by_findings=False
-        )
+        return Verdict(Judgement.OBSERVED, observation(run), (), is_by_findings=False)
     return Verdict(*_by_findings(findings), tuple(findings))
 
 
@@ -135,9 +132,11 @@ def _reason_for_doubt(experiment: Experiment, run: Run) -> str:
 
 
 def _why_without_effect(experiment: Experiment, run: Run) -> str:
-    """Return a sentence on a fault or an order without an effect. One that is under way has one."""
-    ended = (order for order in run.orders if order.outcome is not OrderOutcome.UNDER_WAY)
-    undone = [order for order in ended if order.problem]
+    """Return a sentence on a fault or an order without an effect. An order has none only if it was
+    refused or has failed.
+    """
+    in_vain = (OrderOutcome.REFUSED, OrderOutcome.FAILED)
+    undone = [order for order in run.orders if order.outcome in in_vain]
     return _unseen_fault(experiment, run) or _undone_orders(undone)
 
 

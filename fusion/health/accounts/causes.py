@@ -131,7 +131,7 @@ _SPECS = {
         brief="disk timeout",
     ),
     Cause.ORDER: CauseSpec(
-        _REPAIR, "{} stopped, paused or deleted by order", brief="stopped by an order"
+        _REPAIR, "{} stopped, paused or deleted by order", brief="not started again after an order"
     ),
     Cause.NO_ANSWER: CauseSpec(
         Ending.UNKNOWN, "unexplained: no answer from {}", brief="unexplained"

@@ -120,6 +120,17 @@ def downtime_of(
     return downtime if downtime.periods or within(working, 0.0, lasts_s) else None
 
 
+def is_switched_off(downtime: VmDowntime, sites: Sequence[SiteGuests], at_s: float) -> bool:
+    """Return whether a VM was stopped or paused on purpose in the run, and still is at ``at_s``."""
+    vm = downtime.vm
+    if downtime.is_down_at(at_s) or any(covers(site.working(vm), at_s) for site in sites):
+        return False
+    lasting = (
+        it for site in sites for it in site.outages(vm) if 0.0 <= it.from_s <= at_s < it.to_s
+    )
+    return any(outage.cause_at(at_s) is not DownCause.BOOTING for outage in lasting)
+
+
 def _until_it_works(outage: GuestOutage, working: Sequence[Period]) -> GuestOutage:
     """Return ``outage`` until the VM worked at any site."""
     later_s = (max(from_s, outage.from_s) for from_s, to_s in working if to_s > outage.from_s)

@@ -2,20 +2,30 @@
 
 A VM is meant to be off from an orderly stop, pause or hibernation until its guest works again, and
 before its first boot has ended. That does not hold if the procedure that has stopped the VM also
-brings it back, like a rolling maintenance or a planned failover to the other site.
+brings it back, like a rolling maintenance or a planned failover to the other site. It ends
+early if an order to start the VM fails.
 """
 
 from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Sequence
+from enum import Enum, auto
 from typing import NamedTuple
 
 from fusion.availability.guest_record.entries import DownCause
-from fusion.availability.guest_record.outages import GuestOutage
-from fusion.base.periods import Period
+from fusion.availability.guest_record.outages import GuestOutage, OutageStep
+from fusion.base.periods import Period, without
 
 _ORDERLY = (DownCause.STOPPED, DownCause.SUSPENDED)
+
+
+class Aim(Enum):
+    """The state in which a procedure is meant to leave the VMs that it stops or starts."""
+
+    AS_BEFORE = auto()
+    OFF = auto()
+    ON = auto()
 
 
 class Procedure(NamedTuple):
@@ -26,6 +36,9 @@ class Procedure(NamedTuple):
     to_s: float
     #: False if it has failed, or is under way. A VM that it has stopped is then left down.
     is_done: bool
+    aim: Aim = Aim.AS_BEFORE
+    #: If it names a host, it stops no VM on another one.
+    host: str = ""
 
 
 class Intentions(NamedTuple):
@@ -39,46 +52,68 @@ class Intentions(NamedTuple):
     deleted_s: float = math.inf
 
 
-def off_periods(outage: GuestOutage, intentions: Intentions, *, is_start: bool) -> Iterator[Period]:
-    """Yield when the VM is meant to be off. The outage ``is_start`` if it has never worked."""
-    yield intentions.deleted_s, math.inf
-    if is_start:
-        yield outage.from_s, _wanted_again_s(outage, outage.from_s)
-    for stopped_s in _stops_s(outage, intentions):
-        started_s = _started_s(outage, stopped_s)
-        if _is_part_of_procedure(intentions.procedures, stopped_s, started_s):
+def off_periods(outage: GuestOutage, intentions: Intentions, *, is_start: bool) -> list[Period]:
+    """Return when the VM is meant to be off. The outage ``is_start`` if it has never worked."""
+    off = [(outage.from_s, _wanted_again_s(outage, outage.from_s))] if is_start else []
+    for stop in _stops(outage, intentions):
+        if _is_part_of_procedure(intentions.procedures, stop, _started_s(outage, stop.from_s)):
             continue
         # The shutdown of the guest belongs to its stop.
-        has_failed = any(step.from_s <= stopped_s for step in outage.failures)
-        yield stopped_s if has_failed else outage.from_s, _wanted_again_s(outage, stopped_s)
+        has_failed = any(step.from_s <= stop.from_s for step in outage.failures)
+        from_s = stop.from_s if has_failed else outage.from_s
+        off.append((from_s, _wanted_again_s(outage, stop.from_s)))
+    wanted = _after_failed_starts(outage, intentions.procedures)
+    return [*without(off, wanted), (intentions.deleted_s, math.inf)]
 
 
-def _stops_s(outage: GuestOutage, intentions: Intentions) -> Iterator[float]:
-    """Yield the instants at which the VM was stopped on purpose.
+def _stops(outage: GuestOutage, intentions: Intentions) -> Iterator[OutageStep]:
+    """Yield the steps with which the VM was stopped on purpose.
 
     The platform also stops guests that have failed, so a stop after a failure needs an order.
     """
     failed_s = min((step.from_s for step in outage.failures), default=math.inf)
     for step in outage.steps:
-        if step.cause not in _ORDERLY:
-            continue
-        is_ordered = any(each.vm for each in _under_way(intentions.procedures, step.from_s))
-        if step.from_s < failed_s or is_ordered:
-            yield step.from_s
-    yield from (at_s for at_s in intentions.given_up_s if failed_s <= at_s < outage.to_s)
+        under_way = _under_way(intentions.procedures, step)
+        is_ordered = any(each.vm for each in under_way)
+        is_last_shutdown = step.cause is DownCause.SHUTTING_DOWN and _aims_at_off(under_way)
+        is_stop = step.cause in _ORDERLY or is_last_shutdown
+        if is_stop and (step.from_s < failed_s or is_ordered):
+            yield step
+    for at_s in intentions.given_up_s:
+        if failed_s <= at_s < outage.to_s:
+            yield OutageStep(at_s, DownCause.STOPPED, outage.steps[-1].host)
 
 
 def _is_part_of_procedure(
-    procedures: Sequence[Procedure], stopped_s: float, started_s: float
+    procedures: Sequence[Procedure], stop: OutageStep, started_s: float
 ) -> bool:
     """Return whether the procedure behind a stop was not done until the VM started again."""
-    under_way = _under_way(procedures, stopped_s)
-    responsible = [each for each in under_way if each.vm] or under_way
-    return any(not each.is_done or each.to_s >= started_s for each in responsible)
+    under_way = _under_way(procedures, stop)
+    if _aims_at_off(under_way):
+        return False
+    return any(not each.is_done or each.to_s >= started_s for each in under_way)
 
 
-def _under_way(procedures: Sequence[Procedure], at_s: float) -> list[Procedure]:
-    return [each for each in procedures if each.from_s <= at_s <= each.to_s]
+def _under_way(procedures: Sequence[Procedure], step: OutageStep) -> list[Procedure]:
+    """Return the procedures that can have caused ``step``. Those that name the VM, if any."""
+    at_that_time = (each for each in procedures if each.from_s <= step.from_s <= each.to_s)
+    possible = [each for each in at_that_time if each.host in ("", step.host)]
+    return [each for each in possible if each.vm] or possible
+
+
+def _aims_at_off(procedures: Sequence[Procedure]) -> bool:
+    return any(each.aim is Aim.OFF for each in procedures)
+
+
+def _after_failed_starts(outage: GuestOutage, procedures: Sequence[Procedure]) -> Iterator[Period]:
+    """Yield the periods from an order that failed to start the VM until the next one to end it."""
+    stops_s = [each.from_s for each in procedures if each.vm and each.aim is Aim.OFF]
+    for start in procedures:
+        has_failed = start.aim is Aim.ON and not start.is_done and start.to_s < math.inf
+        is_needed = outage.cause_at(start.from_s) not in (None, DownCause.BOOTING)
+        if has_failed and is_needed:
+            later_stops_s = (at_s for at_s in stops_s if at_s > start.from_s)
+            yield start.from_s, min(later_stops_s, default=math.inf)
 
 
 def _started_s(outage: GuestOutage, since_s: float) -> float:

@@ -29,9 +29,9 @@ _ENDED = {
 }
 
 
-def format_fates(fates: Sequence[VmFate]) -> str:
+def format_fates(fates: Sequence[VmFate], switched_off: Sequence[str] = ()) -> str:
     """Return ``1 VM is still down: wiki (no HA); 2 VMs returned within 37s``."""
-    clauses = [format_still_down(fates), format_returned(fates)]
+    clauses = [format_still_down(fates), format_returned(fates), _format_off(switched_off)]
     if not any(clauses):
         clauses = [NONE_DOWN]
     return "; ".join(filter(None, (*clauses, _format_paused(fates))))
@@ -120,6 +120,11 @@ def with_end(reason: str, until: Until | None) -> str:
 
 def _with_end(fate: VmFate) -> str:
     return with_end(fate.reason, fate.until)
+
+
+def _format_off(vms: Sequence[str]) -> str:
+    verb = "is" if len(vms) == 1 else "are"
+    return f"{format_count(len(vms), 'VM')} {verb} off on purpose: {some_of(vms)}" if vms else ""
 
 
 def _format_paused(fates: Sequence[VmFate]) -> str:

@@ -17,7 +17,7 @@ def test_summary_report_and_junit_of_a_pass_have_the_vms_that_stay_down(fusion, 
     result = fusion("chaos", "run", file, "--report", str(tmp_path), "--junit", str(junit))
     summary = " ".join(result.out.split())
     assert result.code == 0
-    assert "(expected ≤ 1m); it leaves out 3 VMs that are still down." in summary
+    assert "(expected ≤ 1m); this figure leaves out 3 VMs that are still down." in summary
     page = unescape((tmp_path / "report.html").read_text("utf-8")).partition("</header>")[0]
     for text in (summary, page, junit.read_text("utf-8")):
         assert f"{STILL_DOWN}; 1 VM returned within 1" in text
@@ -43,3 +43,34 @@ def test_many_files_and_many_seeds_show_the_vms_that_stay_down(fusion, tmp_path)
     assert result.code == 0
     assert STILL_DOWN in answer
     assert STILL_DOWN in summary
+    assert "still down: in 2 of 2 seeds: wiki-1, wiki-2, wiki-3 (no HA)" in answer
+
+
+def observed(fusion, folder, keys, faults, orders):
+    file = write_experiment(folder, keys, faults, 25, orders=orders)
+    document = json.loads(fusion("chaos", "run", file, "--json").out)
+    assert document["verdict"] == "observed"
+    return document["why"]
+
+
+def test_an_observation_names_stopped_vms_and_the_services_that_need_them(fusion, tmp_path):
+    services = {"services": [{"name": "erp", "needs": [{"all": "db"}]}]}
+    why = observed(fusion, tmp_path, services, [], [{"at": 2, "do": "vm stop db"}])
+    assert why == "1 VM is off on purpose: db; 1 service is still down: erp."
+
+
+def test_a_vrm_that_dies_after_an_order_leaves_an_observation(fusion, tmp_path):
+    orders = [{"at": 2, "do": "vm migrate db"}]
+    why = observed(fusion, tmp_path, {}, [fault("vrm_crash", 20, "vrm")], orders)
+    assert why.startswith("No VM went down; migrations or snapshots paused 1 VM")
+
+
+def test_a_vm_is_down_after_a_start_that_fails(fusion, tmp_path):
+    orders = [{"at": 2, "do": "vm stop db"}, {"at": 15, "start": "db", "may_fail": True}]
+    faults = [fault("array_crash", 12, "san-1")]
+    limit = ["downtime_s <= 5s"]
+    file = write_experiment(tmp_path, {}, faults, 60, orders=orders, expectations=limit)
+    document = json.loads(fusion("chaos", "run", file, "--json").out)
+    [fate] = document["vms"]
+    assert (document["verdict"], fate["reason"]) == ("fail", "not started again after an order")
+    assert round(fate["downtime_s"]) == 45

@@ -12,7 +12,7 @@ from fusion.health.accounts.causes import Cause
 from fusion.health.vm_fates.downtime import SiteGuests, downtime_of
 from fusion.health.vm_fates.fates import FateKind, Until, VmFate
 from fusion.health.vm_fates.finding import fates_at
-from fusion.health.vm_fates.switched_off import Intentions, Procedure
+from fusion.health.vm_fates.switched_off import Aim, Intentions, Procedure
 from fusion.health.vm_fates.words import format_fates, format_staying_down, reason_for
 
 ENDLESS = math.inf
@@ -87,9 +87,35 @@ def test_a_first_boot_is_no_downtime_and_a_vm_that_never_ran_has_none():
         ([Procedure("", 5, 19, False)], [(8, 30)]),
         ([Procedure("", 11, 40, True)], []),
         ([Procedure("", 5, 40, True), Procedure("db", 7, 11, True)], []),
+        ([Procedure("", 5, 40, True, Aim.OFF, "h1")], []),
+        ([Procedure("", 5, 40, True), Procedure("", 7, 11, True, Aim.OFF, "h1")], []),
+        ([Procedure("", 5, 40, True), Procedure("", 7, 11, True, Aim.OFF, "h2")], [(8, 30)]),
     ],
 )
 def test_a_stop_counts_if_its_procedure_lasts_until_the_start(procedures, expected):
+    assert downtime(site(*LAUNCH, *STOP, *RESTART), procedures=procedures).periods == expected
+
+
+@pytest.mark.parametrize(("aim", "expected"), [(Aim.OFF, []), (Aim.AS_BEFORE, [(8, ENDLESS)])])
+def test_an_unfinished_shutdown_counts_unless_it_is_meant_to_end_the_vm(aim, expected):
+    order = Procedure("db", 7, ENDLESS, False, aim)
+    assert downtime(site(*LAUNCH, STOP[0]), procedures=[order]).periods == expected
+
+
+@pytest.mark.parametrize(
+    ("procedures", "expected"),
+    [
+        ([Procedure("db", 15, 16, False, Aim.ON)], [(15, 30)]),
+        ([Procedure("db", 15, ENDLESS, False, Aim.ON)], []),
+        ([Procedure("db", 2, 2, False, Aim.ON)], []),
+        ([Procedure("db", 25, 25, False, Aim.ON)], []),
+        (
+            [Procedure("db", 15, 16, False, Aim.ON), Procedure("db", 18, 19, True, Aim.OFF)],
+            [(15, 18)],
+        ),
+    ],
+)
+def test_a_stopped_vm_is_down_after_a_start_that_fails(procedures, expected):
     assert downtime(site(*LAUNCH, *STOP, *RESTART), procedures=procedures).periods == expected
 
 

@@ -100,7 +100,7 @@ def test_a_pass_counts_the_vms_that_ha_does_not_cover(tmp_path):
     vms = {"vms": [DB, DB | {"name": "batch", "ha": False}]}
     evidence = simulate(tmp_path, vms, [fault("host_crash", 1)], 25, expectations=LIMITS[:1])
     assert evidence.verdict.judgement == "pass"
-    assert evidence.verdict.why.endswith("it leaves out 1 VM that is still down.")
+    assert evidence.verdict.why.endswith("this figure leaves out 1 VM that is still down.")
 
 
 @pytest.mark.parametrize(("cause", "counts"), [("host-dead", False), ("guest-hang", True)])

@@ -13,6 +13,7 @@ from cluster.files.datacenter.schema import network_values, values, written
 from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.network_schema import VlanEntry
 from cluster.files.datacenter.schema.readers import Before, ChosenBy, Limits, Matching, Parsed
+from fusion.base.names import capitalised
 
 Schema = dict[str, Any]
 
@@ -51,7 +52,7 @@ class Builder:
         """Return the schema of ``key``, with its description and its default."""
         default = f"Default: {key.default}."
         if key.default.startswith(REQUIRED):
-            default = f"{key.default[0].upper()}{key.default[1:]}."
+            default = f"{capitalised(key.default)}."
         text = f"{key.description} {default}"
         found = {"description": text.replace("`", "")}
         found |= {"markdownDescription": text} if "`" in key.description else {}

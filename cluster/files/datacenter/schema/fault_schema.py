@@ -19,6 +19,7 @@ from cluster.files.datacenter.schema.values import (
     listed,
 )
 from cluster.files.datacenter.schema.written import DurationText
+from fusion.base.names import capitalised
 from fusion.chaos.faults import parameters
 from fusion.chaos.faults.kinds import PLANNED_KINDS, FaultKind
 from fusion.chaos.faults.plan import Between, plan_fields
@@ -160,7 +161,7 @@ _TYPES: dict[parameters.Quantity, Any] = {
 
 def effect_of(kind: FaultKind) -> str:
     """Return the effect of ``kind`` as a sentence."""
-    return f"{kind.spec.effect[0].upper()}{kind.spec.effect[1:].rstrip('.')}."
+    return f"{capitalised(kind.spec.effect).rstrip('.')}."
 
 
 def _entry_of(kind: FaultKind) -> type[Entry]:

@@ -9,6 +9,7 @@ from cluster.files.datacenter.expansion.plan import Mistakes
 from cluster.files.datacenter.schema.mistakes import did_you_mean, shown, suggest_key
 from cluster.tools.chaos.file.mistakes import without_duration
 from cluster.tools.chaos.file.schema import ExperimentFile, FaultEntry, OrderEntry, SelectorEntry
+from fusion.base.names import capitalised
 from fusion.chaos.experiment.figures import EXIT_CODE
 from fusion.chaos.experiment.formatting import format_condition
 from fusion.chaos.experiment.spec import (
@@ -195,7 +196,7 @@ def _misplaced_target(action: str, to: tuple[str, ...], volume: int | None) -> s
 
 def _name_of(condition: Condition) -> str:
     words = format_condition(condition)
-    return f"{words[:1].upper()}{words[1:]}"
+    return capitalised(words)
 
 
 def _fault(

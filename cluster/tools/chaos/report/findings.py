@@ -5,6 +5,7 @@ from __future__ import annotations
 from cluster.files.reports.charts.elements import Markup, element
 from cluster.tools.chaos.report.order_reasons import OrderReasons
 from cluster.tools.chaos.report.relevant_findings import relevant_findings
+from fusion.base.names import capitalised
 from fusion.chaos.experiment.deciding import deciding_finding
 from fusion.chaos.experiment.evidence import Evidence, Finding, Judgement
 from fusion.chaos.experiment.formatting import (
@@ -87,7 +88,7 @@ def _finding(finding: Finding, sentence: str) -> Markup:
             "div",
             element("h3", name, element("small", "hypothesis" if is_hypothesis else "expectation")),
             element("p", sentence) if sentence else None,
-            element("p", f"{note[:1].upper()}{note[1:]}", class_="note"),
+            element("p", capitalised(note), class_="note"),
         ),
         element(
             "dl",

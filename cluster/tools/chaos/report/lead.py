@@ -8,6 +8,7 @@ from cluster.files.reports.charts.elements import Child, Markup, element
 from cluster.tools.chaos.report.account_lanes import account_bar
 from cluster.tools.chaos.report.answer import Answer
 from cluster.tools.chaos.report.findings import badge
+from fusion.base.names import capitalised
 from fusion.chaos.experiment.deciding import deciding_finding
 from fusion.chaos.experiment.downtime_figure import whose_downtime
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Remark, Run
@@ -59,7 +60,7 @@ def lead(answer: Answer, remedies: Sequence[str] = ()) -> list[Child]:
 
 
 def _sentence(clause: str) -> str:
-    return f"{clause[:1].upper()}{clause[1:].removesuffix('.')}."
+    return f"{capitalised(clause).removesuffix('.')}."
 
 
 def _warnings(notices: Sequence[Remark]) -> Markup:

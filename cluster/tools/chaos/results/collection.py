@@ -20,7 +20,7 @@ from cluster.tools.chaos.results.balancing_outcomes import (
     recommendation_of,
     woken_hosts,
 )
-from cluster.tools.chaos.results.downtimes import downtimes_in
+from cluster.tools.chaos.results.downtimes import downtimes_in, switched_off_in
 from cluster.tools.chaos.results.outcomes import (
     alarms,
     client_outcomes,
@@ -144,7 +144,11 @@ async def collect_run(
     waits = recorded_waits(observer, lasts_s)
     downtimes = [] if run.unrecorded else downtimes_in(run, guests, waits, observer.datacenter)
     outcomes.update(downtime_outcomes(experiment, run, downtimes))
-    run = replace(run, downtimes=tuple(each for each in downtimes if each.periods))
+    run = replace(
+        run,
+        downtimes=tuple(each for each in downtimes if each.periods),
+        switched_off=switched_off_in(run, guests, downtimes, observer.datacenter),
+    )
     return with_accounts(run, observer, record)
 
 

@@ -9,9 +9,16 @@ from fusion.chaos.experiment.evidence import OrderOutcome, Run
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.waits import Wait
 from fusion.health.host_vms import unwatched_vms
-from fusion.health.vm_fates.downtime import SiteGuests, VmDowntime, downtime_of
-from fusion.health.vm_fates.switched_off import Intentions, Procedure
+from fusion.health.vm_fates.downtime import SiteGuests, VmDowntime, downtime_of, is_switched_off
+from fusion.health.vm_fates.switched_off import Aim, Intentions, Procedure
 from fusion.spec import Datacenter
+
+#: Actions of orders, as commands and in short, that do not leave VMs as they were.
+_AIMS = {
+    **dict.fromkeys(("vm stop", "vm pause", "vm hibernate", "vm delete", "hibernate"), Aim.OFF),
+    **dict.fromkeys(("host off", "host reboot", "host maintenance enter"), Aim.OFF),
+    **dict.fromkeys(("vm start", "vm resume", "vm wake", "start", "wake"), Aim.ON),
+}
 
 
 def downtimes_in(
@@ -41,11 +48,26 @@ def downtimes_in(
     return [downtime for downtime in found if downtime is not None]
 
 
+def switched_off_in(
+    run: Run, sites: Sequence[SiteGuests], downtimes: Sequence[VmDowntime], datacenter: Datacenter
+) -> tuple[str, ...]:
+    """Return the VMs that are off on purpose at the end. The end of a lifetime is no news."""
+    end_s = sites[0].zero_s + run.lasted_s
+    expired = {vm.spec.name for vm in datacenter.vms if vm.deleted_s <= end_s}
+    left_out = expired.union(unwatched_vms(datacenter))
+    watched = (each for each in downtimes if each.vm not in left_out)
+    return tuple(each.vm for each in watched if is_switched_off(each, sites, run.lasted_s))
+
+
 def _procedures(run: Run) -> Iterator[Procedure]:
     for order in run.orders:
+        aim = _AIMS.get(order.action, Aim.AS_BEFORE)
         if order.outcome is not OrderOutcome.REFUSED:
             to_s = math.inf if order.ended_s is None else order.ended_s
-            yield Procedure(order.vm, order.at_s, to_s, order.outcome is OrderOutcome.DONE)
+            is_done = order.outcome is OrderOutcome.DONE
+            yield Procedure(order.vm, order.at_s, to_s, is_done, aim, order.host)
+        elif aim is Aim.ON:  # it has changed nothing, but shows that the VM is wanted
+            yield Procedure(order.vm, order.at_s, order.at_s, False, aim)
     for recovery in run.site_takeovers:
         to_s = math.inf if recovery.ended_s is None else recovery.ended_s
         for step in recovery.steps:
