@@ -108,8 +108,8 @@ class Equality:
             others = self._sign_of_others(part, dead)
             return digest((bare, sorted(self._new_content(part).values()), room, others))
         if part in self._plain:
-            others = sum(vm not in self._vms for vm in self._outlook.running_on(part, self.room))
-            return digest((self._plain[part], sorted(self._new_content(part).values()), others))
+            users = sum(vm not in self._vms for vm in self._outlook.running_on(part, self.room))
+            return digest((self._plain[part], sorted(self._new_content(part).values()), users))
         return str(part)
 
     def _sign_of_others(self, part: Part, dead: Collection[str]) -> tuple[int, list[float]]:

@@ -19,6 +19,7 @@ def test_a_cut_ends_although_its_record_gets_another_length():
         kind=FaultKind.PARTITION,
         targets=("h1",),
         at_s=2.0,
+        lasts_s=0.0,
         parameters=LinkFault(peers=("gateway",)),
     )
     spans = [FaultSpan(cut, 2.0)]
