@@ -229,10 +229,13 @@ class Losses:
             for turn in (
                 all_turns(waiting, now.hosts, cluster, self._policy[name]) if waiting else ()
             ):
-                if turn.host is None:
-                    why[vms[turn.waiting.vm_number].name] = _without_host(turn.why)
-                else:
+                vm = vms[turn.waiting.vm_number].name
+                if turn.host is not None:
                     now.run(turn.waiting.request, turn.host)
+                elif now.has_lost_all_hosts(name):
+                    why[vm] = _Down(turn.why, reason_for(Cause.HOST_DOWN))
+                else:
+                    why[vm] = _without_host(turn.why)
         return why
 
     def _start(self, vms: Sequence[VmSpec], now: _Remaining) -> dict[str, _Down]:
@@ -337,6 +340,9 @@ class _Remaining:
 
     def has_taken_over(self, vm: str) -> bool:
         return vm in self._taken_over
+
+    def has_lost_all_hosts(self, cluster: str) -> bool:
+        return self._lost.issuperset(places(self.hosts.of_cluster(cluster)).tolist())
 
     def renew_standbys(
         self, policy: Mapping[str, PlacementPolicy], without: Collection[str]

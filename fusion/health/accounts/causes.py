@@ -65,7 +65,7 @@ class CauseSpec(NamedTuple):
     ending: Ending
     words: str
     key: str = ""
-    #: Words without the subject, where that is the VM itself. They fit a group of VMs.
+    #: Words without the subject, where that is the VM or its host. They fit a group of VMs.
     brief: str = ""
 
 
@@ -84,8 +84,13 @@ _SPECS = {
         _TIMER, "takeover in guest cluster {}", "guest_clusters.takeover"
     ),
     Cause.ARRAY_TAKEOVER: CauseSpec(_TIMER, "takeover by the other node of array {}"),
-    Cause.DETECTION: CauseSpec(_TIMER, "detection of the failure of {}", "heartbeat.misses"),
-    Cause.FENCING: CauseSpec(_TIMER, "fencing of {}", "storage.lease"),
+    Cause.DETECTION: CauseSpec(
+        _TIMER,
+        "detection of the failure of {}",
+        "heartbeat.misses",
+        brief="detection of the failure",
+    ),
+    Cause.FENCING: CauseSpec(_TIMER, "fencing of {}", "storage.lease", brief="fencing of the host"),
     Cause.ISOLATION_DELAY: CauseSpec(
         _TIMER, "HA's delay after {} was isolated", "clusters.isolation_delay"
     ),
@@ -99,7 +104,7 @@ _SPECS = {
         "clusters.restarts_per_host",
         brief="other restarts come first",
     ),
-    Cause.HOST_BOOT: CauseSpec(_TIMER, "boot of host {}", "hosts.boot"),
+    Cause.HOST_BOOT: CauseSpec(_TIMER, "boot of host {}", "hosts.boot", brief="a host boots"),
     Cause.GUEST_BOOT: CauseSpec(_TIMER, "boot of {}", "vms.boot", brief="booting"),
     Cause.POOL_STALL: CauseSpec(_TIMER, "stall of pool {}", "storage.pools.stall"),
     Cause.SITE_RECOVERY: CauseSpec(_TIMER, "recovery at site {}"),
@@ -110,7 +115,7 @@ _SPECS = {
     Cause.ISOLATED: CauseSpec(
         _SETTING, "{} isolated, with its VMs left running", "clusters.isolation_response"
     ),
-    Cause.HOST_DOWN: CauseSpec(_REPAIR, "host {} down"),
+    Cause.HOST_DOWN: CauseSpec(_REPAIR, "host {} down", brief="host down"),
     Cause.SITE_DOWN: CauseSpec(_REPAIR, "site {} down"),
     Cause.VRM_DOWN: CauseSpec(_REPAIR, "HA waits for the VRM"),
     Cause.NO_ROOM: CauseSpec(_REPAIR, "no host with room for {}", brief="no host has room"),

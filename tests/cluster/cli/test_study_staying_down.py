@@ -47,6 +47,11 @@ def test_a_vm_that_stays_down_leads_the_answer(fusion, tmp_path, changes, reason
     assert "another host" not in text + page_text(tmp_path / "any")
 
 
+def test_without_any_other_host_vms_wait_for_their_own(fusion, tmp_path):
+    (loss,) = fusion("study", written(tmp_path), "--lose", "host:h*", "--json").document["losses"]
+    assert loss["stay_down"] == [{"vms": ["a", "b"], "why": "host down"}]
+
+
 def test_with_ha_and_room_no_vm_stays_down(fusion, tmp_path):
     out = tmp_path / "out"
     text = fusion("study", written(tmp_path), "--lose", "host:any", "--report", str(out)).out
