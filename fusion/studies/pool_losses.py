@@ -178,7 +178,7 @@ class _Trials:
 
     def _reason(self, lasts_s: float) -> str:
         if self.is_local:
-            return reason_for(Cause.HOST_DOWN, self._pool.spec.hosts[0])
+            return reason_for(Cause.HOST_DOWN)
         reason = reason_for(Cause.POOL_BLOCKED, self._name)
         return with_end(reason, Until.REBUILD if lasts_s < inf else None)
 

@@ -123,12 +123,12 @@ def downtime_of(
 def is_switched_off(downtime: VmDowntime, sites: Sequence[SiteGuests], at_s: float) -> bool:
     """Return whether a VM was stopped or paused on purpose in the run, and still is at ``at_s``."""
     vm = downtime.vm
-    if downtime.is_down_at(at_s) or any(covers(site.working(vm), at_s) for site in sites):
+    outages = (outage for site in sites for outage in site.outages(vm))
+    lasting = (outage for outage in outages if 0.0 <= outage.from_s <= at_s < outage.to_s)
+    if all(outage.cause_at(at_s) is DownCause.BOOTING for outage in lasting):
         return False
-    lasting = (
-        it for site in sites for it in site.outages(vm) if 0.0 <= it.from_s <= at_s < it.to_s
-    )
-    return any(outage.cause_at(at_s) is not DownCause.BOOTING for outage in lasting)
+    works_elsewhere = any(covers(site.working(vm), at_s) for site in sites)
+    return not (works_elsewhere or downtime.is_down_at(at_s))
 
 
 def _until_it_works(outage: GuestOutage, working: Sequence[Period]) -> GuestOutage:

@@ -89,9 +89,7 @@ def format_by_reason(reasons: Mapping[str, str]) -> str:
 
 def format_state(fate: VmFate) -> str:
     """Return the fate of one VM for a table: ``still down (no HA)``."""
-    return (
-        f"still down ({with_end(fate.reason, fate.until)})" if fate.is_down else _ENDED[fate.kind]
-    )
+    return f"still down ({_with_end(fate)})" if fate.is_down else _ENDED[fate.kind]
 
 
 def format_longest(fates: Iterable[VmFate]) -> str:

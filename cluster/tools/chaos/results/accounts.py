@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from cluster.tools.chaos.observation.observer import Observer
@@ -26,8 +26,13 @@ def recorded_waits(observer: Observer, lasts_s: float) -> list[Wait]:
     return [wait for wait in waits if wait is not None]
 
 
-def with_accounts(run: Run, observer: Observer, record: GuestRecord) -> Run:
-    """Return ``run`` with its waits and accounts. ``record`` is that of the first site."""
+def with_accounts(
+    run: Run, observer: Observer, record: GuestRecord, recorded: Sequence[Wait]
+) -> Run:
+    """Return ``run`` with its waits and accounts.
+
+    ``record`` and the ``recorded`` waits are those of the first site.
+    """
     lasts_s = run.lasted_s
     faults = [
         InjectedFault(
@@ -40,8 +45,7 @@ def with_accounts(run: Run, observer: Observer, record: GuestRecord) -> Run:
         for it in run.faults
     ]
     failed_vms = dict.fromkeys(outage.vm for outage in run.guest_outages)
-    waits = recorded_waits(observer, lasts_s)
-    waits = with_site_waits(waits, [*_site_recoveries(run)], faults, failed_vms)
+    waits = with_site_waits(recorded, [*_site_recoveries(run)], faults, failed_vms)
     states = observer.services.final_states() if observer.services else {}
     gaps: dict[str, list[tuple[float, float]]] = {}
     for client in run.clients:

@@ -149,7 +149,7 @@ async def collect_run(
         downtimes=tuple(each for each in downtimes if each.periods),
         switched_off=switched_off_in(run, guests, downtimes, observer.datacenter),
     )
-    return with_accounts(run, observer, record)
+    return with_accounts(run, observer, record, waits)
 
 
 async def _guests_of_sites(
