@@ -10,6 +10,7 @@ from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
 from cluster.runtime.log import Logger
 from cluster.runtime.quiet import Skip, SkipConditions
+from fusion.fleet.fleet import Fleet
 from fusion.vms.guest_faults.disk_wait import DiskWait
 from fusion.vms.states import vm_id
 
@@ -43,6 +44,22 @@ class DiskTimeouts:
         """Let skipped time count for the waits, although the clocks of hosts stand still in it."""
         for _, wait in self._counting():
             wait.waited_s += skip.lasting_s
+
+    def continue_wait(self, copy: VmCopy, waited_s: float, fleet: Fleet) -> None:
+        """Let a guest that arrives in ``fleet`` go on with its wait, if storage is still away."""
+        timeout_s = fleet.spec(copy.host, copy.vm).disk_timeout_s
+        if 0.0 < timeout_s < waited_s and fleet.guest_faults.uses_disks(copy.host, copy.vm):
+            fleet.guest_faults.time_out_disks(copy.host, copy.vm)
+        _, boot = fleet.guest(copy.host, copy.vm)
+        arrived_s = fleet.now_s
+        copy.disk_wait = DiskWait(boot, arrived_s, waited_s)
+
+        def end_unless_checked() -> None:
+            if copy.disk_wait is not None and copy.disk_wait.checked_s == arrived_s:
+                copy.disk_wait = None
+
+        # Renewals check only the waits that last, so none would end this one.
+        self._clock.call_later(self._longest_gap_s, end_unless_checked)
 
     def _counting(self) -> Iterator[tuple[VmCopy, DiskWait]]:
         for copy in self._waiting:

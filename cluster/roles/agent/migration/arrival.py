@@ -8,18 +8,15 @@ from typing import Any
 from cluster.roles.agent.migration.context import MigrationContext
 from cluster.roles.agent.migration.handover import GuestState, request_hand_over
 from cluster.roles.agent.migration.memory_digest import MemoryDigest
-from cluster.roles.agent.vms.storage_waits import LEAST_WAIT_S
 from cluster.roles.agent.vms.vm_copy import Beginning, VmCopy
 from cluster.roles.agent.vms.volume_opening import WantedVm
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.rpc.v1 import storage_pb2
 from cluster.rpc.v1.network_pb2 import VmPorts
 from fusion.errors import InvalidInput, Refused
-from fusion.fleet.fleet import Fleet
 from fusion.hosts.memory.ram import ReceivedRam
 from fusion.hosts.memory.sharing import MemoryOrigin
 from fusion.migration.settings import HANDOVER_S
-from fusion.vms.guest_faults.disk_wait import DiskWait
 from fusion.vms.guest_faults.faults import GuestFault
 from fusion.vms.states import vm_number
 
@@ -71,7 +68,7 @@ async def resume(arrival: Arrival, until_s: float, context: MigrationContext) ->
             host, vm, spec, arrival.seed, counters, faulty_for_s=arrival.faulty_for_s
         )
         if arrival.disk_waited_s:
-            _continue_disk_wait(copy, arrival.disk_waited_s, fleet, context)
+            context.disk_timeouts.continue_wait(copy, arrival.disk_waited_s, fleet)
         ram = arrival.ram.resumed(spec.memory, spec.memory_bytes)
         fleet.memories.keep(host, vm, ram, fleet.now_s)
         if arrival.memory_origin is not None:
@@ -84,25 +81,6 @@ async def resume(arrival: Arrival, until_s: float, context: MigrationContext) ->
     digest = MemoryDigest(arrival.origin, vm, copy.epoch, arrival.ram.digest())
     context.memory_digests.arrived.append(digest)
     context.background.start(f"announcing {copy}", context.announcements.announce(copy), host=host)
-
-
-def _continue_disk_wait(
-    copy: VmCopy, waited_s: float, fleet: Fleet, context: MigrationContext
-) -> None:
-    """Let a guest that has arrived go on with its wait for storage, if that is still away."""
-    timeout_s = fleet.spec(copy.host, copy.vm).disk_timeout_s
-    if 0.0 < timeout_s < waited_s and fleet.guest_faults.uses_disks(copy.host, copy.vm):
-        fleet.guest_faults.time_out_disks(copy.host, copy.vm)
-    _, boot = fleet.guest(copy.host, copy.vm)
-    arrived_s = fleet.now_s
-    copy.disk_wait = DiskWait(boot, arrived_s, waited_s)
-
-    def end_unless_checked() -> None:
-        if copy.disk_wait is not None and copy.disk_wait.checked_s == arrived_s:
-            copy.disk_wait = None
-
-    # Renewals check only the waits that last, so none would end this one.
-    context.clock.call_later(2 * context.surroundings.renewal_s + LEAST_WAIT_S, end_unless_checked)
 
 
 async def read_offer(call: Any, context: MigrationContext, what: str) -> pb.Begin:

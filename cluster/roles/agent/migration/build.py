@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.roles.agent.guest_faults.disk_timeouts import DiskTimeouts
 from cluster.roles.agent.host.core import AgentCore
 from cluster.roles.agent.migration.announcements import Announcements
 from cluster.roles.agent.migration.context import MigrationContext, MigrationLinks
@@ -16,7 +17,13 @@ from cluster.runtime.network import Plane, Stubs
 
 
 def build(
-    core: AgentCore, copies: VmCopies, storage: VmStorage, switches: HostSwitches, rates: PortRates
+    core: AgentCore,
+    copies: VmCopies,
+    storage: VmStorage,
+    switches: HostSwitches,
+    rates: PortRates,
+    *,
+    disk_timeouts: DiskTimeouts,
 ) -> AgentMigrations:
     """Build the migrations; with a distributed switch, they share the ``rates`` of VMs."""
     return AgentMigrations(
@@ -26,6 +33,7 @@ def build(
             copies=copies,
             ledgers=storage.ledgers,
             renewals=storage.renewals,
+            disk_timeouts=disk_timeouts,
             opener=storage.opener,
             arrays=core.arrays,
             switches=switches,

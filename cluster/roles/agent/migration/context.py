@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from cluster.roles.agent.guest_faults.disk_timeouts import DiskTimeouts
 from cluster.roles.agent.host.array_client import ArrayStubs
 from cluster.roles.agent.host.background import Background
 from cluster.roles.agent.host.host_group import HostGroup
@@ -62,6 +63,7 @@ class MigrationContext:
     copies: VmCopies
     ledgers: Ledgers
     renewals: LeaseRenewals
+    disk_timeouts: DiskTimeouts
     opener: VolumeOpener
     arrays: ArrayStubs
     switches: HostSwitches
