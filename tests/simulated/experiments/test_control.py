@@ -64,7 +64,7 @@ def with_a_slow_control(file, is_pressed):
     ``is_pressed`` decides on Ctrl-C by a line of progress.
     """
     is_waited_for = multiprocessing.Event()
-    note_progress = control._Work._note_progress
+    note_progress = control._ControlMeasurement._note_progress
     shown = []
 
     def linger(work, progress):
@@ -78,7 +78,7 @@ def with_a_slow_control(file, is_pressed):
         if progress.phase == "control" and was_pressed:
             is_waited_for.set()
 
-    with patch.object(control._Work, "_note_progress", linger):
+    with patch.object(control._ControlMeasurement, "_note_progress", linger):
         loaded = load(file)
         return carry_out(
             loaded, watcher=show, interrupted=lambda: any(map(is_pressed, shown))
@@ -108,13 +108,13 @@ def test_a_control_that_ends_last_shows_its_progress_and_completes_the_result(fi
 
 
 def signal_the_control(file):
-    note_progress = control._Work._note_progress
+    note_progress = control._ControlMeasurement._note_progress
 
     def signalled(work, progress):
         signal.raise_signal(signal.SIGTERM)
         note_progress(work, progress)
 
-    with patch.object(control._Work, "_note_progress", signalled):
+    with patch.object(control._ControlMeasurement, "_note_progress", signalled):
         assert carry_out(load(file)).verdict.judgement is Judgement.PASS
 
 
@@ -152,14 +152,14 @@ def test_the_runs_do_not_share_a_file_that_a_policy_keeps_open(tmp_path):
 
 
 def lose_the_first_control(file):
-    measure = control._Work._measure
+    measure = control._ControlMeasurement._measure
 
     def dies_in_the_copy(work, datacenter):
         if datacenter is work.datacenter:
             signal.raise_signal(signal.SIGKILL)
         return measure(work, datacenter)
 
-    with patch.object(control._Work, "_measure", dies_in_the_copy):
+    with patch.object(control._ControlMeasurement, "_measure", dies_in_the_copy):
         evidence = carry_out(load(file))
     assert_like_separate_launches(load(file), evidence)
 
@@ -172,7 +172,9 @@ LOST = "the control has no result: the process that ran it died (signal 9)."
 
 
 def lose_the_control(file):
-    with patch.object(control._Work, "__call__", lambda *_: signal.raise_signal(signal.SIGKILL)):
+    with patch.object(
+        control._ControlMeasurement, "__call__", lambda *_: signal.raise_signal(signal.SIGKILL)
+    ):
         verdict = carry_out(load(file)).verdict
         with pytest.raises(FusionError, match="control has no result"):
             list(run_seeds(load(file), (1, 2), jobs=1))

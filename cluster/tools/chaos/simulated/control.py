@@ -66,12 +66,13 @@ class ControlProcess:
         memory = SharedMemory(ctypes.sizeof(_SharedState))
         self._shared = _SharedState.from_buffer(memory.bytes)
         self._shared.end_s = math.inf
-        work = _Work(loaded, history_file, memory, datacenter)
+        measurement = _ControlMeasurement(loaded, history_file, memory, datacenter)
         # The only request to the worker is the seed itself.
-        self._workers = Workers(int, work, jobs=1, copies=True, shared=memory)
+        self._workers = Workers(int, measurement, jobs=1, copies=True, shared=memory)
         datacenter.world.loop.release()
         self._workers.add([loaded.experiment.seed])
-        work.datacenter = None  # the caller goes on with it, so it is of no use to a repetition
+        # The caller goes on with the datacenter, so that is of no use to a repetition.
+        measurement.datacenter = None
 
     def wait(self, watcher: Watcher, interrupted: Callable[[], bool], needed_s: float = 0.0) -> Run:
         """Return the control once it has ended, and show its progress until then.
@@ -94,7 +95,7 @@ class ControlProcess:
 
 
 @dataclass
-class _Work:
+class _ControlMeasurement:
     """Measurement of the control, as the other process runs it.
 
     Only the first copy of this process has the settled ``datacenter``. Any other process has to
@@ -106,8 +107,8 @@ class _Work:
     memory: SharedMemory  # of a ``_SharedState``
     datacenter: SettledDatacenter | None = None
 
-    def __reduce__(self) -> tuple[type[_Work], tuple[object, ...]]:
-        return _Work, (self.loaded, self.history_file, self.memory)
+    def __reduce__(self) -> tuple[type[_ControlMeasurement], tuple[object, ...]]:
+        return _ControlMeasurement, (self.loaded, self.history_file, self.memory)
 
     def __call__(self, _seed: int) -> Run:
         # A CI server signals the whole process group. The parent then ends the control in order.

@@ -78,7 +78,7 @@ def run_seeds(
             loaded.with_seed,
             seeds,
             jobs,
-            _Trial(beside, datacenter),
+            _SeedRunner(beside, datacenter),
             _lost,
             copies=True,
             prepare=nullcontext if datacenter else partial(_settled, loaded),
@@ -102,13 +102,13 @@ def _control(
 
 
 @contextmanager
-def _settled(loaded: Loaded, trial: _Trial) -> Iterator[_Trial]:
-    """Yield ``trial`` with a datacenter that has settled."""
+def _settled(loaded: Loaded, runner: _SeedRunner) -> Iterator[_SeedRunner]:
+    """Yield ``runner`` with a datacenter that has settled."""
     with settled_datacenter(loaded) as datacenter:
-        yield _Trial(trial.control, datacenter)
+        yield _SeedRunner(runner.control, datacenter)
 
 
-class _Trial:
+class _SeedRunner:
     """Runs an experiment and judges it against ``control``.
 
     The first run uses the settled ``datacenter``, which cannot be sent to another process.
@@ -118,8 +118,8 @@ class _Trial:
         self.control = control
         self._datacenter = datacenter
 
-    def __reduce__(self) -> tuple[type[_Trial], tuple[Run]]:
-        return _Trial, (self.control,)
+    def __reduce__(self) -> tuple[type[_SeedRunner], tuple[Run]]:
+        return _SeedRunner, (self.control,)
 
     def __call__(self, loaded: Loaded, folder: Path | None = None) -> SeedOutcome:
         found, experiment = self._run(loaded, folder), loaded.experiment
