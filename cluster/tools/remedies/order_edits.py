@@ -17,6 +17,7 @@ from cluster.tools.remedies.written_file import WrittenDatacenter
 from fusion.base.reasons import ObstacleKind
 from fusion.chaos.experiment.evidence import OperatorRequest
 from fusion.chaos.experiment.order_times import blocked_orders
+from fusion.chaos.experiment.spec import ROLL_HOSTS
 from fusion.policy.cpu_models import has_all_of
 from fusion.policy.rules import matches
 from fusion.spec import ClusterSpec, Datacenter
@@ -48,14 +49,18 @@ def remove_obstacles(shortfall: Shortfall, file: WrittenDatacenter) -> Iterator[
 
 
 def _concerns(order: OperatorRequest, cluster: str, datacenter: Datacenter) -> bool:
-    """Return whether ``order`` needs hosts of ``cluster``. A roll has them as its arguments."""
-    if not (order.vm or order.host or order.action.startswith(("vm ", "host ", "drs "))):
+    """Return whether ``order`` needs hosts of ``cluster``."""
+    command = order.command
+    if not command.name.startswith(("vm ", "host ", "drs ")):
         return False
     hosts = [host.name for host in datacenter.hosts if host.cluster == cluster]
     if not hosts or len(datacenter.clusters) == 1:
         return bool(hosts)
+    if command.name == ROLL_HOSTS:
+        return any(command.rolls_host(host, cluster) for host in hosts)
     vms = (vm.spec.name for vm in datacenter.vms if vm.spec.cluster == cluster)
-    words = [order.vm, order.host, *order.arguments.replace("=", " ").split()]
+    # An order without a target names its cluster or its host as an argument, or in an option.
+    words = [order.vm, order.host, *(word.rpartition("=")[2] for word in command.arguments)]
     return any(matches(words, name) for name in (cluster, *hosts, *vms))
 
 

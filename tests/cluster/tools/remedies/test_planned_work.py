@@ -62,6 +62,20 @@ def test_the_first_candidate_passes_with_its_lines(tmp_path, name, has_base):
     assert load(loaded.source).datacenter == candidate.loaded.datacenter
 
 
+@pytest.mark.parametrize("rolled", ["h1,h2", "h1 h2", "h*", "--cluster full"])
+def test_only_the_cluster_of_a_roll_gets_a_host(tmp_path, rolled):
+    datacenter = {
+        "clusters": [{"name": "idle"}, {"name": "full"}],
+        "hosts": [hosts(2, name="spare{}", cluster="idle"), hosts(2, cluster="full")],
+        "vms": [vm("db", "h1", 20, cluster="full"), vm("web", "h2", 20, cluster="full")],
+    }
+    orders = [{"at": 1, "do": f"host maintenance roll {rolled}"}]
+    loaded = written(tmp_path, datacenter, **ROLL | {"orders": orders})
+    candidate = candidates_for(loaded, carry_out(loaded, control=NO_CONTROL))[0]
+    clusters = [host.cluster for host in candidate.loaded.datacenter.hosts]
+    assert (clusters.count("idle"), clusters.count("full")) == (2, 3)
+
+
 REBOOT_DB = {"at": 1, "do": "vm reboot db"}
 #: Orders and faults after which ``web`` gives up, and whether a later autostart would help.
 MISSED_NEEDS = {
