@@ -129,7 +129,7 @@ def example(
     ] = False,
     json: Json = False,
 ) -> None:
-    """List the examples, or copy one: a datacenter file, an experiment or a Python program.
+    """List the examples, or copy one: a datacenter file, an export, an experiment or a program.
 
     A YAML file is copied with its JSON Schema, so that editors can complete and check it.
     """
