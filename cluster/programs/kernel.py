@@ -1,4 +1,8 @@
-"""Calls of Linux for namespaces, capabilities, scheduling and seccomp, which Python lacks."""
+"""Calls of Linux for namespaces, capabilities, scheduling and seccomp, which Python lacks.
+
+Builds of Python for old versions of glibc, such as those of conda, also lack ``os.pidfd_open`` and
+``os.memfd_create``, although the kernel has them.
+"""
 
 from __future__ import annotations
 
@@ -7,6 +11,7 @@ import errno
 import os
 import signal
 import struct
+from typing import TextIO
 
 MOUNTS, HOST_NAME, IPC = 0x00020000, 0x04000000, 0x08000000
 USERS, PROCESSES, NETWORK = 0x10000000, 0x20000000, 0x40000000
@@ -23,7 +28,9 @@ _ARCHITECTURES = {"x86_64": 0xC000003E, "aarch64": 0xC00000B7}
 _CALLS = {
     "fsync": (74, 82),
     "fdatasync": (75, 83),
+    "memfd_create": (319, 279),
     "msync": (26, 227),
+    "pidfd_open": (434, 434),
     "sched_setattr": (314, 274),
     "seccomp": (317, 277),
     "sync": (162, 81),
@@ -35,6 +42,9 @@ _CALLS = {
 #: ``struct sched_attr`` with its size, policy, nice value and time slice, and the shortest slice.
 _SCHEDULING = struct.Struct("II8xi4xQ16x")
 _SHORTEST_SLICE_NS = 100_000
+
+#: Flag of ``memfd_create``.
+_CLOSE_ON_EXEC = 1
 
 _SIGNAL_AT_PARENT_DEATH, _DROP_CAPABILITY = 1, 24
 _MACHINE = os.uname().machine
@@ -88,6 +98,16 @@ def call_number(name: str) -> int:
 
 def system_call(name: str, *arguments: int | bytes) -> int:
     return _call("syscall", call_number(name), *arguments)
+
+
+def open_process(pid: int) -> int:
+    """Return a descriptor that becomes readable when the process ends."""
+    return system_call("pidfd_open", pid, 0)
+
+
+def open_memory_file(name: str) -> TextIO:
+    """Return an empty file that is on no disk."""
+    return os.fdopen(system_call("memfd_create", name.encode(), _CLOSE_ON_EXEC), "w+")
 
 
 def signal_thread(pid: int, thread: int, number: int) -> None:

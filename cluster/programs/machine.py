@@ -97,7 +97,7 @@ class Machine:
             self._parent = subprocess.Popen(
                 command, stdin=theirs.fileno(), stdout=subprocess.DEVNULL
             )
-        self._exit = os.pidfd_open(self._parent.pid)
+        self._exit = kernel.open_process(self._parent.pid)
         self._loop.add_reader(self._exit, self._note_end)
         self._loop.add_reader(self._channel, self._receive)
 

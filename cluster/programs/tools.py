@@ -26,17 +26,21 @@ async def run_tool(command: Sequence[str], text: str = "", inside: Machine | Non
 
     Return its output. Raises ``FusionError``.
     """
+    from cluster.programs import kernel  # other systems import this module for ``find_tool``
+
     name, *arguments = command
     if (path := find_tool(name)) is None:
         raise FusionError(f"the program {name!r} is missing")
-    with open(os.memfd_create("in"), "w+") as given, open(os.memfd_create("out"), "w+") as output:  # noqa: ASYNC230, PTH123
+    with kernel.open_memory_file("in") as given, kernel.open_memory_file("out") as output:
         given.write(text)
         given.seek(0)
         with nullcontext() if inside is None else inside.in_network():
             process = subprocess.Popen(  # noqa: ASYNC220 - it has to start within the block
                 [path, *arguments], stdin=given, stdout=output, stderr=output
             )
-        loop, ended, exit_ = asyncio.get_running_loop(), asyncio.Event(), os.pidfd_open(process.pid)
+        loop = asyncio.get_running_loop()
+        ended = asyncio.Event()
+        exit_ = kernel.open_process(process.pid)
         loop.add_reader(exit_, ended.set)
         try:
             await ended.wait()
