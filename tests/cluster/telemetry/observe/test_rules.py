@@ -169,6 +169,7 @@ TROUBLE = {
     'fusion_host_up{%s,cluster="c",host="cna-01"}': "1x60",
     'fusion_host_cores{%s,cluster="c",host="cna-01"}': "8x60",
     'fusion_vm_vcpus{%s,cluster="c",host="cna-01",vm="i-1",vm_name="web"}': "2x60",
+    'fusion_vm_memory_bytes{%s,cluster="c",host="cna-01",vm="i-1",vm_name="web"}': "50x60",
     'fusion_vrm_tolerates_host_loss{%s,cluster="c"}': "0x60",
     'fusion_host_memory_bytes{%s,cluster="c",host="cna-01"}': "100x60",
     'fusion_host_memory_reclaimed_bytes{%s,cluster="c",host="cna-01",mechanism="swapping"}': "9x60",
