@@ -127,7 +127,9 @@ _build() {
     "${b[@]}" build "${policy[@]}" --pull=never --isolation chroot --network host --layers --volume "$LAB/wheels:/wheels:ro" \
         --ulimit "nofile=$(ulimit -Hn):$(ulimit -Hn)" --ulimit "nproc=$(ulimit -Hu):$(ulimit -Hu)" \
         --volume "$LAB/pip.conf:/etc/pip.conf:ro" --file "$1/helm/Dockerfile" \
-        --tag "localhost/fusion-datacenter:$2" "$1"
+        --iidfile "$LAB/build/image.id" "$1"
+    # With --tag, a build whose layers are all cached writes to /var/tmp, which is read-only here.
+    "${b[@]}" tag "$(cat "$LAB/build/image.id")" "localhost/fusion-datacenter:$2"
     rm -f "$LAB/images/pause.tar" "$LAB/images/fusion-$2.tar"
     save pause:1 pause
     save "fusion-datacenter:$2" "fusion-$2"
