@@ -7,7 +7,11 @@ from dataclasses import dataclass, replace
 from functools import cache
 
 from cluster.roles.vrm.availability.failure_detection import FailureDetection
-from cluster.roles.vrm.availability.pending_losses import overdue_before_s, why_not_restarted
+from cluster.roles.vrm.availability.pending_losses import (
+    has_overdue_timer,
+    overdue_before_s,
+    why_not_restarted,
+)
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
@@ -101,14 +105,21 @@ class StorageWaits:
         delay_s = restart_delay_s(vm.spec, cluster, missed, self._with_witness)
         has_no_winner = vm.is_blocked and array in self._with_witness
         runs_elsewhere = has_other_host and array not in unanswered and not has_no_winner
-        if delay_s is None or not runs_elsewhere or why_not_restarted(inventory, vm):
-            known = self.core.waits.find(vm.name, Cause.NO_STORAGE, array)
-            return known or Wait(vm.name, Cause.NO_STORAGE, array, from_s)
-        from_s = min(from_s, self.core.clock.now())
-        lease_s = inventory.datacenter.lease_s
+        if delay_s is not None and runs_elsewhere and not why_not_restarted(inventory, vm):
+            timer = self._timer_of(vm, host, min(from_s, self.core.clock.now()), delay_s)
+            if not has_overdue_timer(timer, self.core):
+                return timer
+            # Nothing has taken the VM from its host, as when its standby cannot take over yet.
+            from_s = timer.due_s
+        known = self.core.waits.find(vm.name, Cause.NO_STORAGE, array)
+        return known or Wait(vm.name, Cause.NO_STORAGE, array, from_s)
+
+    def _timer_of(self, vm: Vm, host: Host, from_s: float, delay_s: float) -> Wait:
+        """Return the wait until ``vm`` may be taken from its ``host``, which misses storage."""
+        lease_s = self.core.inventory.datacenter.lease_s
         if delay_s < lease_s:
             return Wait(vm.name, Cause.FENCING, host.name, from_s, due_s=from_s + lease_s)
         due_s = from_s + delay_s
         wait = Wait(vm.name, Cause.STORAGE_DELAY, host.name, from_s, due_s=due_s)
-        has_other_leases = len(missed) < len(vm.spec.arrays)
+        has_other_leases = len(self._missed(host, vm.spec.arrays)) < len(vm.spec.arrays)
         return replace(wait, then_fencing_s=lease_s) if has_other_leases else wait
