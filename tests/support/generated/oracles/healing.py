@@ -141,10 +141,23 @@ def _has_cause(alarm: Row, dc: Datacenter, truth: Truth, plan: Plan) -> bool:
         hosts = {it["name"]: it["host"] for it in dc.vms.to_dicts()}
         return hosts.get("web-1") is None or hosts.get("web-1") != hosts.get("db-1")
     if name == "vm.unprotected":
-        return alarm["vm"] not in truth.now.working or _has_no_rack_left(alarm, dc)
+        lacks_place = _has_no_host_left(alarm, dc, plan) or _has_no_rack_left(alarm, dc)
+        return alarm["vm"] not in truth.now.working or lacks_place
     if name == "site.overtaken":
         return any(it.order.startswith("site fail-over") for it in plan.script)
     return name.endswith(_OF_CAPACITY)
+
+
+def _has_no_host_left(alarm: Row, dc: Datacenter, plan: Plan) -> bool:
+    """Return whether an operator has taken the last host out of use that could have a standby.
+
+    Spare hosts are kept for restarts, and take none.
+    """
+    admissions = (cluster.get("admission") or {} for cluster in plan.file.get("clusters", ()))
+    spares = {host for admission in admissions for host in admission.get("hosts", ())}
+    in_use = {it["name"] for it in dc.hosts.to_dicts() if it["state"] == "normal"}
+    is_ordered = any(step.order.startswith("host ") for step in plan.script)
+    return is_ordered and in_use - spares <= {dc.vms[alarm["vm"]].host}
 
 
 def _has_no_rack_left(alarm: Row, dc: Datacenter) -> bool:
