@@ -35,7 +35,8 @@ jobs:
             || '["lint docs short demo", "common",
             "slice-1", "slice-2", "slice-3", "slice-4", "slice-5", "slice-6",
             "slice-7", "slice-8", "slice-9", "slice-10", "slice-11", "slice-12",
-            "slice-13", "slice-14", "slice-15", "slice-16"]') }}
+            "slice-13", "slice-14", "slice-15", "slice-16", "slice-17", "slice-18",
+            "slice-19", "slice-20", "slice-21", "slice-22", "slice-23", "slice-24"]') }}
     steps:
       - uses: actions/checkout@v4
       # The checkout belongs to another user than the container's root, so git would refuse it.

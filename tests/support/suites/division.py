@@ -41,7 +41,7 @@ NEW_LONG_S = 60.0
 #: Estimated seconds of the new cases with a launch in each long run.
 NEW_LAUNCHES_S = 90.0
 #: Number of long runs in which each launch and each further case has its turn.
-SLICES = 16
+SLICES = 24
 
 
 @dataclass(frozen=True, slots=True)
