@@ -59,7 +59,7 @@ class StorageWaits:
                 missed = self._missed(host, vm.spec.arrays)
                 if missed and not vm.being_fenced:
                     has_other_host = is_reached(host.spec.cluster, vm.spec.arrays)
-                    waits.append(self._wait_of(vm, host, missed[0], has_other_host=has_other_host))
+                    waits.append(self._wait_of(vm, host, missed, has_other_host=has_other_host))
 
     def _of_lost_pairs(self) -> Iterator[Wait]:
         """Only its array can tell which copy of a pair was the last to run, after both hosts."""
@@ -95,18 +95,19 @@ class StorageWaits:
         late = self._late.get(host, ())
         return [array for array in arrays if array in host.missed or array in late]
 
-    def _wait_of(self, vm: Vm, host: Host, array: str, *, has_other_host: bool) -> Wait:
+    def _wait_of(self, vm: Vm, host: Host, missed: list[str], *, has_other_host: bool) -> Wait:
+        """Return what ``vm`` waits for while its ``host`` misses these arrays of the VM."""
+        array = missed[0]
         inventory = self.core.inventory
         cluster = inventory.cluster(host.spec.cluster)
         unanswered = self.detection.heartbeats.unanswered
         from_s = self._late.get(host, {}).get(array, unanswered.get(array, FIRST_SEEN))
         from_s = min(from_s, self.detection.storage.reported_since_s(host, array))
-        missed = self._missed(host, vm.spec.arrays)
         delay_s = restart_delay_s(vm.spec, cluster, missed, self._with_witness)
         has_no_winner = vm.is_blocked and array in self._with_witness
         runs_elsewhere = has_other_host and array not in unanswered and not has_no_winner
         if delay_s is not None and runs_elsewhere and not why_not_restarted(inventory, vm):
-            timer = self._timer_of(vm, host, min(from_s, self.core.clock.now()), delay_s)
+            timer = self._timer_of(vm, host, missed, min(from_s, self.core.clock.now()), delay_s)
             if not has_overdue_timer(timer, self.core):
                 return timer
             # Nothing has taken the VM from its host, as when its standby cannot take over yet.
@@ -114,12 +115,14 @@ class StorageWaits:
         known = self.core.waits.find(vm.name, Cause.NO_STORAGE, array)
         return known or Wait(vm.name, Cause.NO_STORAGE, array, from_s)
 
-    def _timer_of(self, vm: Vm, host: Host, from_s: float, delay_s: float) -> Wait:
+    def _timer_of(
+        self, vm: Vm, host: Host, missed: list[str], from_s: float, delay_s: float
+    ) -> Wait:
         """Return the wait until ``vm`` may be taken from its ``host``, which misses storage."""
         lease_s = self.core.inventory.datacenter.lease_s
         if delay_s < lease_s:
             return Wait(vm.name, Cause.FENCING, host.name, from_s, due_s=from_s + lease_s)
         due_s = from_s + delay_s
         wait = Wait(vm.name, Cause.STORAGE_DELAY, host.name, from_s, due_s=due_s)
-        has_other_leases = len(self._missed(host, vm.spec.arrays)) < len(vm.spec.arrays)
+        has_other_leases = len(missed) < len(vm.spec.arrays)
         return replace(wait, then_fencing_s=lease_s) if has_other_leases else wait
