@@ -9,7 +9,7 @@ import subprocess
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from cluster.programs.tools import find_tool
+from cluster.programs.tool_paths import find_tool
 from cluster.runtime.children import python_command
 from cluster.system.features import Feature
 from fusion.errors import Refused

@@ -4,21 +4,17 @@ from __future__ import annotations
 
 import asyncio
 import os
-import shutil
 import subprocess
 from collections.abc import Sequence
 from contextlib import nullcontext
 from typing import TYPE_CHECKING
 
+from cluster.programs import kernel
+from cluster.programs.tool_paths import find_tool
 from fusion.errors import FusionError
 
 if TYPE_CHECKING:
     from cluster.programs.machine import Machine
-
-
-def find_tool(name: str) -> str | None:
-    """Return the path of a program such as ``ip``, which users often lack in their PATH."""
-    return shutil.which(name) or shutil.which(name, path="/usr/sbin:/sbin:/usr/bin:/bin")
 
 
 async def run_tool(command: Sequence[str], text: str = "", inside: Machine | None = None) -> str:
@@ -26,8 +22,6 @@ async def run_tool(command: Sequence[str], text: str = "", inside: Machine | Non
 
     Return its output. Raises ``FusionError``.
     """
-    from cluster.programs import kernel  # other systems import this module for ``find_tool``
-
     name, *arguments = command
     if (path := find_tool(name)) is None:
         raise FusionError(f"the program {name!r} is missing")

@@ -9,7 +9,7 @@ from functools import cache
 
 from cluster.programs.network.queues import queue_commands
 from cluster.programs.network.rules import copy_rules
-from cluster.programs.tools import find_tool
+from cluster.programs.tool_paths import find_tool
 from cluster.runtime.children import python_command
 from fusion.chaos.faults.parameters import PLANES, LinkImpairment, Parameters
 from fusion.chaos.faults.schedule import Fault

@@ -11,7 +11,7 @@ import pytest
 from cluster.programs.network.features import has_netem
 from cluster.programs.network.queues import queue_commands
 from cluster.programs.permission import check_machine
-from cluster.programs.tools import find_tool
+from cluster.programs.tool_paths import find_tool
 from fusion.errors import Refused
 from fusion.networks.shaping.settings import LEAST, MOST, NO_LIMIT, RateLimit
 

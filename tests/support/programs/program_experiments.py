@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from cluster.programs.permission import check_machine
-from cluster.programs.tools import find_tool
+from cluster.programs.tool_paths import find_tool
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.simulated.simulated_experiment import carry_out
 from fusion.chaos.experiment.evidence import NO_CONTROL, Evidence, Judgement
