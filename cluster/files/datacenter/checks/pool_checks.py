@@ -97,9 +97,13 @@ def _violations(entry: Pool, spec: PoolSpec) -> Iterator[tuple[str, str]]:
         yield "monitors", f"{outside[0]} is not among the hosts of the pool; choose one of these"
     domains = len(set(spec.domain_of.values()))
     if domains < spec.least_domains:
+        needed = f"{spec.least_domains} {entry.domain}s"
+        could_have_witness = not spec.striped and spec.copies == 2 and entry.domain == "host"
+        if could_have_witness:
+            needed += " (or 2, with the arbiter as their witness)"
         yield (
             "hosts",
-            f"{spec.copies} copies like {spec.kind} need {spec.least_domains} {entry.domain}s, and "
+            f"{spec.copies} copies like {spec.kind} need {needed}, and "
             f"the pool has {domains}; add {entry.domain}s, or write fewer copies",
         )
     elif spec.capacity_bytes > MAX_SIZE_BYTES:

@@ -55,6 +55,11 @@ def test_mistakes_are_refused(hosts, good, bad, words):
         loaded(hosts, **bad)
 
 
+def test_a_vsan_of_one_host_is_told_that_two_are_enough():
+    with pytest.raises(DatacenterFileError, match="or 2, with the arbiter as their witness"):
+        loaded(1, like="vsan")
+
+
 def test_a_pool_that_could_start_no_vm_is_refused():
     host = {"cores": 8, "memory": "16GiB"}
 
