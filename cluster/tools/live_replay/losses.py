@@ -20,6 +20,9 @@ from fusion.spec import Datacenter
 _RESTARTED = "vrm.restarted"
 _NO_QUORUM = "host.no-quorum"
 
+#: Events of a host whose process the platform or a request has ended. A replay does so as well.
+_SWITCHED_OFF = ("host.watchdog-reset", "host.power-off", "host.reboot", "host.remove")
+
 #: Heartbeats by which the VRM detects a loss later than its own limit, at most.
 _LATE = 3
 
@@ -114,20 +117,40 @@ class Losses:
         return next(found, None)
 
     def _deaths(self) -> Iterator[Fault]:
-        """Yield crashes of hosts that died without a fault."""
+        """Yield crashes of hosts that died although no fault cut their power."""
         for silent in self._events:
-            if silent.kind != "host.disconnected" or self._explained(silent):
+            if silent.kind != "host.disconnected" or self._lost_quorum(silent):
                 continue
-            if self._lost_quorum(silent):
-                continue
-            at_s = max(silent.time_s - self._detection_s, 0.0)
             again_s = self._next("host.reconnected", silent.host, silent.time_s)
             back_s = self._next("host.registered", silent.host, silent.time_s)
             if again_s is not None and (back_s is None or again_s < back_s):
-                self._silences.append(silent)
-                continue
-            crash = Fault(FaultKind.HOST_CRASH, at_s, 2 * self._until_s, (silent.host,))
-            yield self._until_powered(crash)
+                if not self._explained(silent):
+                    self._silences.append(silent)
+            elif (at_s := self._death_s(silent, back_s)) is not None:
+                crash = Fault(FaultKind.HOST_CRASH, at_s, 2 * self._until_s, (silent.host,))
+                yield self._until_powered(crash)
+
+    def _death_s(self, silent: HostEvent, back_s: float | None) -> float | None:
+        """Return when a host died that did not report again, if the replay has to crash it.
+
+        While a fault keeps a host silent, the VRM cannot see its death. The host is then taken to
+        die just before the last such fault ends.
+        """
+        last_heard_s = max(silent.time_s - self._detection_s, 0.0)
+        if not self._explained(silent):
+            return last_heard_s
+        away_until_s = self._until_s if back_s is None else back_s
+        faults = self._silencing(silent, away_until_s)
+        has_lost_power = any(
+            fault.kind.spec.causes(FailureMode.POWER_LOSS, PartyRole.HOST) for fault in faults
+        )
+        switches_s = (self._next(kind, silent.host, silent.time_s) for kind in _SWITCHED_OFF)
+        was_switched_off = any(at_s and at_s <= away_until_s + self._late_s for at_s in switches_s)
+        healed_s = max(fault.ends_s for fault in faults)
+        may_still_return = back_s is None and healed_s + self._detection_s > self._until_s
+        if has_lost_power or was_switched_off or may_still_return:
+            return None
+        return max(last_heard_s, min(healed_s, away_until_s) - _START_S)
 
     def _restarts(self) -> Iterator[Fault]:
         """Yield crashes of the VRM without a fault. The time for which it was away is unknown."""
@@ -138,14 +161,19 @@ class Losses:
 
     def _explained(self, event: HostEvent) -> bool:
         """Return whether a fault of the host or of the VRM was active when it fell silent."""
+        return bool(self._silencing(event, event.time_s))
+
+    def _silencing(self, event: HostEvent, until_s: float) -> list[Fault]:
+        """Return the faults that can keep the party of ``event`` silent until ``until_s``."""
         from_s = event.time_s - self._detection_s - self._late_s
-        return any(
-            fault.at_s <= event.time_s
+        return [
+            fault
+            for fault in self.faults
+            if fault.at_s <= until_s
             and fault.ends_s >= from_s
             and {event.host, VRM, *VRM_NODES} & {*fault.targets, *_peers(fault)}
-            for fault in self.faults
-            if not strikes_management(fault, self._datacenter)
-        )
+            and not strikes_management(fault, self._datacenter)
+        ]
 
 
 def _lasting(fault: Fault, back_s: float | None) -> Fault:

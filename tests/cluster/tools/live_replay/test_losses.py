@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from cluster.runtime.parties import VRM
 from cluster.simulated.runs.changes import AddedFault, FollowedChoices
 from cluster.simulated.runs.journal import Journal
@@ -86,6 +88,40 @@ def test_a_silence_is_no_death() -> None:
     cut = fault(FaultKind.PARTITION, 99.0, 10.0, "a")
     explained = losses(events, cut)
     assert (explained.faults, [*explained.unexplained]) == ([cut], [])
+
+
+@pytest.mark.parametrize(
+    ("later", "crashes"),
+    [
+        ([(121.0, "host.reconnected", "a")], []),
+        ([(160.0, "host.registered", "a")], [(119.5, 159.5)]),
+        ([], [(119.5, 119.5 + 2 * UNTIL_S)]),
+        ([(115.0, "host.watchdog-reset", "a"), (160.0, "host.registered", "a")], []),
+        ([(160.0, "host.registered", "a"), (160.2, "host.reboot", "a")], []),
+        ([(160.0, "host.registered", "a"), (200.0, "host.reboot", "a")], [(119.5, 159.5)]),
+        ([(115.0, "host.power-off", "a")], []),
+    ],
+)
+def test_a_host_can_die_while_it_hangs(later, crashes):
+    hang = fault(FaultKind.HOST_HANG, 100.0, 20.0, "a")
+    found = losses([(103.0, "host.disconnected", "a"), *later], hang)
+    assert spans(found)[1:] == [("host_crash", ("a",), *span) for span in crashes]
+
+
+@pytest.mark.parametrize(("ends_s", "crashes"), [(UNTIL_S - 4, 1), (UNTIL_S - 2, 0)])
+def test_a_host_whose_last_fault_has_only_just_ended_is_not_dead(ends_s, crashes):
+    hang = fault(FaultKind.HOST_HANG, 100.0, 20.0, "a")
+    cut = fault(FaultKind.PARTITION, 110.0, ends_s - 110.0, "a")
+    assert len(losses([(103.0, "host.disconnected", "a")], hang, cut).faults) == 2 + crashes
+
+
+def test_a_crash_during_a_hang_is_not_repeated_twice():
+    events = [(103.0, "host.disconnected", "a"), (160.0, "host.registered", "a")]
+    faults = (
+        fault(FaultKind.HOST_HANG, 100.0, 20.0, "a"),
+        fault(FaultKind.HOST_CRASH, 110.0, 30.0, "a"),
+    )
+    assert len(losses(events, *faults).faults) == 2
 
 
 def test_a_lost_node_is_the_crash_of_each_of_its_hosts() -> None:
