@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections import Counter
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
@@ -199,8 +200,13 @@ def test_any_machine_collects_and_repeats_all(healthy):
     assert len(faults) == len(list(folder_on(healthy[0]).glob("book/healed-faults/*.json"))) > 0
     token = (folder_on(typing) / "run-token").read_bytes()
     assert not [it for it in bundle.rglob("*") if it.is_file() and token in it.read_bytes()]
-    repeated = typing.fusion("replay", "spread")
-    assert f"{len(faults)} fault" in repeated.stdout + repeated.stderr
+    typing.fusion("replay", "spread", "--out", f"{DISK}/replay")
+    changes = json.loads((typing.folder / "replay/manifest.json").read_text())["changes"]
+    repeated = Counter(it["add"][0]["kind"] for it in changes if "add" in it)
+    injected = Counter(json.loads(line)["kind"] for line in faults)
+    assert injected <= repeated
+    # Deaths without a fault are repeated too: 'host crash', and takeovers on a busy machine.
+    assert set(repeated - injected) <= {"host_crash", "vrm_crash"}
 
 
 def test_the_address_of_libvirt_names_its_machine(healthy):
