@@ -17,7 +17,7 @@ import pytest
 
 from cluster.files.datacenter import load
 from cluster.live.policies import decider, process
-from cluster.live.policies.policies import LivePolicies, check
+from cluster.live.policies.policies import LivePolicies, _setups, check
 from cluster.system.processes import listed
 from fusion.errors import FusionError, InvalidInput
 from fusion.policy.balancing.settings import Automation, BalancingSettings
@@ -279,6 +279,18 @@ def test_vms_do_not_start_by_a_plain_policy_that_hangs(
         assert await ask("plain").start() == [Decision(None, why)] * 2
 
     asyncio.run(run())
+
+
+def test_a_policy_that_is_ended_while_it_is_loaded_has_not_failed(tmp_path: Path) -> None:
+    ((_, _, setup),) = _setups(datacenter(tmp_path, "Last", "Last"), None)
+    began = tmp_path / "began"
+    endless = f"\nPath({str(began)!r}).touch()\ntime.sleep(600)\n"
+    (tmp_path / "agents.py").write_text(AGENTS + endless, encoding="utf-8")
+    slow = process.PolicyProcess(setup, tmp_path / "policies.log")
+    loading = slow.load()
+    eventually("the loading begins", began.exists)
+    slow.end()
+    assert loading.exception().blameless
 
 
 def test_a_policy_that_cannot_be_loaded_prevents_the_launch(tmp_path: Path) -> None:

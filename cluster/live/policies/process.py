@@ -176,6 +176,8 @@ class PolicyProcess:
 
     def _failed(self, why: str) -> NoAnswer:
         """Count a failure, and have the process started again, perhaps after a rest."""
+        if self._is_over:
+            return NoAnswer("was ended together with the VRM", blameless=True)
         self._log.warning("policies failed", why=why)
         self._failures, self._why = self._failures + 1, why
         rests = self._failures >= PATIENCE
