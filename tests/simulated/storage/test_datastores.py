@@ -331,6 +331,18 @@ def test_a_later_vm_of_the_file_avoids_an_evacuated_datastore(deleted, same_arra
         assert there.finish(settled=True) == []
 
 
+def test_a_datastore_that_is_being_deleted_is_not_evacuated():
+    with site(QUIET) as there:
+        do(there, "Create", "new", devices=["lun-3"])
+        there.world.kill_array("san-1")
+        deletion = ask(there, "Delete", "new")
+        with pytest.raises(grpc.aio.AioRpcError, match="new is being deleted by task"):
+            evacuate(there, "new")
+        there.world.run(there.world.start_array("san-1"))
+        assert there.end(deletion).status == SUCCEEDED
+        assert there.finish(settled=True) == []
+
+
 def test_an_evacuated_datastore_is_deleted():
     with site(QUIET) as there:
         do(there, "Create", "new", devices=["lun-3"])

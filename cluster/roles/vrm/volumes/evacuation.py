@@ -29,7 +29,7 @@ from fusion.base.names import some_of
 from fusion.base.reasons import LackOfRoom, caused_by
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.storage.evacuation import Space, choose_targets
-from fusion.storage.growth import datastore_of
+from fusion.storage.growth import ChangeKind, datastore_of
 from fusion.storage.used_data import data_of_no_volume
 from fusion.storage.volume_id import VolumeId
 from fusion.units import MIB, format_size
@@ -112,9 +112,7 @@ class Evacuations:
             if target == datastore:
                 raise InvalidInput(f"to: datastore {datastore} is to be emptied; name another one")
             catalog.check_admits(target)
-        if datastore in self._under_way:
-            busy = self._under_way[datastore].task
-            raise Refused(f"datastore {datastore} is being emptied by task {busy.id}; wait")
+        self._check_idle(datastore)
         volumes = len(self._volumes_on(datastore))
         if volumes and not set(catalog.admitting()) - {datastore}:
             raise Refused(
@@ -128,6 +126,13 @@ class Evacuations:
             task = self.core.tasks.open(EVACUATE, datastore, datastore, request_id, mode=mode)
         self._start(task)
         return task
+
+    def _check_idle(self, datastore: str) -> None:
+        for task in self.core.tasks.under_way():
+            if task.entity == datastore and task.kind == EVACUATE:
+                raise Refused(f"datastore {datastore} is being emptied by task {task.id}; wait")
+            if task.entity == datastore and task.kind == ChangeKind.DELETE:
+                raise Refused(f"datastore {datastore} is being deleted by task {task.id}")
 
     async def cancel(self, task: Task) -> None:
         """Begin no more moves, and reopen the datastore. Raises ``Refused`` if it is too late."""
