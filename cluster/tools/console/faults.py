@@ -22,6 +22,7 @@ from fusion.chaos.faults.parameters import PLANES, Direction
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError, InvalidInput
+from fusion.health.faults import InjectedFault
 from fusion.health.vm_fates.words import format_staying_down
 from fusion.units import parse_duration
 
@@ -137,11 +138,21 @@ class FaultRequests:
                     began_s, lasts_s = each.fault.at_s, each.fault.lasts_s
                     ends_s = began_s + lasts_s if lasts_s else None
                     self._spans[name] = FaultSpan(each.fault, began_s, ends_s)
-            for name, span in self._spans.items():
-                if name not in active and span.ended_s is None:
-                    span.ended_s = self._clock.now()
+            if ended := [span for name, span in self._spans.items() if name not in active]:
+                await self._end_as_recorded(ended)
             self._table.read(self._spans, patch)
             self._spans = {name: span for name, span in self._spans.items() if name in active}
+
+    async def _end_as_recorded(self, spans: Sequence[FaultSpan]) -> None:
+        """Give ``spans`` the ends that ``status`` reads, so that both have the same accounts."""
+        recorded = map(InjectedFault.of, await self._service.recent())
+        ends_s = {(it.kind, it.targets, it.from_s): it.to_s for it in recorded}
+        now_s = self._clock.now()
+        for span in spans:
+            key = span.fault.kind.value, span.fault.targets, span.began_s
+            span.ended_s = min(ends_s.get(key, now_s), now_s)
+            if span.ends_s is not None and key in ends_s:
+                span.ends_s = max(span.ends_s, span.ended_s)  # a live healing takes time
 
 
 def _wanted(document: Json) -> Fault:
