@@ -1,4 +1,4 @@
-"""Where the programs of the system are. Unlike ``tools``, this can be imported on any system."""
+"""Paths of the programs of the system. Unlike ``tools``, this can be imported on any system."""
 
 from __future__ import annotations
 
