@@ -10,6 +10,7 @@ from cluster.roles.vrm.agents.datastore_log import DatastoreLog
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.datastores.procedure import LayoutProcedure, order_of
 from cluster.roles.vrm.tasks.tasks import Task
+from cluster.roles.vrm.volumes.datastore_tasks import DELETE, check_idle
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
 from fusion.base.names import some_of
 from fusion.errors import FusionError, InvalidInput, Refused
@@ -19,9 +20,6 @@ from fusion.vms.rules import name_violations
 
 #: Kind of task, which ends at once.
 REOPEN = "datastore.reopen"
-
-#: Kinds of tasks during which a datastore stays closed.
-_CLOSING = ("datastore.evacuate", ChangeKind.DELETE.value)
 
 
 @dataclass(eq=False)
@@ -51,7 +49,7 @@ class DatastoreOrders:
     def expand(self, name: str, devices: Sequence[str], size_bytes: int, request_id: str) -> Task:
         """Add free ``devices`` to a datastore, or enlarge it to a size."""
         array = self.log.catalog.find(name)
-        self._check_idle(name, (ChangeKind.DELETE.value,))
+        check_idle(self.core.tasks, name, [DELETE])
         change = self._change(ChangeKind.EXPAND, name, devices, size_bytes)
         changed(self._expected()[array], change)
         return self.procedure.begin(array, change, request_id)
@@ -59,7 +57,7 @@ class DatastoreOrders:
     def delete(self, name: str, request_id: str) -> Task:
         """Delete an empty datastore. Its array checks again, as it has more than volumes."""
         array = self.log.catalog.find(name)
-        self._check_idle(name, _CLOSING)
+        check_idle(self.core.tasks, name)
         self._check_unused(name)
         leaving = {t.entity for t in self.procedure.under_way() if t.kind == ChangeKind.DELETE}
         if self.log.catalog.array_of.keys() <= {name, *leaving}:
@@ -69,7 +67,7 @@ class DatastoreOrders:
     def reopen(self, name: str, request_id: str) -> Task:
         """Have a datastore admit new volumes again."""
         self.log.catalog.find(name)
-        self._check_idle(name, _CLOSING)
+        check_idle(self.core.tasks, name)
         with self.core.store.transaction():
             self.log.reopen(name)
             task = self.core.tasks.open(REOPEN, name, name, request_id)
@@ -89,11 +87,6 @@ class DatastoreOrders:
                 with suppress(FusionError):  # an earlier one that it relied on was given up
                     arrays[array] = changed(arrays[array], change)
         return arrays
-
-    def _check_idle(self, name: str, kinds: Sequence[str]) -> None:
-        for task in self.core.tasks.under_way():
-            if task.kind in kinds and task.entity == name:
-                raise Refused(f"datastore {name} is busy with task {task.id} ({task.kind})")
 
     def _check_unused(self, name: str) -> None:
         there = [each.title for each in self.volumes.all() if each.spec.datastore == name]

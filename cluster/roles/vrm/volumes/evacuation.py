@@ -19,6 +19,7 @@ from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task, TaskStatus
 from cluster.roles.vrm.volumes.copies import CANCELLED
+from cluster.roles.vrm.volumes.datastore_tasks import EVACUATE, check_idle
 from cluster.roles.vrm.volumes.move_clients import RemainsClient
 from cluster.roles.vrm.volumes.move_order import MoveOrder
 from cluster.roles.vrm.volumes.orders import VolumeOrders
@@ -29,14 +30,14 @@ from fusion.base.names import some_of
 from fusion.base.reasons import LackOfRoom, caused_by
 from fusion.errors import FusionError, InvalidInput, Refused
 from fusion.storage.evacuation import Space, choose_targets
-from fusion.storage.growth import ChangeKind, datastore_of
+from fusion.storage.growth import datastore_of
 from fusion.storage.used_data import data_of_no_volume
 from fusion.storage.volume_id import VolumeId
 from fusion.units import MIB, format_size
 from fusion.vms.states import TRANSIENT, VmState, vm_id
 
-#: Kind of the tasks, and of the events about what stays.
-EVACUATE, STAYS = "datastore.evacuate", "datastore.remains"
+#: Kind of the events about what stays.
+STAYS = "datastore.remains"
 
 #: Most moves of an evacuation at the same time, and most that fail for one volume.
 AT_ONCE, ATTEMPTS = 4, 3
@@ -112,7 +113,7 @@ class Evacuations:
             if target == datastore:
                 raise InvalidInput(f"to: datastore {datastore} is to be emptied; name another one")
             catalog.check_admits(target)
-        self._check_idle(datastore)
+        check_idle(self.core.tasks, datastore)
         volumes = len(self._volumes_on(datastore))
         if volumes and not set(catalog.admitting()) - {datastore}:
             raise Refused(
@@ -126,13 +127,6 @@ class Evacuations:
             task = self.core.tasks.open(EVACUATE, datastore, datastore, request_id, mode=mode)
         self._start(task)
         return task
-
-    def _check_idle(self, datastore: str) -> None:
-        for task in self.core.tasks.under_way():
-            if task.entity == datastore and task.kind == EVACUATE:
-                raise Refused(f"datastore {datastore} is being emptied by task {task.id}; wait")
-            if task.entity == datastore and task.kind == ChangeKind.DELETE:
-                raise Refused(f"datastore {datastore} is being deleted by task {task.id}")
 
     async def cancel(self, task: Task) -> None:
         """Begin no more moves, and reopen the datastore. Raises ``Refused`` if it is too late."""

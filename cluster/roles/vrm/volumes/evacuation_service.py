@@ -7,7 +7,8 @@ from functools import partial
 
 from cluster.roles.vrm import messages
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.volumes.evacuation import EVACUATE, Evacuations
+from cluster.roles.vrm.volumes.datastore_tasks import EVACUATE
+from cluster.roles.vrm.volumes.evacuation import Evacuations
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.volume_moves_pb2 import EvacuateDatastoreOrder
