@@ -98,7 +98,7 @@ def _violations(entry: Pool, spec: PoolSpec) -> Iterator[tuple[str, str]]:
     domains = len(set(spec.domain_of.values()))
     if domains < spec.least_domains:
         needed = f"{spec.least_domains} {entry.domain}s"
-        could_have_witness = not spec.striped and spec.copies == 2 and entry.domain == "host"
+        could_have_witness = spec.is_mirror and entry.domain == "host"
         if could_have_witness:
             needed += " (or 2, with the arbiter as their witness)"
         yield (
