@@ -5,18 +5,22 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 from dataclasses import replace
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 
 from cluster.files.datacenter import load
 from cluster.files.datacenter.expansion.pool_expansion import local_role
 from cluster.files.datacenter.schema.pool_schema import Local
+from cluster.runtime.faults import StartedFault
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.tools.console.faults import FaultRequests
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.reach import RunningVm, reach
 from fusion.chaos.faults.schedule import Fault
+from fusion.chaos.faults.spans import FaultSpan
 from fusion.errors import FusionError
 from tests.browser.datacenters import halle
 from tests.browser.orders import dispatcher_of, outside
@@ -111,6 +115,34 @@ def test_the_table_has_the_end_of_a_fault(world: SimulatedWorld) -> None:
     (row,) = patch.tables["faults"].values()
     assert row["with"] == "latency 300ms"
     assert row["ended"] is not None
+
+
+@pytest.mark.parametrize(
+    ("healed_s", "ends_s", "ended_s"),
+    [
+        pytest.param(17.0, 17.0, 17.0, id="slow healing"),
+        pytest.param(9.0, 15.0, 9.0, id="healed early"),
+        pytest.param(None, 15.0, 19.0, id="no record"),
+    ],
+)
+def test_the_table_has_the_recorded_end_and_not_the_time_of_its_sample(
+    healed_s, ends_s, ended_s
+) -> None:
+    planned = Fault(FaultKind.HOST_CRASH, 5.0, 10.0, ("cna-01",))
+    service = AsyncMock()
+    service.under_way.side_effect = [[StartedFault("fault-1", planned)], []]
+    service.recent.return_value = []
+    if healed_s is not None:
+        healed = replace(planned, lasts_s=healed_s - planned.at_s)
+        service.recent.return_value = [FaultSpan(healed, planned.at_s, ended_s=healed_s)]
+    faults = FaultRequests(service, SimpleNamespace(now=lambda: 19.0), AsyncMock())
+
+    asyncio.run(faults.read(Patch()))
+    patch = Patch()
+    asyncio.run(faults.read(patch))
+
+    row = patch.tables["faults"]["fault-1"]
+    assert (row["ends"], row["ended"]) == (ends_s, ended_s)
 
 
 @pytest.mark.parametrize(
