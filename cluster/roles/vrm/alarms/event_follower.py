@@ -17,8 +17,9 @@ _DELETED, _REMOVED = "vm.delete", "host.remove"
 #: Event after which a VM has no alarms about its last copy.
 _RESTARTED = "vm.failover.running"
 
-#: Warnings that a VM stays off. They end the alarm about its freeze, as no host will report that.
-_LEFT_OFF = ("vm.halted", "vm.failover.gave-up")
+#: Warnings after which a frozen copy is no longer the VM: that stays off, or its standby continues.
+#: They end the alarm about the freeze, as no host will report that.
+_COPY_GIVEN_UP = ("vm.halted", "vm.failover.gave-up", "vm.taken-over")
 _FROZEN = "vm.held"
 
 
@@ -57,7 +58,7 @@ class EventFollower:
                 # An alarm without an object is about several of its kind, and ends with the first.
                 for key in dict.fromkeys((self._object(alarm, event).key, "")):
                     self._log.clear(alarm.name, key, event.time_s)
-        if event.kind in _LEFT_OFF:
+        if event.kind in _COPY_GIVEN_UP:
             self._log.clear(_FROZEN, event.vm, event.time_s)
         if event.kind == _DELETED and event.severity is Severity.INFO and event.vm:
             self._log.clear_vm(event.vm, event.time_s)
