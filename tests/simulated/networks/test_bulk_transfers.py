@@ -10,7 +10,8 @@ import grpc
 import pytest
 
 from cluster.roles.agent.agent import Agent
-from cluster.rpc.v1 import common_pb2, vrm_pb2
+from cluster.rpc.v1 import common_pb2, network_pb2, vrm_pb2
+from cluster.rpc.v1.network_pb2_grpc import NetworksStub
 from cluster.runtime.network import Plane
 from fusion.base import seeds
 from fusion.networks.traffic.specification import Traffic, TransferSpec
@@ -128,6 +129,25 @@ async def _mended(place: Site, ends: list[str], after_s: float) -> None:
     await place.world.clock.sleep(after_s)
     for one, other in (ends, ends[::-1]):
         place.world.wires.mend(one, other, Plane.SERVICE)
+
+
+def test_transfers_run_again_after_a_vm_has_moved_with_a_closed_port() -> None:
+    with site(datacenter(hosts_per_actor=1)) as place:
+        stub = NetworksStub(place.channel)
+
+        async def set_port(*, down: bool) -> None:
+            await stub.SetPort(network_pb2.SetPortRequest(name="vm-1", down=down))
+
+        place.world.run(set_port(down=True))
+        place.wait(3.0)
+        goal = next(host for host in place.host_states() if host != place.vms()["vm-1"].host)
+        place.order(lambda: place.vrm.MigrateVm(vrm_pb2.MigrateVmOrder(vm="vm-1", host=goal)))
+        place.wait(3.0)
+        assert not all(Transfers(place).rates())
+
+        place.world.run(set_port(down=False))
+        place.wait(5.0)
+        Transfers(place).check()
 
 
 def test_transfers_end_after_their_size_across_a_migration_and_a_failover() -> None:

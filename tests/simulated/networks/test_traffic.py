@@ -254,6 +254,41 @@ def test_a_closed_port_is_a_gap_for_both_directions() -> None:
         assert flows(dc, "back")
 
 
+PORT_FAULTS = {"closed_port": {}, "wrong_vlan": {"vlan": 666}}
+
+
+@pytest.mark.parametrize("kind", PORT_FAULTS)
+@pytest.mark.parametrize("vm", ["web-1", "web-2"])
+def test_requests_flow_again_after_a_vm_has_moved_with_a_wrong_port(vm: str, kind: str) -> None:
+    """Requests go one way only, so the receiver never misses an answer of the sender."""
+    with vm_traffic(traffic_datacenter(THERE)) as dc:
+        with dc.fault(kind, vm, **PORT_FAULTS[kind]):
+            dc.run(3.0)
+            dc.vms[vm].migrate(empty_host(dc))
+            assert not flows(dc)
+        dc.run(2.0)
+        assert flows(dc)
+
+
+@pytest.mark.parametrize("vm", ["web-1", "web-2"])
+def test_requests_flow_once_late_ports_work_even_without_the_vrm(vm: str) -> None:
+    with vm_traffic(traffic_datacenter(THERE)) as dc:
+        goal = empty_host(dc)
+        with dc.fault("late_ports", goal, delay="8s"):
+            dc.vms[vm].migrate(goal)
+            with dc.fault("vrm_crash"):
+                dc.run(20.0)
+            settle(dc)
+        (gap,) = results(dc)["there"].gaps
+        assert 8.0 <= gap.to_s - gap.from_s < 10.0
+
+
+def empty_host(dc: Datacenter) -> str:
+    """Return a host that has neither end of the traffic."""
+    taken = {dc.vms[vm].host for vm in ("web-1", "web-2")}
+    return next(host.name for host in dc.hosts if host.name not in taken)
+
+
 def fail_uplinks(dc: Datacenter, *nics: str) -> Callable[[], None]:
     """Let uplinks of the host of ``web-2`` fail; return a function that repairs them."""
     host = dc.vms["web-2"].host

@@ -144,8 +144,17 @@ class HostSwitches:
         """Return the result for packets to TCP ``port`` of ``receiver``.
 
         Each end decides with its own port and links. ``None``: settings have not arrived here yet.
+
+        Changes of ports reach only their own hosts, so a refusal may rest on an outdated port of
+        the other end. That is then requested again; ``version`` rises if it differs.
         """
-        return self._reachability.between(sender, receiver, port)
+        found = self._reachability.between(sender, receiver, port)
+        is_admitted = found is not None and found.reason is None
+        if not is_admitted:
+            for end in (sender, receiver):
+                if not self._is_here(end):
+                    self.peers.request(end.vm)
+        return found
 
     def opens(self, sender: str, receiver: str, port: int) -> bool:
         """Return whether the VM ``sender`` can open a connection to TCP ``port`` of ``receiver``.

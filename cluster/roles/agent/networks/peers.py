@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
 
 from cluster.roles.vm_locations import VmLocation, VmLocations
 from cluster.rpc import networks
@@ -82,9 +83,16 @@ class Peers:
             raise NotFound(f"there is no host {host!r}") from None
 
     def message(self, vm: str) -> pb.Peer | None:
-        """Return the location of a VM for other hosts, if it is known."""
+        """Return the location of a VM for other hosts, if it is known.
+
+        Its ports are up in it. Their own host decides on that, and does not announce it when a late
+        port begins to work.
+        """
         found = self.find(vm)
-        return None if found is None else location_to_message(vm, found)
+        if found is None:
+            return None
+        ports = tuple(replace(port, up=True) for port in found.ports)
+        return location_to_message(vm, replace(found, ports=ports))
 
     async def _ask_vrm(self, vms: Sequence[str], time_limit_s: float) -> Sequence[VmLocation]:
         request = pb.FindPeersRequest(names=vms)
