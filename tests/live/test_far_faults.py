@@ -191,22 +191,25 @@ def test_a_hung_host_ends_when_it_loses_its_power(healthy):
 def test_any_machine_collects_and_repeats_all(healthy):
     typing = healthy[1]
     done(healthy[2], "chaos", "inject", "slow_host", host_on(healthy[0]), "--percent=1", "--for=1s")
+    # The replay comes first, so that the bundle has all events that it has seen.
+    typing.fusion("replay", "spread", "--out", f"{DISK}/replay")
     done(typing, "collect", "--out", f"{DISK}/bundle")
     bundle = typing.folder / "bundle"
     logs = {file.stem for file in bundle.glob("logs/*.jsonl")}
     assert {*map(host_on, healthy), "gateway", "supervisor@head"} <= logs
-    assert (bundle / "state/vrm/events.jsonl").exists()
+    events = (bundle / "state/vrm/events.jsonl").read_text().splitlines()
     faults = (bundle / "state/faults.jsonl").read_text().splitlines()
     assert len(faults) == len(list(folder_on(healthy[0]).glob("book/healed-faults/*.json"))) > 0
     token = (folder_on(typing) / "run-token").read_bytes()
     assert not [it for it in bundle.rglob("*") if it.is_file() and token in it.read_bytes()]
-    typing.fusion("replay", "spread", "--out", f"{DISK}/replay")
     changes = json.loads((typing.folder / "replay/manifest.json").read_text())["changes"]
     repeated = Counter(it["add"][0]["kind"] for it in changes if "add" in it)
     injected = Counter(json.loads(line)["kind"] for line in faults)
     assert injected <= repeated
     # Deaths without a fault are repeated too: 'host crash', and takeovers on a busy machine.
-    assert set(repeated - injected) <= {"host_crash", "vrm_crash"}
+    seen = Counter(json.loads(line)["kind"] for line in events)
+    deaths = Counter(host_crash=seen["host.disconnected"], vrm_crash=seen["vrm.restarted"])
+    assert repeated - injected <= deaths
 
 
 def test_the_address_of_libvirt_names_its_machine(healthy):
