@@ -4,4 +4,5 @@ The forecast of a migration is only reliable if it follows the same rules as the
 Both therefore use the state machine in ``precopy``, which is the place to start. No page is sent
 from here: ``cluster.roles.agent.migration`` does that, and ``forecast`` runs the rounds in virtual
 time. ``contention`` does so for migrations that share hosts. All times come from ``wire.Path``.
+``result`` describes a completed migration.
 """

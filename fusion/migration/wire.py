@@ -62,6 +62,22 @@ class Cost:
         return self.zero_pages * PAGE_BYTES
 
     @property
+    def data_bytes(self) -> int:
+        """Size of the pages that aren't zero, before compression."""
+        return self.raw_bytes - self.zero_bytes
+
+    @property
+    def framing_bytes(self) -> int:
+        """Network bytes for page headers and zero pages."""
+        data_pages = self.data_bytes // PAGE_BYTES
+        return data_pages * PAGE_HEADER_BYTES + self.zero_pages * ZERO_PAGE_BYTES
+
+    @property
+    def payload_bytes(self) -> int:
+        """Network bytes without the framing."""
+        return self.wire_bytes - self.framing_bytes
+
+    @property
     def reading_s(self) -> float:
         """Time to recognise the zero pages."""
         return self.zero_bytes / ZERO_BYTES_S

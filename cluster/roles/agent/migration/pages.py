@@ -19,7 +19,7 @@ from fusion.hosts.memory.layout import layout
 from fusion.hosts.memory.ram import PageBatch, ReceivedRam
 from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content, GuestMemory
 from fusion.migration.settings import Compression
-from fusion.migration.wire import PAGE_HEADER_BYTES, ZERO_PAGE_BYTES, Cost
+from fusion.migration.wire import Cost
 
 #: Pages in a message with data. Each message costs time of its own, while less of a larger one
 #: stays in the processor's cache during copies: 2 MiB are the fastest size.
@@ -80,10 +80,9 @@ class PageWriter:
     def _as_packed(self, part: PageBatch, counts: Ints, cost: Cost, packed_bytes: int) -> Cost:
         """Return ``cost`` with its payload scaled by the measured compression of the sample."""
         made = PageBatch(part.group, part.version, counts, part.content)
-        figured_bytes = Cost.of(made, self._compression).wire_bytes - _framing_bytes(made)
-        framing_bytes = _framing_bytes(part)
-        payload_bytes = (cost.wire_bytes - framing_bytes) * packed_bytes / figured_bytes
-        return replace(cost, wire_bytes=framing_bytes + round(payload_bytes))
+        figured_bytes = Cost.of(made, self._compression).payload_bytes
+        payload_bytes = cost.payload_bytes * packed_bytes / figured_bytes
+        return replace(cost, wire_bytes=cost.framing_bytes + round(payload_bytes))
 
 
 class PageReader:
@@ -185,9 +184,3 @@ def sampled(pages: Ints, contents: Codes, share: float) -> Ints:
     last = np.maximum(np.searchsorted(start, upto, side="right") - 1, 0)
     made: Ints = before[last] + np.clip(upto - start[last], 0, length[last])
     return np.diff(made, prepend=0)
-
-
-def _framing_bytes(part: PageBatch) -> int:
-    """Return the size of headers and zero pages."""
-    zero = int(part.pages[part.content == _ZERO].sum())
-    return (part.total_pages - zero) * PAGE_HEADER_BYTES + zero * ZERO_PAGE_BYTES

@@ -55,7 +55,8 @@ class ProgressFeed:
 
     def begin_round(self, now_s: float, due_bytes: int) -> None:
         """Note that ``due_bytes`` of memory are sent from now on."""
-        self.rounds.append(pb.MigrationRound(began_s=now_s - self.began_s, due_bytes=due_bytes))
+        began_s = now_s - self.began_s
+        self.rounds.append(pb.MigrationRound(began_s=began_s, due_bytes=due_bytes, zero_pages=0))
 
     def changed(self) -> None:
         """Notify the watchers at once."""

@@ -173,6 +173,7 @@ class PrecopyRounds:
         for last in self._progress.rounds[-1:]:
             last.raw_bytes += cost.raw_bytes
             last.wire_bytes += cost.wire_bytes
+            last.zero_pages += cost.zero_pages
         self._counters.raw_bytes += cost.raw_bytes
         self._counters.wire_bytes += cost.wire_bytes
 

@@ -36,10 +36,12 @@ from cluster.roles.vrm.inventory.records import Host, Vm, VmOperation
 from cluster.roles.vrm.migration.planner import MigrationPlanner
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import CANCELLING
+from cluster.rpc.migration_results import result_of
 from cluster.rpc.pauses import paused_s
 from cluster.rpc.v1 import agent_pb2
 from fusion.base.reasons import typed_reason, with_obstacle
 from fusion.errors import FusionError, NotFound, Refused
+from fusion.migration.result import timing_phrase, transfer_phrases
 from fusion.units import format_size
 from fusion.vms.states import VmAction, VmState
 
@@ -409,23 +411,16 @@ def _state_on(host: Host) -> VmState:
 
 
 def _summary(migration: Migration) -> str:
-    """Return the figures of a migration that moved its VM, each beside its forecast."""
-    actual, expected = migration.progress, migration.forecast
+    """Return the result of a migration that moved its VM."""
     source = migration.source.name
     moved = f"VM {migration.vm.title} moved from {source} to {migration.target.name}"
-    if expected.disk_bytes:
-        moved += f" with {format_size(expected.disk_bytes)} of local volumes"
-    if actual.phase != agent_pb2.MIGRATION_PHASE_MOVED:
+    result = result_of(migration.progress, migration.settings)
+    if result is None:
+        if disk_bytes := migration.forecast.disk_bytes:
+            moved += f" with {format_size(disk_bytes)} of local volumes"
         return f"{moved}, according to its array: {source} did not report the outcome"
-    pause_s = paused_s(actual)
-    paused = "for an unknown time" if pause_s is None else f"for {pause_s:.2f} s"
-    return (
-        f"{moved} in {actual.elapsed_s:.1f} s ({expected.duration_s:.1f} s expected), "
-        f"{actual.round} rounds ({expected.rounds}), {format_size(actual.raw_bytes)} of memory "
-        f"({format_size(expected.raw_bytes)}) as {format_size(actual.wire_bytes)} on the network "
-        f"({format_size(expected.wire_bytes)}), paused {paused} "
-        f"({expected.downtime_s:.2f} s){_slowed(actual.throttle_share, 'was')}"
-    )
+    timing = timing_phrase(result.duration_s, result.downtime_s)
+    return f"{moved} {timing}; {', '.join(transfer_phrases(result))}"
 
 
 def _slowed(share: float, verb: str) -> str:
