@@ -22,6 +22,8 @@ __all__ = [
     "Migration",
     "MigrationForecast",
     "MigrationPlan",
+    "MigrationResult",
+    "MigrationRound",
     "MigrationSettings",
     "NoConvergence",
     "PlanCheck",
@@ -79,6 +81,40 @@ class MigrationForecast(Record):
     has_memory_used: bool
 
 
+class MigrationResult(Record):
+    """Measurements of a migration that moved its VM."""
+
+    duration_s: float
+    #: None if the destination never confirmed that the VM runs.
+    downtime_s: float | None
+    #: Number of rounds, including the last one, in which the guest is paused.
+    rounds: int
+    #: Size of the zero pages, which were skipped.
+    zero_bytes: int
+    #: Bytes sent over the network, not counting local volumes.
+    wire_bytes: int
+    compression: Compression
+    #: Ratio that the codec achieved on the pages that aren't zero; None without compression.
+    compression_ratio: float | None
+
+
+class MigrationRound(Record):
+    """One round of a migration. It copies the memory that changed during the previous round."""
+
+    #: Time since the migration began.
+    began_s: float
+    #: None while the round is in progress.
+    duration_s: float | None
+    #: Memory to copy in this round.
+    due_bytes: int
+    #: Size of the zero pages, which were skipped; None if version 0.5 or older recorded the round.
+    zero_bytes: int | None
+    #: Bytes sent over the network.
+    wire_bytes: int
+    #: Whether the guest is paused during this round (stop-and-copy).
+    is_paused: bool
+
+
 class Migration(Record):
     """A migration that was ordered. Figures that do not exist yet are None."""
 
@@ -98,6 +134,9 @@ class Migration(Record):
     settings: MigrationSettings
     forecast: MigrationForecast | None
     progress: MigrationProgress | None
+    #: None unless the source host reported that the VM has moved.
+    result: MigrationResult | None
+    rounds: Records[MigrationRound]
 
 
 class PlanCheck(Record):
@@ -209,4 +248,8 @@ class MigratableVm(VmHandle):
         return Records(map(Migration, self._ask(operations.list_migrations)))
 
 
-COMMANDS = {"vm migrate": "Vm.migrate", "migration list": "Datacenter.migrations"}
+COMMANDS = {
+    "vm migrate": "Vm.migrate",
+    "migration list": "Datacenter.migrations",
+    "migration show": "Datacenter.migrations",
+}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import asdict
 
 from cluster.api import values
 from cluster.api.connection import Connection
@@ -10,10 +11,12 @@ from cluster.api.operations.rows import Row
 from cluster.api.operations.tasks import progress_row
 from cluster.api.values import Duration
 from cluster.rpc.convert import COMPRESSION_OF, COMPRESSIONS, NO_CONVERGENCE_OF, NO_CONVERGENCES
+from cluster.rpc.migration_results import result_of, rounds_of
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
-from fusion.errors import InvalidInput
+from fusion.errors import InvalidInput, NotFound
+from fusion.migration.result import MigrationResult
 from fusion.migration.settings import Compression, NoConvergence
 
 MAX_THREADS = 64
@@ -88,9 +91,37 @@ def _order(
 
 async def list_migrations(connection: Connection, vm: str = "") -> list[Row]:
     """Return the migrations of a VM or of all, the oldest first."""
+    return [migration_row(record) for record in await migration_records(connection, vm)]
+
+
+async def migration_records(connection: Connection, vm: str = "") -> Sequence[vrm.MigrationRecord]:
+    """Return the same as ``list_migrations``, as messages."""
     stub = VrmStub(connection.channel)
     answer = await connection.call(stub.ListMigrations, vrm.ListMigrationsQuery(vm=vm))
-    return [migration_row(record) for record in answer.migrations]
+    return answer.migrations
+
+
+async def find_migration(connection: Connection, wanted: str = "") -> vrm.MigrationRecord:
+    """Return the migration with the number ``wanted``, or the latest one of that VM or of any.
+
+    Raises ``NotFound``.
+    """
+    records = await migration_records(connection)
+    if not records:
+        raise NotFound("there are no migrations yet; start one with 'fusion vm migrate VM'")
+    if not wanted:
+        return records[-1]
+    if numbered := [each for each in records if str(each.number) == wanted]:
+        return numbered[0]
+    try:
+        of_vm = await migration_records(connection, wanted)
+    except NotFound:
+        if wanted.isdecimal():
+            raise NotFound(f"there is no migration {wanted}; see 'fusion migration list'") from None
+        raise
+    if not of_vm:
+        raise NotFound(f"VM {wanted} has no migrations; see 'fusion migration list'")
+    return of_vm[-1]
 
 
 def refusals(plan: Row, done: str) -> list[str]:
@@ -104,6 +135,7 @@ def refusals(plan: Row, done: str) -> list[str]:
 
 def migration_row(record: vrm.MigrationRecord) -> Row:
     """Return a migration; figures that do not exist yet are null."""
+    result = result_of(record.progress, record.settings)
     return {
         "number": record.number,
         "vm": record.vm,
@@ -118,6 +150,20 @@ def migration_row(record: vrm.MigrationRecord) -> Row:
         "settings": settings_row(record.settings),
         "forecast": forecast_row(record.forecast) if record.HasField("forecast") else None,
         "progress": progress_row(record.progress) if record.HasField("progress") else None,
+        "result": None if result is None else _result_row(result),
+        "rounds": [asdict(each) for each in rounds_of(record.progress)],
+    }
+
+
+def _result_row(result: MigrationResult) -> Row:
+    return {
+        "duration_s": result.duration_s,
+        "downtime_s": result.downtime_s,
+        "rounds": result.rounds,
+        "zero_bytes": result.sent.zero_bytes,
+        "wire_bytes": result.sent.wire_bytes,
+        "compression": result.compression.value,
+        "compression_ratio": result.compression_ratio,
     }
 
 

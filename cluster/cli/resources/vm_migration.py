@@ -15,14 +15,15 @@ from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources.vms import Vms
 from cluster.cli.terminal import submission
 from cluster.cli.terminal.client import ask
-from cluster.cli.terminal.migration_figures import forecast_sentence, outcome_lines
-from cluster.cli.terminal.options import WithDisks
+from cluster.cli.terminal.migration_figures import forecast_lines, forecast_sentence, result_lines
+from cluster.cli.terminal.options import WithDisks, WithForecast
 from cluster.cli.terminal.plans import show_plans
 from cluster.cli.terminal.submission import (
     SubmissionOutcome,
     SubmitOptions,
     submits_tasks,
 )
+from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.errors import InvalidInput, NotFound
 from fusion.migration.settings import Compression, NoConvergence
 
@@ -72,11 +73,12 @@ def migrate_vms(
             "--dry-run", help="Only show the checks and the predicted duration and downtime."
         ),
     ] = False,
+    verbose: WithForecast = False,
 ) -> None:
     """Live-migrate running VMs to other hosts (vMotion).
 
-    Options that you leave out default to the settings of the cluster. The result shows the
-    predicted value of each figure in brackets.
+    Options that you leave out default to the settings of the cluster. Afterwards,
+    'fusion migration show' lists the pre-copy rounds.
 
     Examples:
 
@@ -106,7 +108,8 @@ def migrate_vms(
         return
 
     order = partial(operations.migrate_vm, to=to, settings=settings, together=names)
-    submission.submit("vm", names, order, _describe, options, read_details=_details)
+    describe = partial(_describe, verbose=verbose)
+    submission.submit("vm", names, order, describe, options, read_details=_details)
 
 
 async def _check_no_host(client: RemoteConnection, name: str) -> None:
@@ -121,32 +124,37 @@ async def _check_no_host(client: RemoteConnection, name: str) -> None:
         raise InvalidInput(f"{name} is a host, not a VM; write '--to {name}'") from None
 
 
-async def _describe(client: RemoteConnection, outcome: SubmissionOutcome) -> list[str]:
-    """Return the figures of each completed migration, and the ids of tasks under way."""
-    found = {row["task"]: row for row in await _rows(client, outcome)}
+async def _describe(
+    client: RemoteConnection, outcome: SubmissionOutcome, *, verbose: bool
+) -> list[str]:
+    """Return the result of each completed migration, and the IDs of tasks in progress."""
+    found = {record.task: record for record in await _records(client, outcome)}
     lines = []
     for task in outcome.tasks:
-        name = task.entity_name or task.entity
-        row = found.get(task.id)
-        if task_status(task) == "succeeded" and row is not None:
-            lines.append(f"{name}: moved from {row['source']} to {row['destination']}")
-            lines += [f"  {line}" for line in outcome_lines(row)]
+        record = found.get(task.id)
+        if task_status(task) == "succeeded" and record is not None:
+            lines += result_lines(record)
+            lines += forecast_lines(record) if verbose else []
         elif task_status(task) not in ENDED:
+            name = task.entity_name or task.entity
             lines.append(f"{name}: {task.kind} continues as task {task.id}")
     return lines
 
 
 async def _details(client: RemoteConnection, outcome: SubmissionOutcome) -> Row:
-    return {"migrations": await _rows(client, outcome)}
+    records = await _records(client, outcome)
+    return {"migrations": [operations.migration_row(record) for record in records]}
 
 
-async def _rows(client: RemoteConnection, outcome: SubmissionOutcome) -> list[Row]:
+async def _records(
+    client: RemoteConnection, outcome: SubmissionOutcome
+) -> list[vrm.MigrationRecord]:
     """Return the records of the migrations of ``outcome``, in its order."""
-    rows = []
+    records = []
     for task in outcome.tasks:
-        found = await operations.list_migrations(client, task.entity)
-        rows += [row for row in found if row["task"] == task.id]
-    return rows
+        found = await operations.migration_records(client, task.entity)
+        records += [record for record in found if record.task == task.id]
+    return records
 
 
 def _texts(plan: Row) -> tuple[str, str]:

@@ -1,17 +1,14 @@
-"""Progress, outcome and forecast of migrations, as text."""
+"""Progress, result and forecast of migrations, as text."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any
-
 from cluster.api.operations.rows import Row
+from cluster.rpc.migration_results import result_of
 from cluster.rpc.v1 import agent_pb2 as agent
+from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.migration.bottlenecks import PHRASES
-from fusion.units import format_duration, format_rate, format_size
-
-#: Keys of a forecast whose figure has another key in the progress of a migration.
-_IN_PROGRESS = {"duration_s": "elapsed_s", "rounds": "round"}
+from fusion.migration.result import timing_phrase, transfer_phrases
+from fusion.units import format_count, format_duration, format_rate, format_size
 
 
 def progress_phrase(progress: agent.MigrationProgress) -> str:
@@ -32,23 +29,33 @@ def progress_phrase(progress: agent.MigrationProgress) -> str:
     return phrase
 
 
-def outcome_lines(migration: Row) -> list[str]:
-    """Return the duration, the pause and the traffic of a migration, with forecasts in brackets."""
-    if migration["progress"] is None or migration["progress"]["phase"] != "moved":
-        return [f"no statistics: {migration['source']} did not report any"]
-    lines = [
-        f"took {with_forecast(migration, 'duration_s', format_duration)}, "
-        f"paused for {with_forecast(migration, 'downtime_s', format_duration)}",
-        f"{with_forecast(migration, 'rounds', str)} rounds, "
-        f"{with_forecast(migration, 'raw_bytes', format_size)} of memory as "
-        f"{with_forecast(migration, 'wire_bytes', format_size)} on the network",
+def result_lines(migration: vrm.MigrationRecord) -> list[str]:
+    """Return the result of a migration that moved its VM."""
+    vm = migration.vm_name or migration.vm
+    moved = f"{vm}: moved from {migration.source} to {migration.destination}"
+    result = result_of(migration.progress, migration.settings)
+    if result is None:
+        return [moved, f"  no statistics: {migration.source} did not report any"]
+    return [
+        f"{moved} {timing_phrase(result.duration_s, result.downtime_s)}",
+        f"  {', '.join(transfer_phrases(result))}",
     ]
-    if disk_bytes := migration["progress"]["disk_bytes"]:
-        lines.append(f"{format_size(disk_bytes)} of local volumes before the memory")
-    if migration["progress"]["throttle_share"]:
-        slowed = with_forecast(migration, "throttle_share", percent)
-        lines.append(f"the guest was slowed down by up to {slowed}")
-    return lines
+
+
+def forecast_lines(migration: vrm.MigrationRecord) -> list[str]:
+    """Return the forecast that the VRM made when the migration started, if it has started."""
+    if not migration.HasField("forecast"):
+        return []
+    forecast = migration.forecast
+    phrases = [
+        format_duration(forecast.duration_s),
+        f"{format_duration(forecast.downtime_s)} of downtime",
+        format_count(forecast.rounds, "round"),
+        f"{format_size(forecast.wire_bytes)} sent",
+    ]
+    if forecast.throttle_share:
+        phrases.append(f"guest slowed down by up to {percent(forecast.throttle_share)}")
+    return [f"  forecast: {', '.join(phrases)}"]
 
 
 def percent(share: float | None) -> str:
@@ -91,11 +98,3 @@ def settings_phrase(settings: Row) -> str:
         f"{packed}, {format_duration(settings['downtime_s'])} downtime, {settings['rounds']} "
         f"rounds, {settings['no_convergence']}{stream}{overhead}"
     )
-
-
-def with_forecast(migration: Row, figure: str, formatted: Callable[[Any], str]) -> str:
-    """Return ``figure`` of the outcome, or ``-``, and its forecast in brackets."""
-    progress, forecast = migration["progress"], migration["forecast"]
-    value = None if progress is None else progress[_IN_PROGRESS.get(figure, figure)]
-    outcome = "-" if value is None else formatted(value)
-    return outcome if forecast is None else f"{outcome} ({formatted(forecast[figure])})"

@@ -164,6 +164,10 @@ RunPrograms = Annotated[
 ]
 
 
+WithForecast = Annotated[
+    bool, typer.Option("--verbose", help="Also show what the VRM had predicted.")
+]
+
 WithDisks = Annotated[
     bool,
     typer.Option("--with-disks", help="Also copy local volumes, to the disks of the destination."),

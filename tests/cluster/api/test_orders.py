@@ -25,7 +25,7 @@ QUESTIONS = {
     *("audit", "recommendations", "history", "trace", "top", "traffic", "watch", "forward"),
     "logs",
 }
-OF_TERMINALS = {"--datacenter", "--json", "--wait", "--no-wait", "--yes", "--dry-run"}
+OF_TERMINALS = {"--datacenter", "--json", "--wait", "--no-wait", "--yes", "--dry-run", "--verbose"}
 
 
 def _commands(command: Any, *path: str) -> Iterator[tuple[str, Any]]:

@@ -21,14 +21,24 @@ from tests.support.commands.cli_output import Fusion
 from tests.support.commands.cli_vrm import ServedVrm, a_run
 
 MIB = 1 << 20
+ZERO_BYTES = 128 * MIB
 MOVED = agent_pb2.MigrationProgress(
     phase=agent_pb2.MIGRATION_PHASE_MOVED,
-    round=5,
+    round=2,
     raw_bytes=GIB,
     wire_bytes=300 * MIB,
     elapsed_s=12.4,
     left_s=0.0,
     downtime_s=0.31,
+    zero_pages=ZERO_BYTES // 4096,
+    rounds=[
+        agent_pb2.MigrationRound(
+            due_bytes=GIB, wire_bytes=290 * MIB, zero_pages=ZERO_BYTES // 4096
+        ),
+        agent_pb2.MigrationRound(
+            began_s=12.1, due_bytes=24 * MIB, wire_bytes=10 * MIB, zero_pages=0
+        ),
+    ],
 )
 FORECAST = vrm.MigrationForecast(
     duration_s=12.1,
@@ -85,22 +95,83 @@ def served(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[ServedVr
         yield server
 
 
-def test_a_migration_says_what_it_took_beside_its_forecast(
-    served: ServedVrm, fusion: Fusion
-) -> None:
+RESULT = [
+    "web-01: moved from cna-01 to cna-02 in 12.4s, with 310ms of downtime",
+    "  pre-copy in 2 rounds, 128 MiB of zero pages skipped, zstd compression 3.0:1, 300 MiB sent",
+]
+
+
+def test_a_migration_reports_its_result(served: ServedVrm, fusion: Fusion) -> None:
     said = fusion("vm", "migrate", "web-01")
     assert (said.code, said.err) == (0, "")
-    assert said.out.splitlines() == [
-        "web-01: moved from cna-01 to cna-02",
-        "  took 12.4s (12.1s), paused for 310ms (290ms)",
-        "  5 (4) rounds, 1 GiB (1000 MiB) of memory as 300 MiB (290 MiB) on the network",
-    ]
+    assert said.out.splitlines() == RESULT
     (order,) = served.vrm.orders
     assert order.request_id
     assert (order.vm, order.host, order.settings) == (
         *("web-01", ""),
         common_pb2.MigrationSettings(),
     )
+
+
+@pytest.mark.parametrize("words", ["vm migrate web-01", "migration show", "migration list"])
+def test_the_forecast_appears_only_on_request(served, fusion, monkeypatch, words):
+    monkeypatch.setenv("COLUMNS", "200")
+    served.vrm.migrations.append(a_migration(number=2, task="t-000002"))
+    plain = fusion(*words.split()).out
+    assert "310ms" in plain
+    assert "290ms" not in plain
+    verbose = fusion(*words.split(), "--verbose").out
+    assert "290ms" in verbose
+    assert "forecast" in verbose.lower()
+
+
+def test_show_lists_the_rounds(served, fusion):
+    lines = fusion("migration", "show").out.splitlines()
+    assert lines[:2] == RESULT
+    assert [" ".join(line.split()) for line in lines[3:]] == [
+        "ROUND GUEST TO COPY ZERO PAGES SENT TOOK",
+        "1 running 1 GiB 128 MiB 290 MiB 12.1s",
+        "2 paused 24 MiB 0 B 10 MiB 300ms",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("wanted", "number"), [((), 3), (("2",), 2), (("web-01",), 2), (("web-02",), 3)]
+)
+def test_show_takes_a_number_or_a_vm(served, fusion, wanted, number):
+    served.vrm.migrations += [a_migration(number=2), a_migration(number=3, vm="i-00000002")]
+    assert fusion("migration", "show", *wanted, "--json").document["number"] == number
+
+
+@pytest.mark.parametrize(
+    ("wanted", "sentence"),
+    [
+        ("7", "there is no migration 7"),
+        ("web-02", "VM web-02 has no migrations"),
+        ("web-9", "there is no VM web-9"),
+    ],
+)
+def test_show_names_what_it_cannot_find(served, fusion, wanted, sentence):
+    said = fusion("migration", "show", wanted)
+    assert (said.code, said.out) == (2, "")
+    assert sentence in said.err
+
+
+@pytest.mark.parametrize(
+    ("changes", "line"),
+    [
+        ({"outcome": "stayed: cna-02 died"}, "web-01: stayed on cna-01: cna-02 died"),
+        ({"outcome": "cancelled"}, "web-01: stayed on cna-01: the migration was cancelled"),
+        ({"outcome": "under way", "ended_s": -1}, "web-01: migrating from cna-01 to cna-02"),
+        (
+            {"outcome": "waiting", "started_s": -1, "ended_s": -1},
+            "web-01: waiting for its turn to leave cna-01",
+        ),
+    ],
+)
+def test_show_describes_a_migration_without_a_result(served, fusion, changes, line):
+    served.vrm.migrations = [a_migration(progress=None, **changes)]
+    assert fusion("migration", "show").out.splitlines()[0] == line
 
 
 def test_a_source_that_was_lost_tells_nothing_of_what_it_took(
@@ -247,7 +318,7 @@ def test_how_several_go_fits_a_terminal(fusion: Fusion) -> None:
     ) in written.getvalue()
 
 
-def test_migrations_are_listed_with_what_was_expected(served: ServedVrm, fusion: Fusion) -> None:
+def test_migrations_are_listed_with_their_results(served: ServedVrm, fusion: Fusion) -> None:
     served.vrm.migrations.append(
         a_migration(
             number=2,
@@ -263,10 +334,9 @@ def test_migrations_are_listed_with_what_was_expected(served: ServedVrm, fusion:
     )
     said = fusion("migration", "list")
     heading, first, second = said.out.partition("Hidden columns:")[0].splitlines()
-    assert (heading.split()[:3], heading.split()[-2]) == (["VM", "FROM", "TO"], "OUTCOME")
-    assert "12.4s (12.1s)" in first
-    assert first.endswith("moved")
-    assert second.split() == ["web-02", "cna-01", "-", "-", "-", "waiting"]
+    assert " ".join(heading.split()) == "# VM FROM TO TOOK DOWNTIME ROUNDS COMPRESSION OUTCOME"
+    assert " ".join(first.split()) == "1 web-01 cna-01 cna-02 12.4s 310ms 2 zstd 3.0:1 moved"
+    assert " ".join(second.split()) == "2 web-02 cna-01 - - - - - waiting"
     assert max(map(len, said.out.splitlines())) <= 80
     rows = fusion("migration", "list", "--json").document["migrations"]
     assert (rows[0]["progress"]["phase"], rows[0]["ended_s"]) == ("moved", 54.5)
@@ -311,6 +381,7 @@ def test_what_migration_depends_on_is_shown(served: ServedVrm, fusion: Fusion) -
 def test_nothing_was_migrated(served: ServedVrm, fusion: Fusion) -> None:
     served.vrm.migrations = []
     assert fusion("migration", "list").out == "There were no migrations.\n"
+    assert "no migrations yet" in fusion("migration", "show").err
 
 
 def test_a_task_under_way_shows_how_it_goes(served: ServedVrm, fusion: Fusion) -> None:
