@@ -169,7 +169,8 @@ _TRAFFIC = PanelRow(
     (
         Lines(
             "On the migration network",
-            "Guest memory that agents send, before and after compression (per emulated second).",
+            "Guest memory that agents copy, and what is left of it on the network once zero pages "
+            "are skipped and the rest is compressed (per emulated second).",
             tuple(
                 Query(_sent(kind), name) for kind, name in (("raw", "memory"), ("wire", "network"))
             ),

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
+from cluster.rpc.migration_results import result_of, rounds_of
 from cluster.rpc.v1 import common_pb2
 from cluster.rpc.v1 import vrm_pb2 as pb
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.telemetry.state_history.sections.followed import Followed
 from cluster.telemetry.state_history.sections.section import Channel, Patch, instants, word
+from fusion.migration.result import transfer_phrases
 
 #: Seconds after which the progress within a round is sent again; pages continue it meanwhile.
 REFRESH_S = 5.0
@@ -53,6 +55,7 @@ class Moves:
             **instants(move, "queued", "started", "ended"),
             "pause": round(progress.downtime_s, 3) if progress.downtime_s > 0 else None,
             "rounds": _rounds(move),
+            "result": _result(move),
         }
         now = {
             "time": round(now_s, 1),
@@ -67,12 +70,21 @@ class Moves:
         return row | {"now": now}
 
 
-def _rounds(move: pb.MigrationRecord) -> list[list[float]]:
-    """Return the beginning of each round, bytes to copy, and bytes sent if it is over."""
-    rounds = [
-        [round(move.started_s + each.began_s, 2), each.due_bytes, each.wire_bytes]
-        for each in move.progress.rounds
-    ]
-    if rounds and move.ended_s < 0:
-        rounds[-1][2] = 0  # changes all the time
+def _result(move: pb.MigrationRecord) -> dict[str, Any] | None:
+    result = result_of(move.progress, move.settings)
+    if result is None:
+        return None
+    return {"took": round(result.duration_s, 3), "transfer": transfer_phrases(result)}
+
+
+def _rounds(move: pb.MigrationRecord) -> list[list[float | None]]:
+    """Return each round's start and bytes to copy, then its bytes sent, zero bytes and duration."""
+    rounds: list[list[float | None]] = []
+    for each in rounds_of(move.progress):
+        began_s = round(move.started_s + each.began_s, 2)
+        if each.duration_s is None:  # its other values change all the time
+            rounds.append([began_s, each.due_bytes, 0])
+        else:
+            took_s = round(each.duration_s, 3)
+            rounds.append([began_s, each.due_bytes, each.wire_bytes, each.zero_bytes, took_s])
     return rounds

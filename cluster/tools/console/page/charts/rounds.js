@@ -1,5 +1,5 @@
 /**
- * Memory of one VM that is still to copy, round by round, until the VM stands still.
+ * Memory of one VM that is still to copy, round by round, until the VM is paused.
  * @import { Move } from "../migrations.js"
  */
 import { bytes, seconds } from "../format.js";
@@ -57,7 +57,7 @@ export function drawRounds(canvas, move, time, starts) {
     c.fillRect(x(end) - 1.5, TOP, 3, bottom - TOP);
     c.textAlign = "left";
     c.fillStyle = look.ink;
-    if (move.pause) c.fillText(`${width > 500 ? "stands still for " : ""}${seconds(move.pause)}`, x(end) + 8, 42);
+    if (move.pause) c.fillText(`${width > 500 ? "paused for " : ""}${seconds(move.pause)}`, x(end) + 8, 42);
     c.globalAlpha = 1;
   }
   drawTimes(c, { from, to, x, y: height - 8, starts, colour: look.faint, font: look.font });
