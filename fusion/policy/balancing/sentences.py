@@ -20,7 +20,7 @@ def why_moved(state: ClusterState, plan: Plan, move: Move, cpu: Floats) -> str:
             load = float(cpu[move.source])
             if state.balancing.criterion is Criterion.CPU:  # earlier moves may have brought VMs
                 load = max(load, move.source_loads[0])
-            cause = f"{source} is overloaded with {_percent(load)}"
+            cause = f"{source} is overloaded at {_percent(load)}"
         case Reason.UNDERLOAD:
             cause = f"{source} is not needed"
         case Reason.AGENT:
@@ -28,8 +28,8 @@ def why_moved(state: ClusterState, plan: Plan, move: Move, cpu: Floats) -> str:
         case _ if partner is not None:
             cause = f"in exchange for VM {state.vms.names[partner.vm]}, which needs more"
         case _:
-            cause = f"{source} has a load of {_percent(move.source_loads[0])}, {there} one of "
-            cause += _percent(move.destination_loads[0])
+            load, load_there = _percent(move.source_loads[0]), _percent(move.destination_loads[0])
+            cause = f"{source} is at {load}, {there} at {load_there}"
     return f"VM {state.vms.names[move.vm]} from {source} to {there}: {cause}"
 
 

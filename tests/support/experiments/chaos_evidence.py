@@ -307,7 +307,7 @@ def balanced() -> Evidence:
     causes = (
         ("web-11", "request", ""),
         ("web-12", "evacuation", ""),
-        ("web-13", "balance", "VM web-13 from cna-01 to cna-02: cna-01 has a load of 82 %"),
+        ("web-13", "balance", "VM web-13 from cna-01 to cna-02: cna-01 is at 82 %"),
         ("web-14", "rule", "VM web-14 from cna-01 to cna-02: must not run with web-13"),
     )
     migrations = tuple(

@@ -19,10 +19,10 @@ IDLE = {"power": PowerSettings(Automation.AUTOMATIC), "spares": 1}
     [
         (
             Scene([Host(), Host()], [Vm(0, 4), Vm(0, 4)]),
-            ["cna-1 has a load of 50 %, cna-2 one of 0 %"],
+            ["cna-1 is at 50 %, cna-2 at 0 %"],
         ),
         # The load is that before the plan, also for later moves off the same host.
-        (Scene([Host(), Host()], [Vm(0, 4)] * 4), ["cna-1 is overloaded with 100 %"] * 2),
+        (Scene([Host(), Host()], [Vm(0, 4)] * 4), ["cna-1 is overloaded at 100 %"] * 2),
         # Both hosts are full, so that one VM has to leave first.
         (
             Scene(
@@ -31,7 +31,7 @@ IDLE = {"power": PowerSettings(Automation.AUTOMATIC), "spares": 1}
             ),
             [
                 "in exchange for VM vm-2, which needs more",
-                "cna-1 has a load of 91 %, cna-2 one of 3 %",
+                "cna-1 is at 91 %, cna-2 at 3 %",
             ],
         ),
         (Scene([Host(), Host()], [Vm(0, 1), Vm(1, 1)], settings=IDLE), ["cna-2 is not needed"]),
