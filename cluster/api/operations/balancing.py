@@ -86,7 +86,7 @@ def failure_of(applied: Sequence[Row]) -> str:
 
 async def configure(
     connection: Connection,
-    cluster: str,
+    cluster: str = "",
     *,
     automation: str | None = None,
     criterion: str | None = None,
@@ -97,7 +97,7 @@ async def configure(
     power_aggressiveness: Levels | None = None,
     least_hosts: int | None = None,
 ) -> Row:
-    """Change the given settings of a cluster for balancing and power management."""
+    """Change the given DRS and power management settings of a cluster, or of the only one."""
     if isinstance(least_hosts, int) and least_hosts < 1:
         raise InvalidInput("--least-hosts: at least 1 host must stay on")
     request = pb.ConfigureBalancingRequest(cluster=cluster)

@@ -111,7 +111,12 @@ def apply(
 @balancing.command("set")
 def configure(
     *,
-    cluster: Annotated[str, typer.Argument(metavar="CLUSTER", help="Name of the cluster.")],
+    cluster: Annotated[
+        str,
+        typer.Argument(
+            metavar="[CLUSTER]", help="Name of the cluster; needed only if there are several."
+        ),
+    ] = "",
     automation: Annotated[
         str | None,
         typer.Option(metavar="MODE", help="Automation level of DRS: off, manual or automatic."),

@@ -42,7 +42,7 @@ class BalancingService(balancing_pb2_grpc.BalancingServicer):
     async def ConfigureBalancing(
         self, request: pb.ConfigureBalancingRequest
     ) -> pb.ClusterBalancing:
-        cluster = self.core.inventory.cluster(request.cluster)
+        cluster = self.core.inventory.cluster_or_only(request.cluster)
         return self._describe(self.configuration.configure(cluster, request))
 
     @unary

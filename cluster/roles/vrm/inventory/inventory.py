@@ -22,7 +22,7 @@ from cluster.roles.vrm.inventory.vm_states import VmStates
 from cluster.roles.vrm.tasks.store import VrmStore
 from cluster.rpc import convert
 from fusion.base.names import suggestion
-from fusion.errors import NotFound
+from fusion.errors import InvalidInput, NotFound
 from fusion.hosts.changes import HostChange, changes_of, with_changes
 from fusion.spec import (
     ClusterSpec,
@@ -169,6 +169,15 @@ class Inventory:
         if cluster is None:
             raise _no_such("cluster", name, self.clusters, "fusion cluster list")
         return cluster
+
+    def cluster_or_only(self, name: str) -> ClusterSpec:
+        """Return the cluster ``name``, which may be empty if there is only one.
+
+        Raises ``InvalidInput`` and ``NotFound``.
+        """
+        if not name and len(self.clusters) > 1:
+            raise InvalidInput(f"cluster: name one of {', '.join(self.clusters)}")
+        return self.cluster(name or next(iter(self.clusters)))
 
     def vm(self, name_or_id: str) -> Vm:
         """Return a VM by name or identity. Raises ``NotFound``, suggesting the closest name."""

@@ -64,11 +64,7 @@ class RuleStore:
 
         Raises ``InvalidInput`` and ``NotFound``.
         """
-        if not cluster and len(self.core.inventory.clusters) > 1:
-            raise InvalidInput(f"cluster: name one of {', '.join(self.core.inventory.clusters)}")
-        cluster = self.core.inventory.cluster(
-            cluster or next(iter(self.core.inventory.clusters))
-        ).name
+        cluster = self.core.inventory.cluster_or_only(cluster).name
         if (cluster, rule.name) in self._rules:
             raise InvalidInput(
                 f"name: cluster {cluster} has a rule {rule.name!r} already; choose another name, "
