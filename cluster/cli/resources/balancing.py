@@ -246,13 +246,13 @@ def _list(rows: Sequence[Row], json: bool, empty: str) -> None:
 def _columns(rows: Sequence[Row]) -> list[Column]:
     return [
         Column("#", [str(row["number"]) for row in rows], right=True),
-        Column("AT", [tables.clock(row["created_s"]) for row in rows], right=True, dispensable=6),
+        Column("AT", [tables.clock(row["created_s"]) for row in rows], right=True, dispensable=1),
         Column("STATE", [row["state"] for row in rows], coloured=True),
-        Column("REASON", [row["reason"] for row in rows], dispensable=4),
+        Column("REASON", [row["reason"] for row in rows]),
+        Column("GAIN", [_cpu_time(row["gain_s"]) for row in rows], right=True),
+        Column("COST", [_cpu_time(row["cost_s"]) for row in rows], right=True),
+        Column("DEVIATION", [_change(row["deviation"]) for row in rows], right=True, dispensable=2),
         Column("WHAT", [row["why"] for row in rows]),
-        Column("DEVIATION", [_change(row["deviation"]) for row in rows], right=True, dispensable=3),
-        Column("GAIN", [_cpu_time(row["gain_s"]) for row in rows], right=True, dispensable=1),
-        Column("COST", [_cpu_time(row["cost_s"]) for row in rows], right=True, dispensable=2),
         Column("OUTCOME", [row["outcome"] or "" for row in rows]),
     ]
 

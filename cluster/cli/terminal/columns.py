@@ -1,8 +1,8 @@
 """Layout of tables for a terminal of any width.
 
 A result is never left out, and no word is broken. A table that is too wide first shortens very long
-names, and then hides columns of details, which a note names. Results that still do not fit stand
-below their row.
+names, and then hides empty columns and the least useful details, which a note names. Results that
+still do not fit stand below their row.
 """
 
 from __future__ import annotations
@@ -109,10 +109,9 @@ def layout(columns: Sequence[Column], width: int) -> Layout:
     def room(places: Sequence[int]) -> int:
         return width - sum(least[place] + GAP for place in places) + GAP
 
-    # Details without any value are hidden first, and results without any value last.
+    # The last of these is hidden first: a column without any value, then the least useful detail.
     details = [k for k, each in enumerate(columns) if (k and each.is_empty) or each.dispensable]
-    ranks = [(each.is_empty and each.dispensable > 0, each.dispensable) for each in columns]
-    details.sort(key=ranks.__getitem__)
+    details.sort(key=lambda place: (columns[place].is_empty, columns[place].dispensable))
     kept = [place for place in range(len(columns)) if place not in details]
     below = []
     while room(kept) < 0 and len(kept) > 1:

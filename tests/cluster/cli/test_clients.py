@@ -177,8 +177,8 @@ def test_clients_as_json(served: Served, fusion: Fusion) -> None:
 
 def test_clients_as_a_table(served: Served, fusion: Fusion) -> None:
     said = fusion("client", "list")
-    heading, shop, late, note = said.out.splitlines()
-    assert note.startswith("Hidden columns: REQUESTS ")
+    heading, shop, late, note, *_ = said.out.splitlines()
+    assert note.startswith("Hidden columns: LOST ")
     assert heading.split()[:2] == ["CLIENT", "VM"]
     assert all(cell in shop for cell in ("shop", "2.1ms", "1.2s", "26.5s"))
     assert late.split()[-2:] == ["-", "-"]

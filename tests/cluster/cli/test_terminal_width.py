@@ -122,6 +122,12 @@ def test_details_are_hidden_before_a_result_moves_below_its_row(width, expected)
     assert list(lines(table, width)) == expected
 
 
+def test_an_empty_column_is_hidden_before_any_detail():
+    table = [Column("VM", ["db-1"]), Column("AT", ["0:01"], dispensable=1), Column("WHY", [""])]
+    assert list(lines(table, 15)) == ["VM    AT    WHY", "db-1  0:01"]
+    assert list(lines(table, 14))[:2] == ["VM    AT", "db-1  0:01"]
+
+
 def test_chinese_takes_two_places():
     table = [Column("NAME", ["升级前", "first"]), Column("SIZE", ["1", "2"])]
     assert list(lines(table, 80)) == ["NAME    SIZE", "升级前  1", "first   2"]
