@@ -15,6 +15,8 @@ from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.exits import TasksFailed
 from cluster.cli.terminal.options import DatacenterName, InCluster, Json, NoWait
+from fusion.policy.balancing.settings import Automation
+from fusion.policy.balancing.switched_off import drs_off_phrase
 from fusion.units import format_count, format_duration, format_percent
 
 balancing = typer.Typer(
@@ -52,14 +54,14 @@ def recommendations(
 ) -> None:
     """List the open DRS recommendations, with their reasons, benefits and costs."""
     found = ask(datacenter, lambda it: operations.recommendations(it, cluster, open_only=True))
-    _list(found, json, "There are no recommendations; 'fusion drs show' shows the reason.")
+    _list(found, json, "There are no open recommendations", datacenter, cluster)
 
 
 @balancing.command("history")
 def history(cluster: InCluster = "", datacenter: DatacenterName = None, json: Json = False) -> None:
     """List all DRS recommendations and their outcomes, oldest first."""
     found = ask(datacenter, lambda it: operations.recommendations(it, cluster, open_only=False))
-    _list(found, json, "There were no recommendations yet.")
+    _list(found, json, "There are no recommendations yet", datacenter, cluster)
     output.note_kept("recommendations", len(found))
 
 
@@ -101,7 +103,7 @@ def apply(
         for each in found:
             output.sentence(f"{each['number']}  {each['state']}  {each['why']}")
         if not found:
-            print("There is nothing to apply.")
+            _explain_nothing("There is nothing to apply", datacenter, cluster)
     if failure := operations.failure_of(found):
         raise TasksFailed(failure, document)
     if json:
@@ -191,15 +193,17 @@ def configure(
 
 
 def _facts(row: Row) -> dict[str, str]:
-    settings, power = row["drs"], row["power_management"]
+    settings = row["drs"]
     facts = {
         "cluster": row["cluster"],
         "DRS": f"{settings['automation']}, by {settings['criterion']}, level {row['level']} now",
-        "power management": f"{power['automation']}, level {row['power_level']} now",
+        "power management": _power_phrase(row),
         "mean load": format_percent(row["mean"]),
         "deviation": f"{_points(row['deviation'])}, at most {_points(row['furthest'])}",
     }
-    if row["planned_s"] is not None:
+    if why_off := _why_off(row):
+        facts["note"] = why_off
+    if row["planned_s"] is not None and row["result"] != why_off:
         facts["last plan"] = f"{tables.clock(row['planned_s'])}: {row['result'] or ''}"
     if row["next_s"] is not None:
         facts["next plan"] = tables.clock(row["next_s"])
@@ -208,6 +212,13 @@ def _facts(row: Row) -> dict[str, str]:
     for each in row["rules"]:
         facts[f"rule {each['rule']}"] = each["why"]
     return facts
+
+
+def _power_phrase(row: Row) -> str:
+    automation = row["power_management"]["automation"]
+    if automation == Automation.OFF:
+        return f"off; turn it on with 'fusion drs set {row['cluster']} --power automatic'"
+    return f"{automation}, level {row['power_level']} now"
 
 
 def _some(tasks: Sequence[str]) -> str:
@@ -236,11 +247,38 @@ def _state(host: Row) -> str:
     return "standby" if host["standby"] else str(host["state"])
 
 
-def _list(rows: Sequence[Row], json: bool, empty: str) -> None:
+def _list(
+    rows: Sequence[Row], json: bool, nothing: str, datacenter: str | None, cluster: str
+) -> None:
     if json:
         output.document({"recommendations": rows})
+    elif rows:
+        tables.show(output.console(), _columns(rows), "")
     else:
-        tables.show(output.console(), _columns(rows), empty)
+        _explain_nothing(nothing, datacenter, cluster)
+
+
+def _explain_nothing(nothing: str, datacenter: str | None, cluster: str) -> None:
+    """Print the sentence ``nothing``, and the reason for it in each cluster."""
+    clusters = ask(datacenter, lambda client: operations.balance(client, cluster))
+    output.sentence(f"{nothing}.")
+    for each in clusters:
+        output.sentence(f"{each['cluster']}: {_why_off(each) or _last_and_next_run(each)}")
+
+
+def _why_off(row: Row) -> str:
+    settings = row["drs"]
+    automation = Automation(settings["automation"])
+    phrase = drs_off_phrase(row["cluster"], automation, settings["aggressiveness"], row["level"])
+    return phrase and f"DRS is {phrase}"
+
+
+def _last_and_next_run(row: Row) -> str:
+    last = "DRS hasn't run yet"
+    if row["planned_s"] is not None:
+        last = f"last run at {tables.clock(row['planned_s'])}: {row['result'] or ''}"
+    due = "" if row["next_s"] is None else f"; next run at {tables.clock(row['next_s'])}"
+    return f"{last}{due}; 'fusion drs run' runs it now"
 
 
 def _columns(rows: Sequence[Row]) -> list[Column]:

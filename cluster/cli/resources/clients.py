@@ -13,6 +13,7 @@ from cluster.api.worlds.silence import find_living
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask_parties
 from cluster.cli.terminal.columns import Column
+from cluster.cli.terminal.file_hints import needs_key
 from cluster.cli.terminal.options import DatacenterName, Json
 from cluster.cli.terminal.unsent import unsent_columns
 from fusion.units import format_duration
@@ -47,7 +48,9 @@ def list_clients(
     if json:
         output.document({"clients": rows})
     else:
-        tables.show(output.console(), _columns(rows), "There are no clients.")
+        tables.show(
+            output.console(), _columns(rows), f"There are no clients; {needs_key('clients')}."
+        )
         if any("summed" in row for row in rows):
             output.note(
                 "Older requests are aggregated; their latencies have three significant digits."

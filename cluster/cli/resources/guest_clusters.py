@@ -12,6 +12,7 @@ from cluster.api.operations.rows import Row
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
+from cluster.cli.terminal.file_hints import needs_key
 from cluster.cli.terminal.options import DatacenterName, Json
 
 guest_clusters = typer.Typer(
@@ -26,7 +27,8 @@ def list_guest_clusters(datacenter: DatacenterName = None, json: Json = False) -
     if json:
         output.document({"guest_clusters": rows})
     else:
-        tables.show(output.console(), _columns(rows), "There are no guest clusters.")
+        nothing = f"There are no guest clusters; {needs_key('guest_clusters')}."
+        tables.show(output.console(), _columns(rows), nothing)
 
 
 @guest_clusters.command("switch")

@@ -11,6 +11,7 @@ from cluster.api.operations.rows import Row
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
+from cluster.cli.terminal.file_hints import needs_key
 from cluster.cli.terminal.options import DatacenterName, Json
 
 
@@ -38,7 +39,7 @@ def show_gpus(
         Column("DEMAND", [_percent(user, "wanted_percent") for _, user in lines], right=True),
         Column("USED", [_percent(user, "used_percent") for _, user in lines], right=True),
     ]
-    tables.show(output.console(), columns, "There are no GPUs.")
+    tables.show(output.console(), columns, f"There are no GPUs; {needs_key('gpus', 'a host')}.")
 
 
 def _gpus(row: Row) -> str:

@@ -11,6 +11,7 @@ from cluster.api.operations.rows import Row
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
+from cluster.cli.terminal.file_hints import needs_key
 from cluster.cli.terminal.options import DatacenterName, Json
 from fusion.units import format_percent, format_size
 
@@ -60,7 +61,8 @@ def _facts(found: Row) -> dict[str, str]:
     if found["expected_bytes"]:
         facts["Reserved for incoming VMs"] = format_size(found["expected_bytes"])
     if not found["mechanisms"]:
-        return {**facts, "Overcommitment": "used memory counts" if counts_used else "off"}
+        off = f"off; {needs_key('memory_overcommit: true', 'the cluster')}"
+        return {**facts, "Overcommitment": "used memory counts" if counts_used else off}
     for each in found["mechanisms"]:
         at_s = each["since_s"] if each["active"] else None
         since = "" if at_s is None else f", since {tables.clock(at_s)} after the launch"

@@ -11,6 +11,7 @@ from cluster.api.operations.rows import Row
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
+from cluster.cli.terminal.file_hints import needs_key
 from cluster.cli.terminal.options import DatacenterName, Json
 from fusion.hosts.numa.rules import format_numbers
 from fusion.units import format_mhz, format_percent, format_size
@@ -39,7 +40,8 @@ def show_numa(
         return
     tables.show(console, _node_columns(nodes), "")
     if not found["placement"]:
-        console.print("VMs are not placed by NUMA node, because host_numa is off in this cluster.")
+        advice = needs_key("host_numa: true", "the cluster")
+        output.sentence(f"VMs are not placed by NUMA node, because host_numa is off; {advice}.")
     console.print()
     tables.show(console, _vm_columns(vms), "The host has no VMs.")
 

@@ -138,7 +138,9 @@ def list_rules(
         Column("ENABLED", ["yes" if rule.enabled else "no" for rule in found]),
         Column("VIOLATION", [rule.broken for rule in found]),
     ]
-    tables.show(output.console(), columns, "There are no rules.")
+    tables.show(
+        output.console(), columns, "There are no rules; add one with 'fusion drs rule add'."
+    )
 
 
 @rules.command("remove")

@@ -14,6 +14,7 @@ from cluster.api.operations.rows import Row
 from cluster.cli.terminal import output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
+from cluster.cli.terminal.file_hints import needs_key
 from cluster.cli.terminal.health import outage_lines, print_lines
 from cluster.cli.terminal.options import DatacenterName, Json
 from fusion.availability.assumed_values import has_objective
@@ -48,7 +49,7 @@ def list_services(datacenter: DatacenterName = None, json: Json = False) -> None
     if json:
         output.document({"services": rows, "accounts": [*map(account_to_json, accounts.accounts)]})
         return
-    nothing = "The datacenter file has no services; see 'fusion docs services'."
+    nothing = f"There are no services; {needs_key('services')}. See 'fusion docs services'."
     tables.show(output.console(), _columns(rows, accounts), nothing)
     if accounts.open:
         print()

@@ -27,6 +27,7 @@ from fusion.policy.balancing.repair import repair
 from fusion.policy.balancing.room import make_room_for_waiting
 from fusion.policy.balancing.settings import Automation
 from fusion.policy.balancing.state import ClusterState, Plan, Reason
+from fusion.policy.balancing.switched_off import drs_off_phrase
 from fusion.policy.balancing.wake import wake_for_rules, wake_for_votes
 
 #: VMs that a plan names at most, each with the reason for which it cannot migrate.
@@ -55,10 +56,10 @@ def plan(
     An ``agent`` plans unless VMs wait for room or moves for violated rules are due. If it fails,
     the plan is made without it, and gives the reason.
     """
-    balances = state.balancing.automation is not Automation.OFF and state.level > 0
+    balances = not _drs_off_phrase(state)
     powers = state.power.automation is not Automation.OFF and state.power_level > 0
     if not (balances or powers or state.waiting):
-        return Plan(why="balancing is off at this hour")
+        return Plan(why=f"DRS is {_drs_off_phrase(state)}")
     draft, failure, nothing = Draft(state), "", ""
     try:
         policies = chosen(state.balancing, custom or {})
@@ -89,6 +90,11 @@ def plan(
         blocking=tuple(draft.blocking.items()),
         failure=failure,
     )
+
+
+def _drs_off_phrase(state: ClusterState) -> str:
+    settings = state.balancing
+    return drs_off_phrase(state.name, settings.automation, settings.levels, state.level)
 
 
 def _plan_with(
@@ -184,7 +190,9 @@ def _why_nothing(draft: Draft, balances: bool) -> str:
     hosts = np.flatnonzero(draft.open)
     if draft.blocking:
         return "no move helps: " + next(iter(draft.blocking.values()))
-    if not balances or state.level not in TOLERANCES:
+    if not balances:
+        return f"power management has nothing to do, and DRS is {_drs_off_phrase(state)}"
+    if state.level not in TOLERANCES:
         return "no rule is violated"
     if len(hosts) < 2:
         return "fewer than two hosts take VMs"

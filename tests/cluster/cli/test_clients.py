@@ -211,7 +211,7 @@ def test_figures_from_sums_are_marked(served: Served, fusion: Fusion) -> None:
 def test_a_datacenter_without_a_gateway_has_no_clients(
     without_gateway: Served, fusion: Fusion
 ) -> None:
-    assert fusion("client", "list").out == "There are no clients.\n"
+    assert fusion("client", "list").out.startswith("There are no clients; add 'clients' to the")
     rows = fusion("failover", "list", "--json").document["failovers"]
     assert rows[0]["client"] is None
     assert rows[0]["phases"]["detect_s"] == 4.0
