@@ -83,8 +83,14 @@ async def start_vm(connection: Connection, vm: str, host: str = "") -> vrm.Task:
     return await _order(connection, VrmStub(connection.channel).StartVm, vm, host=host)
 
 
-async def stop_vm(connection: Connection, vm: str, mode: str = StopMode.SAFE) -> vrm.Task:
-    """Stop a VM."""
+async def stop_vm(
+    connection: Connection, vm: str, mode: str | None = None, force: bool = False
+) -> vrm.Task:
+    """Stop a VM, by default safely. ``force`` is short for the mode of that name."""
+    if mode is None:
+        mode = StopMode.FORCE if force else StopMode.SAFE
+    elif force and values.word(StopMode, mode, "--mode") is not StopMode.FORCE:
+        raise InvalidInput(f"--force contradicts --mode {mode}; keep one")
     return await _order(connection, VrmStub(connection.channel).StopVm, vm, mode)
 
 

@@ -33,9 +33,7 @@ vms.add_typer(snapshots, name="snapshot")
 
 Vm = Annotated[str, typer.Argument(metavar="VM", help="Name or ID of the VM.")]
 Vms = Annotated[list[str], typer.Argument(metavar="VM...", help="Names or IDs of the VMs.")]
-Mode = Annotated[
-    StopMode, typer.Option(help="safe: shut down the guest OS first. force: power off at once.")
-]
+_MODES = "safe: shut down the guest OS first. force: power off at once."
 
 
 @vms.command("list")
@@ -73,14 +71,23 @@ def start_vms(
 
 @vms.command("stop")
 @submits_tasks
-def stop_vms(names: Vms, options: SubmitOptions, mode: Mode = StopMode.SAFE) -> None:
+def stop_vms(
+    names: Vms,
+    options: SubmitOptions,
+    mode: Annotated[StopMode | None, typer.Option(help=f"{_MODES} Default: safe.")] = None,
+    force: Annotated[bool, typer.Option("--force", help="Same as --mode force.")] = False,
+) -> None:
     """Shut down or power off VMs."""
-    submit_orders(names, partial(operations.stop_vm, mode=mode), "stopped", options)
+    submit_orders(names, partial(operations.stop_vm, mode=mode, force=force), "stopped", options)
 
 
 @vms.command("reboot")
 @submits_tasks
-def reboot_vms(names: Vms, options: SubmitOptions, mode: Mode = StopMode.SAFE) -> None:
+def reboot_vms(
+    names: Vms,
+    options: SubmitOptions,
+    mode: Annotated[StopMode, typer.Option(help=_MODES)] = StopMode.SAFE,
+) -> None:
     """Reboot VMs."""
     submit_orders(names, partial(operations.reboot_vm, mode=mode), "rebooted", options)
 

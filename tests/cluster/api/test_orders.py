@@ -82,6 +82,12 @@ def test_targets_are_told_from_other_words() -> None:
     assert read_order("volume resize v 2GiB").targets == ()
 
 
+def test_force_is_short_for_its_mode() -> None:
+    forced = first_request(read_order("vm stop a --mode force"))
+    assert first_request(read_order("vm stop a --force")) == forced
+    assert first_request(read_order("vm stop a")) != forced
+
+
 def test_words_become_numbers_lists_and_switches() -> None:
     text = "net port-group set g --vlan 7 --no-dhcp-isolation --down"
     request = first_request(read_order(text))[1]
@@ -119,6 +125,7 @@ def test_words_become_numbers_lists_and_switches() -> None:
         ("vm attach a --gpu g --kind virtio", "only go with --nic"),
         ("volume limit v --read-iops nan", "--read-iops"),
         ("volume reservation v reserve a --key 1", "--key: this only goes with"),
+        ("vm stop a --force --mode safe", "--force contradicts --mode safe"),
         ("host off a --migrate --force", "exclude each other"),
         ("host maintenance enter a --migrate --shut-down", "exclude each other"),
         ("net firewall remove a -1", "below 0"),

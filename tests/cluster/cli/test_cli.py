@@ -180,11 +180,13 @@ def test_no_wait_returns_the_task_as_it_is(served: ServedVrm, fusion: Fusion) ->
     assert said.document["tasks"][0]["ended_s"] is None
 
 
-@pytest.mark.parametrize(("mode", "number"), [("safe", 0), ("force", 1)])
+@pytest.mark.parametrize(
+    ("options", "number"), [("", 0), ("--mode safe", 0), ("--mode force", 1), ("--force", 1)]
+)
 def test_the_mode_reaches_the_vrm(
-    served: ServedVrm, fusion: Fusion, mode: str, number: int
+    served: ServedVrm, fusion: Fusion, options: str, number: int
 ) -> None:
-    assert fusion("vm", "stop", "web-01", "--mode", mode).code == 0
+    assert fusion("vm", "stop", "web-01", *options.split()).code == 0
     assert served.vrm.orders[0].mode == number
 
 
