@@ -6,15 +6,13 @@ for a wrong word, list stand-ins whose texts are from the table of the completio
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Mapping, Sequence
-from functools import cache
 from importlib import import_module
 from typing import Any
 
 import typer
 
-from cluster.cli.completion.candidates import TABLE, Entry
+from cluster.cli.completion.candidates import Entry, command_entries
 
 #: A function, or a ``Typer`` for a group.
 Subcommand = Callable[..., Any]
@@ -83,9 +81,9 @@ def all_subcommands() -> dict[str, Subcommand]:
 def needed_subcommands(first_word: str, second_word: str) -> dict[str, Subcommand]:
     """Return the subcommands for arguments that begin with these words, by name."""
     if first_word not in COMMANDS:
-        return {name: _stand_in(_entries()[f"fusion {name}"]) for name in COMMANDS}
-    entry = _entries()[f"fusion {first_word}"]
-    inner = _entries().get(f"fusion {first_word} {second_word}")
+        return {name: _stand_in(command_entries()[f"fusion {name}"]) for name in COMMANDS}
+    entry = command_entries()[f"fusion {first_word}"]
+    inner = command_entries().get(f"fusion {first_word} {second_word}")
     if inner is None and "group_help" in entry:
         return {first_word: _listing_group(first_word, entry["group_help"])}
     if inner is not None and "part" in inner:
@@ -114,7 +112,7 @@ def _group_of(parts: Sequence[typer.Typer]) -> typer.Typer:
 def _listing_group(name: str, help_text: str) -> typer.Typer:
     """Return the group ``name`` with a stand-in for each of its commands."""
     group = typer.Typer(help=help_text, no_args_is_help=True)
-    for path, entry in _entries().items():
+    for path, entry in command_entries().items():
         parent, _, word = path.rpartition(" ")
         if parent == f"fusion {name}":
             group.command(word)(_stand_in(entry))
@@ -129,9 +127,3 @@ def _stand_in(entry: Entry) -> Subcommand:
 
     stand_in.__doc__ = entry["line"]
     return stand_in
-
-
-@cache
-def _entries() -> Mapping[str, Entry]:
-    entries: Mapping[str, Entry] = json.loads(TABLE.read_bytes())["commands"]
-    return entries

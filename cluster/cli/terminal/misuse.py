@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping, Sequence
+from difflib import SequenceMatcher
 from typing import Any
 
+from cluster.cli.completion.candidates import command_entries
+from cluster.cli.terminal.subjects import directions
 from fusion.base.names import closest
-from fusion.errors import FusionError
 
 #: Commands in place of words that there are not. The first one counts whose group has it.
 MEANT: Mapping[str, Sequence[str]] = {
@@ -36,7 +38,8 @@ MEANT: Mapping[str, Sequence[str]] = {
     "vms": ("vm list",),
     "hosts": ("host list",),
     "clusters": ("cluster list",),
-    "network": ("net",),
+    **dict.fromkeys(("network", "networks", "networking"), ("net",)),
+    **dict.fromkeys(("ports", "portgroup", "portgroups", "port-groups"), ("port", "net port")),
     "create": ("add", "vm create"),
     "delete": ("remove", "vm delete"),
     "migrate": ("vm migrate",),
@@ -60,6 +63,8 @@ MEANT: Mapping[str, Sequence[str]] = {
     **dict.fromkeys(("disk", "disks"), ("volume",)),
     "maintenance": ("host maintenance",),
     "ha": ("failover",),
+    **dict.fromkeys(("balance", "balancing", "balancer", "load-balancing", "dpm"), ("drs",)),
+    "tour": ("up tour",),
     "dr": ("site",),
     "dump": ("state export",),
     "export": ("state export",),
@@ -97,7 +102,13 @@ MEANT_OPTIONS: Mapping[str, Sequence[str]] = {
     **dict.fromkeys(("--tail", "--lines", "-n"), ("--last",)),
 }
 
-_NO_COMMAND = re.compile(r"No such command '([^']+)'(?:\. Did you mean (.+)\?)?\.?$")
+#: Words that ask for a listing, which a group without one leaves to its parent.
+_LISTING = ("list", "ls", "show", "status")
+
+#: Least similarity of a typo to its command. Below it, "agents" would pass for "events".
+_LEAST_LIKENESS = 0.75
+
+_NO_COMMAND = re.compile(r"No such command '([^']+)'")
 _NO_OPTION = re.compile(r"No such option: (--?[\w-]+)")
 _TOO_MANY = re.compile(r"Got unexpected extra arguments? ?\(?s?\)? \((.+)\)\.?$")
 
@@ -121,12 +132,7 @@ def explanation(sentence: str, context: Any, arguments: Sequence[str]) -> str | 
     if context is None:
         return None
     if unknown := _NO_COMMAND.match(sentence):
-        if way := _way(f"{context.command_path} {unknown[1].lower()}"):
-            return f"No such command '{unknown[1]}'; {way}"
-        close = (unknown[2] or "").replace("'", "").split(", ")[0]
-        meant = _meant(unknown[1], context.command) or close
-        if meant:
-            return f"No such command '{unknown[1]}'; did you mean '{context.command_path} {meant}'?"
+        return f"No such command '{unknown[1]}'; {_advice(unknown[1], context.command_path)}"
     options = [each for part in context.command.params for each in part.opts]
     if wrong := _NO_OPTION.match(sentence):
         if wrong[1] in SHARED and getattr(context.command, "commands", None):
@@ -153,27 +159,40 @@ def explanation(sentence: str, context: Any, arguments: Sequence[str]) -> str | 
     return None
 
 
-def _way(command: str) -> str | None:
-    if command not in ("fusion log", "fusion logs", "fusion host log", "fusion host logs"):
-        return WAYS.get(command)
-    from cluster.live.run.run_state import find, home
-
-    try:
-        folder = f"{find().folder}/logs"
-    except FusionError:
-        folder = f"{home()}/DATACENTER/run-*/logs"
-    return (
-        "'fusion events' shows the event log, and 'fusion vm logs VM' the output of a VM's "
-        f"program. The log files of the VRM and the hosts are in {folder}"
-    )
+def _advice(written: str, group: str) -> str:
+    """Return what to type instead of ``written``, which isn't a command of ``group``."""
+    word = written.lower().replace("_", "-")
+    if way := WAYS.get(f"{group} {word}") or directions(group, word):
+        return way
+    if meant := _meant(written, word, group):
+        return f"did you mean '{meant}'?"
+    if group == "fusion" and word.replace("-", "").isalpha():
+        return f"see 'fusion --help', or search the manual with 'fusion docs {word}'"
+    return f"see '{group} --help'"
 
 
-def _meant(word: str, group: Any) -> str | None:
-    commands = {*getattr(group, "commands", ()), "--version"}
-    if group.name == "fusion":
-        commands.add("--install-completion")
-    candidates = (word.lower(), *MEANT.get(word.lower(), ()))
-    found = next((each for each in candidates if each.split()[0] in commands), None)
-    if found is None and group.name in OF_NAMES:
-        return OF_NAMES[group.name].format(word)
-    return found
+def _meant(written: str, word: str, group: str) -> str | None:
+    """Return the whole command that ``word`` probably stands for; the likeliest reading wins."""
+    paths = list(command_entries())
+    own = [path.rpartition(" ")[2] for path in paths if path.rpartition(" ")[0] == group]
+    known = {*own, "--version", "--install-completion"} if group == "fusion" else set(own)
+    for synonym in (word, *MEANT.get(word, ())):
+        if synonym.split()[0] in known:
+            return f"{group} {synonym}"
+    parent, _, name = group.rpartition(" ")
+    if word in _LISTING and f"{parent} list" in paths:
+        return f"{parent} list"
+    if name in OF_NAMES:
+        return f"{group} {OF_NAMES[name].format(written)}"
+    deeper = [path for path in paths if path.startswith(f"{group} ") and path.endswith(f" {word}")]
+    if deeper:
+        return min(deeper, key=lambda path: path.count(" "))
+    close = closest(word, own)
+    return f"{group} {close}" if close and _is_typo(word, close) else None
+
+
+def _is_typo(word: str, command: str) -> bool:
+    """Return whether ``word`` is a misspelling of ``command``, rather than another word."""
+    has_swapped_letters = sorted(word) == sorted(command)
+    is_alike = SequenceMatcher(None, word, command).ratio() >= _LEAST_LIKENESS
+    return has_swapped_letters or is_alike or command.startswith(word)

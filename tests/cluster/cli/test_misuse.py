@@ -47,6 +47,13 @@ def running(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         ("vmotion web-01", "'fusion vm migrate'"),
         ("vm snapshot revert web-01 a", "'fusion vm snapshot restore'"),
         ("completion bash", "'fusion --install-completion'"),
+        ("hsot list", "'fusion host'"),
+        ("dsr", "'fusion drs'"),
+        ("migrations", "'fusion migration'"),
+        ("balancing", "'fusion drs'"),
+        ("trace web-01 db", "'fusion net trace'"),
+        ("heal", "'fusion chaos heal'"),
+        ("net switch list", "'fusion net list'"),
         ("down --if-runing", "--if-running"),
         ("vm hibernate web-01 --wait", "--no-wait"),
     ],
@@ -55,6 +62,27 @@ def test_the_word_that_was_meant_is_named(fusion: Fusion, typed: str, meant: str
     said = fusion(*typed.split())
     assert said.code == 2
     assert said.err.endswith(f"; did you mean {meant}?\n")
+
+
+@pytest.mark.parametrize(
+    ("words", "command"),
+    [
+        ("actor actors agents Ray grpc", "fusion host show HOST"),
+        ("switch switches dvs vDS distributed_switch", "fusion net list"),
+        ("fault-tolerance heartbeats standby", "fusion ft list"),
+        ("pre-copy compression rounds", "fusion migration show"),
+        ("metric metrics", "fusion docs metrics"),
+    ],
+)
+def test_the_name_of_a_feature_leads_to_it(fusion: Fusion, words: str, command: str) -> None:
+    for word in words.split():
+        said = fusion(word)
+        assert said.code == 2
+        assert f"'{command}'" in said.err, word
+
+
+def test_a_word_that_only_resembles_a_command_leads_to_the_manual(fusion: Fusion) -> None:
+    assert fusion("tenants").err.endswith("search the manual with 'fusion docs tenants'\n")
 
 
 @pytest.mark.parametrize(
