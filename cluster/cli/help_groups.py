@@ -13,7 +13,6 @@ Groups = Mapping[str, Mapping[str, str]]
 
 COMMAND_GROUPS: Groups = {
     "fusion": {
-        "Commands to begin with": "demo import chaos up",
         "Commands to run a datacenter": "status console observe events time state down",
         "Commands to experiment and plan": "sim study replay",
         "Commands to operate hosts and VMs": "vm host cluster template drs migration task alarm",
@@ -21,6 +20,8 @@ COMMAND_GROUPS: Groups = {
         "Commands for availability": "service failover client ft guest-cluster vrm site",
         "Commands for real programs": "exec probe",
         "Commands for files and help": "docs example validate schema traces collect audit",
+        # Last, since the top of so long a help scrolls off the screen.
+        "Commands to begin with": "demo up chaos import",
     },
     "fusion vm": {
         "Commands to inspect": "list show",

@@ -44,16 +44,32 @@ def test_groups_name_only_options_that_exist(commands: dict[str, Any]) -> None:
         assert set(" ".join(groups.values()).split()) <= known, path
 
 
-def test_the_commonest_commands_come_first(fusion: Fusion) -> None:
+def test_commands_are_listed_in_their_groups(fusion: Fusion) -> None:
     text = fusion("--help").out
     assert re.findall(r"─ (Commands [\w ]+) ─", text) == list(COMMAND_GROUPS["fusion"])
-    assert re.findall(r"│ ([a-z]+)  ", text)[:4] == ["demo", "import", "chaos", "up"]
 
 
-def test_the_help_begins_with_the_ways_in(fusion: Fusion) -> None:
-    beginning = fusion("--help").out.partition("─ Options")[0]
-    ways = re.findall(r"  fusion ((?:chaos )?[a-z]+)", beginning)
-    assert ways == ["demo", "import", "chaos survey", "chaos run", "up"]
+@pytest.mark.parametrize("columns", ["80", "120"])
+def test_the_first_steps_stay_on_a_terminal_of_30_lines(fusion, monkeypatch, columns):
+    monkeypatch.setenv("COLUMNS", columns)
+    screen = "\n".join(fusion("--help").out.splitlines()[-29:])  # the prompt takes one line
+    _, title, beginners = screen.partition("Commands to begin with")
+    assert title
+    assert re.findall(r"│ ([a-z]+)  ", beginners) == ["demo", "up", "chaos", "import"]
+    steps = re.findall(r"  fusion ([a-z]+)", beginners)
+    assert steps == [
+        "demo",
+        "up",
+        "host",
+        "drs",
+        "vm",
+        "ft",
+        "net",
+        "observe",
+        "chaos",
+        "import",
+        "chaos",
+    ]
 
 
 @pytest.mark.parametrize(
