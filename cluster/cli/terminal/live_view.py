@@ -32,13 +32,13 @@ SILENCE_SHOWN_S = 3.5
 
 
 async def show(
-    run: RunState, console: Console, ctrl_c: str, *, missing: Sequence[str] = ()
+    run: RunState, console: Console, ctrl_c: str, *, missing: Sequence[str] = (), hint: str = ""
 ) -> None:
     """Show ``run`` on the whole terminal until cancelled, then restore the terminal.
 
     ``ctrl_c`` completes the sentence about Ctrl-C. ``missing`` has observers that do not run.
     """
-    picture = picture_of(run, ctrl_c, missing)
+    picture = picture_of(run, ctrl_c, missing, hint)
     feed = asyncio.ensure_future(keep_current(picture))
     try:
         with Live(console=console, screen=True, auto_refresh=False) as live:
@@ -92,7 +92,8 @@ def _header(picture: ReceivedState, width: int) -> list[Text]:
     observers = "  ".join([*there, *picture.missing_observers])
     metrics = Text(f" metrics  {observers or picture.discovery_url or 'none'}", "dim")
     console = [Text(f" console  {picture.console_url}")] if picture.console_url else []
-    return [Text.assemble(title, " " * gap, where), *console, metrics]
+    hint = [Text(f" {picture.hint}", "dim")] if picture.hint else []
+    return [Text.assemble(title, " " * gap, where), *console, metrics, *hint]
 
 
 def _health(picture: ReceivedState, most_lines: int) -> list[Text]:

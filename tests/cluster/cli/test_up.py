@@ -108,6 +108,16 @@ def test_detached_as_json_is_one_document(launch: Launch, fusion: Fusion) -> Non
         processes.stop(run_state.find("demo").launcher, 5.0)
 
 
+@pytest.mark.parametrize(("words", "has_hint"), [((), True), (("demo",), False)])
+def test_only_a_launch_without_a_file_points_to_the_tour(launch, fusion, words, has_hint):
+    said = fusion("up", *words, "--detach")
+    try:
+        assert "  metrics      http://127.0.0.1:17001/metrics\n" in said.out
+        assert ("'fusion up tour'" in said.out.splitlines()[-1]) == has_hint
+    finally:
+        processes.stop(run_state.find("demo").launcher, 5.0)
+
+
 def test_down_with_nothing_running(home: Path, fusion: Fusion) -> None:
     said = fusion("down")
     assert said.code == 2
