@@ -258,8 +258,15 @@ def _facts(host: vrm.Host) -> dict[str, str]:
         "CPU demand": format_mhz(host.cpu_demand_mhz),
         "Memory for VMs": tables.share(host.memory_used_bytes, host.memory_bytes, format_size),
         **({"Memory saved": saved} if host.memory_saved_bytes else {}),
-        "Agent": f"{host.address} (pid {host.pid})" if host.address else "none",
+        "Agent": _agent(host),
         "Metrics": host.metrics_url or "none",
         "Incarnation": str(host.incarnation),
         "Last report": last_report,
     }
+
+
+def _agent(host: vrm.Host) -> str:
+    if not host.address:
+        return "none"
+    process = f"in a Ray actor with PID {host.pid}" if host.pid else "simulated"
+    return f"gRPC at {host.address}, {process}"
