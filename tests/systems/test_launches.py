@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import ssl
 from urllib.request import HTTPCookieProcessor, HTTPSHandler, ProxyHandler, Request, build_opener
@@ -141,8 +142,22 @@ def test_a_hundred_hosts_need_more_files_than_macos_grants_at_first(laptop):
 
 def test_the_demonstration_tells_its_story(laptop):
     told = laptop.fusion("demo")
-    for line in ("shop is up", "web-01: moved", "down: shop", "shop needs db", "fail: Downtime"):
-        assert line in told
+    story = (
+        "shop is up",
+        r"metrics +http://\S+/metrics",
+        "Agent +gRPC at",
+        "db.0",  # the last port of the traced packet
+        r"done +VM report-\d from cna-a1 to cna-\w+: cna-a1 is overloaded",
+        "web-01: moved .* of downtime",
+        "2 +paused",
+        "down: shop",
+        "boot of db",
+        "fail: Downtime",
+    )
+    assert re.search("(?s:.*)".join(story), told), told
+    recovery = told.partition("$ fusion failover list")[2].partition("$ fusion down")[0]
+    assert re.search("pay +cna-b4", recovery)
+    assert re.search("db +cna-b4", recovery)
     assert (laptop.folder / "demo-report" / "report.html").exists()
     assert laptop.processes() == []
     assert not laptop.home.exists()

@@ -6,6 +6,7 @@ So they cannot touch a datacenter or a saved state of the user.
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -23,6 +24,9 @@ from cluster.system import children, resources, sessions, shell, signals
 from fusion.errors import FusionError
 
 _POLL_S = 0.05
+
+#: Longest wait without a line, so that nobody wonders whether the demo is stuck.
+_QUIET_S = 5.0
 
 #: Added to the nice value of a command in the background, as ``nice`` does.
 _NICENESS = 10
@@ -54,20 +58,41 @@ class Commands:
         self._started: list[Command] = []
         self._variables = {**os.environ, "FUSION_HOME": str(folder / "home")}
         self._variables.pop("RAY_ADDRESS", None)
+        self._said_s = time.monotonic()
+        self._is_animated = False  # a command is drawing progress bars
+
+    def say(self, text: str, *, is_bold: bool = False) -> None:
+        """Print ``text`` at once."""
+        print(output.painted(text, "1" if is_bold else "", sys.stdout), flush=True)
+        self._said_s = time.monotonic()
 
     def show(self, *words: str) -> None:
         """Print a command as a user would type it."""
-        print(output.painted(f"$ {shell.join(['fusion', *words])}", "1", sys.stdout), flush=True)
+        self.say(f"$ {shell.join(['fusion', *words])}", is_bold=True)
 
     def run(self, *words: str) -> None:
         """Show and run a command, with all its output. Raises ``FusionError`` if it fails."""
         self.show(*words)
         self._wait(self._start(words, stdout=None, env=self._variables))
+        self._said_s = time.monotonic()
+
+    def excerpt(self, *words: str, lines: str, shows_progress: bool = False) -> None:
+        """Show and run a command, and print its lines that begin with the pattern ``lines``."""
+        self.show(*words)
+        self.say_lines(self.output_of(*words, shows_progress=shows_progress), lines)
+
+    def say_lines(self, text: str, beginning: str) -> None:
+        """Print the lines of ``text`` that begin with the pattern ``beginning``."""
+        for line in lines_of(text, beginning):
+            self.say(line)
 
     def output_of(self, *words: str, shows_progress: bool = False) -> str:
         """Run a command, and return its result. Raises ``FusionError`` if it fails."""
         command = self._start(words, stderr=None) if shows_progress else self._start(words)
+        self._is_animated = shows_progress and output.watched(output.error_console())
         self._wait(command)
+        if self._is_animated:
+            self._is_animated, self._said_s = False, time.monotonic()
         return command.output
 
     def start_in_background(self, *words: str) -> Command:
@@ -79,8 +104,11 @@ class Commands:
     def sleep(self, duration_s: float) -> None:
         end_s = time.monotonic() + duration_s
         while not self._is_stopped():
-            if time.monotonic() >= end_s:
+            now_s = time.monotonic()
+            if now_s >= end_s:
                 return
+            if now_s - self._said_s >= _QUIET_S and not self._is_animated:
+                self.say("  still working ...")
             time.sleep(_POLL_S)
         raise KeyboardInterrupt
 
@@ -119,6 +147,11 @@ class Commands:
             self.sleep(_POLL_S)
         if command.process.returncode != 0:
             raise failure_of(command)
+
+
+def lines_of(text: str, beginning: str) -> list[str]:
+    """Return the lines of ``text`` that begin with the pattern ``beginning``."""
+    return [line for line in text.splitlines() if re.match(beginning, line)]
 
 
 def failure_of(command: Command) -> FusionError:

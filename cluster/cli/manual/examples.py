@@ -30,6 +30,7 @@ _KINDS = {"agents": "policy", "policies": "policy", "library": "library"}
 #: Files beside an example that it needs.
 _NEEDS = {
     "consolidator.py": ("consolidator.npz",),
+    "shop-demo.yaml": ("shop.yaml",),
     "train.py": ("consolidator.py", "training.yaml"),
 }
 #: Examples that come first in their kinds, in this order.
