@@ -22,6 +22,7 @@ NOT_RUN = {
     "make demo": "it installs from an index; .ci/run runs it",
     "source .venv/bin/activate": "the environment of the wheel is active instead",
     "pip install git+URL": "it installs from an index; the wheel is installed without one",
+    "curl -s 127.0.0.1:17001/metrics": "other tests may have that port; tests/systems reads it",
     "sudo apt-get install prometheus grafana": "it changes the system; Grafana has a stand-in",
 }
 

@@ -4,6 +4,7 @@ import re
 import shlex
 import sys
 from pathlib import Path
+from urllib.request import ProxyHandler, build_opener
 
 import pytest
 
@@ -24,6 +25,11 @@ def follow(laptop, title):
                 laptop.write(step.file, step.added)
             case Program():
                 printed.append(laptop.python(step.source))
+            case Command() if step.words.startswith("curl "):
+                # Another datacenter on this machine may have the README's port.
+                address = re.search(r"metrics +(http\S+)", printed[0])[1]
+                with build_opener(ProxyHandler({})).open(address, timeout=30) as answer:
+                    printed.append(answer.read().decode())
             case Command():
                 command = laptop.start(*shlex.split(step.words))
                 result = command.end(step.exit_code)
@@ -36,18 +42,28 @@ def follow(laptop, title):
 def test_a_datacenter_is_launched(laptop):
     if sys.platform == "linux":
         laptop.remove_ray()  # other tests launch it on Ray, which takes ten times as long
-    launch, migration, crash, _ = follow(laptop, "Launch a datacenter")
+    section = follow(laptop, "Launch a datacenter")
+    launch, host, trace, migration, drs, pairs, metrics, crash, _ = section
     if sys.platform == "linux":
         assert re.fullmatch("Ray is not installed.* is simulated", launch.splitlines()[0])
+    assert "gRPC at 127.0.0.1:" in host
+    assert "VLAN 20" in trace
     assert "web-01: moved from" in migration
+    assert "REASON" in drs or "DRS hasn't run yet" in drs
+    assert re.search("pay .* protected", pairs)
+    assert "# TYPE fusion_vrm_" in metrics
     assert "cna-03: power cut" in crash
 
 
 def test_an_experiment_finds_its_remedy(laptop):
-    _, imported, _, verdict = follow(laptop, "Find out what a failure costs")
+    _, verdict = follow(laptop, "Find out what a failure costs")
+    assert "(expected <= 10s)" in verdict
+    assert "≤ 10s" in (laptop.folder / "report" / "report.html").read_text(encoding="utf-8")
+
+
+def test_an_export_is_imported_and_surveyed(laptop):
+    _, imported, _ = follow(laptop, "Import your own datacenter")
     assert "next: fusion chaos survey estate.yaml --quick" in imported
-    assert "(expected <= 30s)" in verdict
-    assert "≤ 30s" in (laptop.folder / "report" / "report.html").read_text(encoding="utf-8")
 
 
 def test_the_library_simulates_a_failover(laptop):

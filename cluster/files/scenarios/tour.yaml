@@ -1,6 +1,6 @@
-# Dashboards: a small datacenter in which every Grafana dashboard has something to show. It has a
-# service with an objective, networks, balancing, a VRM and an array with standbys, and a protected
-# VM.
+# A tour of the main features: DRS, fault tolerance (the VM pay) and a distributed switch. It also
+# has a service with an objective, and a VRM and an array with standbys, so every Grafana dashboard
+# has something to show.
 #
 #   fusion up tour --observe
 #   fusion chaos inject host_crash cna-02 --for 70s
