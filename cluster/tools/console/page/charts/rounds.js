@@ -52,12 +52,13 @@ export function drawRounds(canvas, move, time, starts) {
   }
   drawNumbers(c, look, move, x, y(0));
   if (moved) {
+    const resumed = x(endOf(move)); // the axis is at least a second long, so it may go further
     c.fillStyle = look.boots;
     c.globalAlpha = (move.ended ?? 0) <= time ? 1 : .35;
-    c.fillRect(x(end) - 1.5, TOP, 3, bottom - TOP);
+    c.fillRect(resumed - 1.5, TOP, 3, bottom - TOP);
     c.textAlign = "left";
     c.fillStyle = look.ink;
-    if (move.pause) c.fillText(`${width > 500 ? "paused for " : ""}${seconds(move.pause)}`, x(end) + 8, 42);
+    if (move.pause) c.fillText(`${width > 500 ? "paused for " : ""}${seconds(move.pause)}`, resumed + 8, 42);
     c.globalAlpha = 1;
   }
   drawTimes(c, { from, to, x, y: height - 8, starts, colour: look.faint, font: look.font });
