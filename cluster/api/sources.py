@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import warnings
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -91,11 +92,15 @@ class Beginning:
     def described(self) -> Datacenter:
         """Return the datacenter of a source that is no saved state. Raises ``InvalidInput``."""
         from cluster.files.datacenter.loader import NO_FILE, load
+        from fusion.networks.card_warnings import port_group_warnings
 
         source, keys = (self.source, {}) if isinstance(self.source, str) else (NO_FILE, self.source)
         replaced = {**keys, **self.replaced}
         with embedded():
-            return load(source, datasets=self.datasets, policy=self.policy, replaced=replaced)
+            datacenter = load(source, datasets=self.datasets, policy=self.policy, replaced=replaced)
+        for text in port_group_warnings(datacenter):
+            warnings.warn(text, RuntimeWarning, stacklevel=2)
+        return datacenter
 
     def check_programs(self, datacenter: Datacenter) -> tuple[Published, ...]:
         """Return the ports to publish. Raises ``FusionError`` if programs may not or cannot run."""

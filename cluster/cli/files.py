@@ -79,6 +79,7 @@ def _validate(source: str, speed: float | None, datasets: Path | None) -> Result
     from cluster.studies.storage_notes import storage_notes
     from cluster.tools.chaos.recognition import is_experiment
     from fusion.availability.timers import timers_of
+    from fusion.networks.card_warnings import port_group_warnings
     from fusion.programs.notes import notes_on_models
 
     if is_experiment(source):
@@ -98,9 +99,10 @@ def _validate(source: str, speed: float | None, datasets: Path | None) -> Result
         check_pair_speed(found)
     except InvalidInput as error:  # on one machine, such a speed is only not reached
         notes.append(f"a launch on several machines will be refused: {error}")
-    of_boots = set(boot_warnings(found))
+    notes += port_group_warnings(found)
+    serious = {*boot_warnings(found), *port_group_warnings(found)}
     for note in notes:
-        if note in of_boots:
+        if note in serious:
             output.warning(note)
         else:
             output.message("note", note, colour="36")
@@ -147,11 +149,15 @@ def _foresee_launch(datacenter: Datacenter) -> tuple[Sequence[SharedReason], lis
 def _validate_experiment(source: str, datasets: Path | None) -> Result:
     from cluster.tools.chaos.file import load
     from fusion.availability.timers import timers_of
+    from fusion.networks.card_warnings import port_group_warnings
 
     loaded = load(source, datasets=datasets)
     show_hosts_of(loaded.datacenter)
     found = loaded.experiment
     _, warnings, notes = _foresee_launch(loaded.datacenter)
+    of_nics = list(port_group_warnings(loaded.datacenter))
+    for warning in of_nics:
+        output.warning(warning)
     if loaded.datacenter.programs is not None:
         notes.append("its programs, probes and checks were not tried; they need --run-programs")
     for note in notes:
@@ -170,7 +176,7 @@ def _validate_experiment(source: str, datasets: Path | None) -> Result:
         f"experiment {found.name} on {found.scenario} with "
         f"{format_count(len(found.faults), 'fault')} and {format_count(conditions, 'condition')}"
     )
-    return _valid(source, content, document, [*warnings, *notes])
+    return _valid(source, content, document, [*warnings, *of_nics, *notes])
 
 
 def _valid(source: str, content: str, document: dict[str, Any], notes: Sequence[str]) -> Result:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import warnings
 from collections.abc import Iterable
 from functools import partial
 
@@ -99,18 +100,26 @@ class ConfigurableVm(VmHandle):
             values.switch(at_restart, "at_restart")
             model, load = values.text(gpu, "gpu"), 50.0 if gpu_load is None else gpu_load
             order = partial(vm_devices.attach_gpu, gpu=model, shared=shared, load=load)
-        else:
-            if shared or gpu_load is not None:
-                raise InvalidInput("shared, gpu_load: these only go with gpu")
-            order = partial(
-                vm_devices.attach_nic,
-                network="" if nic is None else values.text(nic, "nic"),
-                port_group=optional_name(self._driver, port_group, PortGroup, "port_group"),
-                address="" if address is None else values.text(address, "address"),
-                kind=VnicKind.VIRTIO if kind is None else kind,
-                at_restart=at_restart,
-            )
-        return self._order(order, wait)
+            return self._order(order, wait)
+        if shared or gpu_load is not None:
+            raise InvalidInput("shared, gpu_load: these only go with gpu")
+        network = "" if nic is None else values.text(nic, "nic")
+        group = optional_name(self._driver, port_group, PortGroup, "port_group")
+        order = partial(
+            vm_devices.attach_nic,
+            network=network,
+            port_group=group,
+            address="" if address is None else values.text(address, "address"),
+            kind=VnicKind.VIRTIO if kind is None else kind,
+            at_restart=at_restart,
+        )
+        warning = self._driver.read(
+            lambda it: vm_devices.explain_nic(it, self._name, network, group)
+        )
+        task = self._order(order, wait)
+        if warning:
+            warnings.warn(warning, RuntimeWarning, stacklevel=2)
+        return task
 
     def detach(
         self,

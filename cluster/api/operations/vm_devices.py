@@ -4,14 +4,18 @@ from __future__ import annotations
 
 from cluster.api import values
 from cluster.api.connection import Connection
+from cluster.api.operations.networks import read_network
 from cluster.api.operations.quantities import percent
 from cluster.rpc.enumerations import VNIC_KINDS
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import devices_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.devices_pb2_grpc import DevicesStub
-from fusion.errors import InvalidInput
+from fusion.errors import InvalidInput, Refused
 from fusion.hosts.devices.cards import VnicKind
+from fusion.networks.card_warnings import misses_port_group
+from fusion.networks.switching.config import DEFAULT_GROUP
+from fusion.spec import Vnic
 
 
 def check_one_device(nic: bool, gpu: bool) -> None:
@@ -40,6 +44,23 @@ async def attach_nic(
         at_restart=values.switch(at_restart, "--at-restart"),
     )
     return await connection.call(DevicesStub(connection.channel).AttachNic, order)
+
+
+async def explain_nic(connection: Connection, vm: str, network: str, port_group: str) -> str:
+    """Return a warning if ``network`` names a port group, which it doesn't select; else nothing."""
+    if not network:
+        return ""
+    try:
+        found = await read_network(connection, "port_groups", only=network)
+    except Refused:  # there is no distributed switch
+        return ""
+    groups = [group.name for group in found.port_groups]
+    if not misses_port_group(Vnic(network, port_group=port_group), groups):
+        return ""
+    return (
+        f"the network {network} doesn't select the port group {network}, so the new NIC of {vm} is "
+        f"in the port group {DEFAULT_GROUP}; use --port-group (port_group in Python) instead"
+    )
 
 
 async def detach_nic(

@@ -8,6 +8,7 @@ from typing import Annotated
 import typer
 
 from cluster.api.operations import vm_devices
+from cluster.cli.resources.host_changes import with_warning
 from cluster.cli.resources.vm_options import AtRestart
 from cluster.cli.resources.vms import Vms, submit_orders
 from cluster.cli.terminal.options import percentage
@@ -25,7 +26,11 @@ def attach_devices(
     options: SubmitOptions,
     nic: Annotated[
         str | None,
-        typer.Option("--nic", metavar="NETWORK", help="Add a network card on this network."),
+        typer.Option(
+            "--nic",
+            metavar="NETWORK",
+            help="Add a NIC on this host network. For a port group, use --port-group.",
+        ),
     ] = None,
     port_group: Annotated[
         str,
@@ -64,7 +69,7 @@ def attach_devices(
     """
     vm_devices.check_one_device(nic is not None or bool(port_group), gpu is not None)
     if gpu is None:
-        order = partial(
+        attach = partial(
             vm_devices.attach_nic,
             network=nic or "",
             port_group=port_group,
@@ -72,6 +77,8 @@ def attach_devices(
             kind=kind,
             at_restart=at_restart,
         )
+        explain = partial(vm_devices.explain_nic, network=nic or "", port_group=port_group)
+        order = with_warning(attach, explain)
     else:
         order = partial(vm_devices.attach_gpu, gpu=gpu, shared=shared, load=gpu_load)
     submit_orders(names, order, "changed", options)

@@ -177,6 +177,7 @@ class RunArguments:
         from cluster.simulated.operators.operations import MIXES
         from cluster.simulated.runs.run import RunRequest
         from fusion.chaos.faults.plan import random_plan
+        from fusion.networks.card_warnings import port_group_warnings
         from fusion.programs.notes import notes_on_models
 
         if self.faults not in (None, "random", "aimed", "none"):
@@ -199,6 +200,8 @@ class RunArguments:
         show_hosts_of(datacenter)
         for note in (*datacenter.notes, *notes_on_models(datacenter)):
             output.note(note)
+        for warning in port_group_warnings(datacenter):
+            output.warning(warning)
         datacenter = self.automations.apply_to(datacenter)
         if self.faults in ("random", "none"):
             plan = random_plan() if self.faults == "random" else None

@@ -143,9 +143,8 @@ def _sentence(
     flaw: Flaw, document: object, examples: Mapping[str, str], top: type[Entry] | None
 ) -> str:
     path = _written_path(flaw.path, document, keep_last=flaw.kind in ("missing", "kind"))
-    example, value = _example(path, examples), flaw.value
-    if path == ("storage",):
-        example = _example_of_storage(value)
+    value = flaw.value
+    example = _fitted_example(path, document, value) or _example(path, examples)
     if path == ("faults",) and flaw.kind == "mapping" and isinstance(value, list):
         return (
             "faults: a list of planned faults belongs in an experiment, whose datacenter: names "
@@ -179,6 +178,25 @@ def _sentence(
             text = f"{shown(value)} {_describe_flaw(flaw, example)}"
     place = place_of(path)
     return f"{place}: {text}" if place else text
+
+
+def _fitted_example(path: Path, document: object, value: object) -> str:
+    """Return an example for the keys whose best one depends on what the file has."""
+    if path == ("storage",):
+        return _example_of_storage(value)
+    keys = [step for step in path if isinstance(step, str)]
+    return _example_of_nics(document, value) if keys[-2:] == ["vms", "nics"] else ""
+
+
+def _example_of_nics(document: object, value: object) -> str:
+    """Return an example with a port group of the file, if it has any: ``network`` selects none."""
+    networks = document.get("networks") if isinstance(document, dict) else None
+    groups = networks.get("port_groups") if isinstance(networks, dict) else None
+    entries = (it for it in groups if isinstance(it, dict)) if isinstance(groups, list) else ()
+    names = [name for entry in entries if isinstance(name := entry.get("name"), str)]
+    if not names:
+        return ""
+    return f"; write for example nics: [{{port_group: {value if value in names else names[0]}}}]"
 
 
 def _example_of_storage(value: object) -> str:

@@ -254,7 +254,7 @@ class SecurityGroup(Entry):
 class Vnic(Entry):
     network: Name | None = None
     """Name of a network that the host must be attached to. Required without a distributed
-    switch."""
+    switch. It doesn't select a port group; `port_group` does."""
     kind: Annotated[Literal["virtio", "vmdq", "sr-iov", "emulated"], Before(lower)] = "virtio"
     """Type of the virtual network card."""
     queues: Annotated[Whole, Limits(1, 8)] = 1

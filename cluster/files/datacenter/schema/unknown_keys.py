@@ -121,6 +121,9 @@ _ADVICE = {
         "a datacenter file builds on another one with base: FILE",
     ),
     **dict.fromkeys(("id", "vmid", "uuid"), "IDs are assigned at the launch, so leave it out"),
+    "vms[].network": (
+        "it belongs in vms[].nics[].network; for a port group, write nics: [{port_group: web}]"
+    ),
     **dict.fromkeys(("vms.spread", "vms.topology_spread"), _APART),
     **dict.fromkeys(
         ("ha_groups", "ha_group", "host_groups", "vm_groups"),
