@@ -213,6 +213,28 @@ def changed(config: NetworkConfig, changes: pb.NetworkChanges) -> NetworkConfig:
     return replace(with_changes(config, items), revision=changes.revision)
 
 
+def difference(old: NetworkConfig, new: NetworkConfig) -> pb.NetworkChanges:
+    """Return the changes that make ``new`` of ``old``, except for added hosts."""
+    changes = pb.NetworkChanges(revision=new.revision)
+    for name, kind in KINDS.items():
+        before, after = getattr(old, kind.field), getattr(new, kind.field)
+        for key in {**before, **after}:
+            if before.get(key) != after.get(key):
+                add_change(changes, name, key, after.get(key))
+    return changes
+
+
+def add_change(changes: pb.NetworkChanges, kind_name: str, key: str, item: Any) -> None:
+    """Add the object ``key`` of a kind to ``changes``, or its removal if ``item`` is ``None``."""
+    kind = KINDS[kind_name]
+    if item is not None:
+        getattr(changes, kind.field).append(kind.to_message(key, item))
+    elif kind.message is pb.Firewall:
+        changes.firewalls.append(pb.Firewall(host=key))
+    else:
+        getattr(changes, f"removed_{kind.field}").append(key)
+
+
 def _with_added(config: NetworkConfig, added: Iterable[pb.NetworkChanges.Card]) -> NetworkConfig:
     """Return ``config`` with the network cards of hosts that were added."""
     uplinks: dict[str, tuple[Uplink, ...]] = {}

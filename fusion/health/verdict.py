@@ -93,6 +93,7 @@ class Observations:
     hosts_down: Mapping[str, HostTrouble] = field(default_factory=dict)  # by name
     hosts_without_quorum: Sequence[str] = ()  # they have power; their alarms count too
     hosts_without_storage: Sequence[str] = ()
+    hosts_out_of_sync: Sequence[str] = ()  # they lack the latest switch configuration
     datastores: Mapping[str, str] = field(default_factory=dict)  # conditions of troubled ones
     alarms: Sequence[ActiveAlarm] = ()
     vrm_answers: bool = True
@@ -191,6 +192,9 @@ def _of_platform(seen: Observations) -> Iterator[Problem]:
             yield Problem(Level.DEGRADED, f"{_are(hosts, 'host')} {trouble}")
     if seen.hosts_without_storage:
         yield Problem(Level.DEGRADED, f"{_are(seen.hosts_without_storage, 'host')} without storage")
+    if seen.hosts_out_of_sync:
+        subject = _are(seen.hosts_out_of_sync, "host")
+        yield Problem(Level.DEGRADED, f"{subject} out of sync with the distributed switch")
     yield from _of_datastores(seen.datastores, Level.UNKNOWN, Level.DEGRADED)
 
 

@@ -51,6 +51,8 @@ class HostFields(Fields):
     standby: bool
     #: Whether it has power, and is silent because it has no quorum.
     no_quorum: bool
+    #: Whether it lacks the latest configuration of the distributed switch.
+    out_of_sync: bool
     #: Process of its agent.
     pid: int | None
     address: str | None

@@ -79,6 +79,10 @@ class Trace(Record):
     #: Word for why it is dropped.
     reason: str | None
     sentence: str | None
+    #: Where and why, such as ``Dropped at web-01: its port is closed.``
+    dropped: str | None
+    #: Hosts at its ends that lack the latest configuration. The trace follows the one they have.
+    out_of_sync_hosts: list[str]
     #: Those that it reaches.
     ports: list[str]
     steps: Records[TraceStep]

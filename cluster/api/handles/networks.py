@@ -100,6 +100,11 @@ class Net(Driven):
         """Number that grows with each change of its settings."""
         return int(self._row()["revision"])
 
+    @property
+    def out_of_sync_hosts(self) -> list[str]:
+        """Hosts that still forward by an older revision."""
+        return list(self._row()["out_of_sync_hosts"])
+
     def to_dict(self) -> dict[str, Json]:
         """Return the network as ``fusion net list --json`` prints it."""
         return self._row()

@@ -34,7 +34,13 @@ class Port(Handle):
     address: str | None
     security_groups: list[str]
     host: str | None
+    #: The port's own setting. ``state`` says whether traffic gets through.
     up: bool
+    #: ``up``, ``vm-off``, ``down``, ``group-down``, ``mirror-only``, ``wrong-vlan``,
+    #: ``vlan-not-carried``, ``no-uplink`` or ``blocks-clients``.
+    state: str | None
+    #: Whether its host lacks the latest configuration. ``state`` follows the one that it has.
+    out_of_sync: bool
     #: None: as its group.
     ip_mac_binding: bool | None
 

@@ -66,6 +66,7 @@ async def read_health(
                 for each in status.hosts
                 if each.storage_less and each.state not in _HOSTS_DOWN
             ],
+            hosts_out_of_sync=[each.spec.name for each in status.hosts if each.out_of_sync],
             datastores={each.datastore: each.condition for each in status.troubled_pools},
             alarms=[_alarm(each, names) for each in alarms],
             management_down=bool(status.management_down),

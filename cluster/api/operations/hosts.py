@@ -24,6 +24,7 @@ def host_row(host: vrm.Host) -> Row:
         "state": host_state(host),
         "standby": host.standby,
         "no_quorum": host.no_quorum,
+        "out_of_sync": host.out_of_sync,
         "pid": host.pid or None,
         "address": host.address or None,
         "metrics_url": host.metrics_url or None,

@@ -38,6 +38,7 @@ def network_row(network: pb.GetNetworkResponse) -> Row:
         ],
         "mirrors": [mirror_row(mirror) for mirror in network.mirrors],
         "firewalls": [firewall_row(firewall) for firewall in network.firewalls],
+        "out_of_sync_hosts": [*network.out_of_sync_hosts],
     }
 
 
@@ -133,6 +134,8 @@ def port_row(status: pb.PortStatus) -> Row:
         "security_groups": list(port.security_groups),
         "host": status.host or None,
         "up": not port.down,
+        "state": status.state or None,
+        "out_of_sync": status.out_of_sync,
         "ip_mac_binding": port.ip_mac_binding if port.HasField("ip_mac_binding") else None,
     }
 
@@ -142,6 +145,8 @@ def trace_row(found: pb.TracePacketResponse) -> Row:
         "reached": found.reached,
         "reason": found.reason or None,
         "sentence": found.sentence or None,
+        "dropped": found.dropped or None,
+        "out_of_sync_hosts": [*found.out_of_sync_hosts],
         "ports": [*found.ports],
         "steps": [
             {

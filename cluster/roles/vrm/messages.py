@@ -75,6 +75,10 @@ def states_answer(
             if records[row].holds.barred
         ],
     )
+    if network_changes := inventory.hooks.network_changes():
+        answer.network_changes = network_changes
+        out_of_sync = filter(inventory.hooks.is_out_of_sync, present)
+        answer.out_of_sync_host.extend(host.name for host in out_of_sync)
     if request.with_restarting:
         stopped = _rows(states, VmState.STOPPED)
         answer.restarting_vm.extend(row for row in stopped if records[row].failing_over)
@@ -110,6 +114,7 @@ def host_answer(inventory: Inventory, host: Host) -> vrm_pb2.Host:
         storage_less=bool(host.missed),
         standby=host.standby,
         no_quorum=host.lacks_quorum,
+        out_of_sync=inventory.hooks.is_out_of_sync(host),
         number=0 if inventory.datacenter.host_history is None else row + 1,
     )
 

@@ -302,7 +302,12 @@ def _crashes_before_boots(
 
 
 def _closed_ports(reading: Reading) -> Iterator[ActiveFault]:
-    if closed := tuple(dict.fromkeys(each.vm for each in reading.ports if each.port.down)):
+    """Yield a fault for the VMs whose first port, which clients and other VMs use, is set down.
+
+    Closed port groups and mirrors are part of the configuration.
+    """
+    first_ports = {each.vm: each.port for each in reversed(reading.ports)}
+    if closed := tuple(vm for vm, port in reversed(first_ports.items()) if port.down):
         yield ActiveFault(Fault(FaultKind.CLOSED_PORT, 0.0, 0.0, closed), CLOSED_S)
 
 

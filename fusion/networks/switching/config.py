@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 
 from fusion.networks.shaping.settings import UNSHAPED, PortShaping
+from fusion.networks.switching.ports import Port
 
 
 class SwitchKind(StrEnum):
@@ -246,3 +247,9 @@ class NetworkConfig:
     firewalls: Mapping[str, tuple[FirewallRule, ...]] = field(default_factory=dict)
     wiring: Wiring = field(default_factory=Wiring)
     router: str = ""
+
+    def has_groups_of(self, port: Port) -> bool:
+        """Return whether it has the port group and the security groups of ``port``."""
+        return port.group in self.port_groups and all(
+            name in self.security_groups for name in port.security_groups
+        )

@@ -86,7 +86,7 @@ class _Walk:
         if vlan is None:
             tag = f"tag {packet.tag}" if packet.tag else "no tag"
             wrong_tag = f"the port has {network.tagging(port)}, and the frame {tag}"
-            reason, text = closed or (Reason.TAG, wrong_tag)
+            reason, text = (closed.reason, closed.text) if closed else (Reason.TAG, wrong_tag)
             trace.stop(Stage.PORT, port.name, text, after, reason)
             return None
         after = trace.step(Stage.PORT, port.name, _in(vlan), after, vlan)
@@ -108,7 +108,7 @@ class _Walk:
         port = network.ports[name]
         trace.parts.add(Part("port", name))
         if closed := network.why_closed(port):
-            trace.stop(Stage.PORT, name, closed[1], after, closed[0])
+            trace.stop(Stage.PORT, name, closed.text, after, closed.reason)
             return
         tag = network.tagging(port).leaving(frame.vlan)
         text = "no tag" if tag is None else f"tag {tag}"
@@ -266,7 +266,9 @@ class _Walk:
         """Copy a frame to a port on the same host."""
         self.trace.parts.add(Part("port", name))
         target = self._network.ports.get(name)
-        if target is None or not target.up or self._network.location(target) != at:
+        closed = None if target is None else self._network.why_closed(target)
+        takes_copies = closed is not None and closed.reason is Reason.MIRROR_PORT
+        if target is None or not takes_copies or self._network.location(target) != at:
             text = f"does not work on {at.host}"
             self.trace.stop(Stage.PORT, name, text, after, Reason.MIRROR_AWAY)
             return
@@ -283,7 +285,7 @@ class _Walk:
         if target is not None:
             trace.parts.add(Part("port", target.name))
             if closed := network.why_closed(target):
-                trace.stop(Stage.PORT, target.name, closed[1], after, closed[0])
+                trace.stop(Stage.PORT, target.name, closed.text, after, closed.reason)
                 return
             hosts = [] if target.host == port.host else [*hosts, (target, Direction.IN)]
         for end, direction in hosts:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
 from fusion.networks.switching.addressing import parse_network
 from fusion.networks.switching.changes import FABRIC, MIRRORS, ROUTING, TRUNKS, Changes, Part
@@ -11,6 +12,7 @@ from fusion.networks.switching.config import Direction, Mirror, NetworkConfig, T
 from fusion.networks.switching.learning import LearnedAddresses, Location, Switch
 from fusion.networks.switching.links import Links
 from fusion.networks.switching.members import Members
+from fusion.networks.switching.port_state import PortState
 from fusion.networks.switching.ports import Port, PortTable
 from fusion.networks.switching.security import PortRule, compile_rules
 from fusion.networks.switching.tagging import Tagging, tagging_of
@@ -22,6 +24,14 @@ _REFUSE_CLIENTS = PortRule(
     f"refuse from {_CLIENTS} (a rule of the port)", False, network=parse_network(_CLIENTS)
 )
 _ACCEPT_ALL = PortRule("allow everything", True)
+
+
+class Closure(NamedTuple):
+    """Why a port passes no frames: the ``reason`` and ``text`` of a trace, and its ``state``."""
+
+    reason: Reason
+    text: str
+    state: PortState
 
 
 class Network:
@@ -78,16 +88,18 @@ class Network:
         found = self._mirrors.get(port)
         return [mirror for mirror in found if direction in mirror.directions] if found else ()
 
-    def why_closed(self, port: Port) -> tuple[Reason, str] | None:
+    def why_closed(self, port: Port) -> Closure | None:
         """Return the reason why no frame passes a port in either direction, if there is one."""
         if not port.host:
-            return Reason.OFF, f"{port.vm} is off"
+            return Closure(Reason.OFF, f"{port.vm} is off", PortState.VM_OFF)
         if not port.up:
-            return Reason.PORT_DOWN, "the port is down"
+            return Closure(Reason.PORT_DOWN, "the port is down", PortState.DOWN)
         if not self.config.port_groups[port.group].up:
-            return Reason.PORT_DOWN, f"port group {port.group} is down"
+            text = f"port group {port.group} is down"
+            return Closure(Reason.PORT_DOWN, text, PortState.GROUP_DOWN)
         if port.name in self.mirror_ports:
-            return Reason.MIRROR_PORT, "the port only receives the copies of a mirror"
+            text = "the port only receives the copies of a mirror"
+            return Closure(Reason.MIRROR_PORT, text, PortState.MIRROR_ONLY)
         return None
 
     def is_at(self, port: str, at: Location, vlan: int) -> bool:
@@ -159,8 +171,7 @@ class Network:
         if self.why_closed(port):
             return
         if vlan is None:
-            tagging = self.tagging(port)
-            vlan = min(tagging.trunk or ()) if tagging.untagged is None else tagging.untagged
+            vlan = self.tagging(port).main_vlan
         if vlan in self.mirror_vlans:
             return
         if self.learned.learn(vlan, port.mac, name, self.location(port), switches):

@@ -51,7 +51,7 @@ def obstacle(network: Network, source: Port, vlan: int, target: Port) -> tuple[R
     """Return the first obstacle between ``source`` and ``target`` for frames of a VLAN."""
     closed = network.why_closed(target)
     if closed:
-        return closed[0], f"port {target.name}: {closed[1]}"
+        return closed.reason, f"port {target.name}: {closed.text}"
     tagging = network.tagging(target)
     if not tagging.carries(vlan):
         return (

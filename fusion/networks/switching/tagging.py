@@ -18,6 +18,11 @@ class Tagging:
     untagged: int | None
     trunk: Vlans | None = None
 
+    @property
+    def main_vlan(self) -> int:
+        """VLAN of untagged frames, or else the lowest one."""
+        return min(self.trunk or ()) if self.untagged is None else self.untagged
+
     def carries(self, vlan: int) -> bool:
         """Return whether frames of a VLAN come out at the port."""
         return vlan == self.untagged or (self.trunk is not None and vlan in self.trunk)

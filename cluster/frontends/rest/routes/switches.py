@@ -24,6 +24,7 @@ from cluster.frontends.rest.views.networks import (
 from cluster.frontends.rest.vm_lists import all_vms
 from cluster.rpc.v1 import network_pb2, vrm_pb2
 from cluster.rpc.v1.network_pb2_grpc import NetworksStub
+from fusion.networks.switching.port_state import PortState
 from fusion.networks.switching.vlans import HIGHEST, Vlans, parse_vlans
 from fusion.vms.states import vm_id
 
@@ -136,6 +137,8 @@ async def _ports(call: Call, tags: list[Fields], *, paged: bool = True) -> Json:
     vlans = subnet_vlans(network.subnets)
     vms = await all_vms(call)
     rows = [row for row in vms.all_ports if row.port.group in groups]
+    listed = await call.ask(call.stub(NetworksStub).ListPorts, network_pb2.ListPortsRequest())
+    states = {each.port.name: PortState(each.state) for each in listed.ports}
 
     def vm_of(row: network_pb2.PortStatus) -> vrm_pb2.Vm:
         return vms.vms[row.port.vm_number].message
@@ -163,7 +166,8 @@ async def _ports(call: Call, tags: list[Fields], *, paged: bool = True) -> Json:
     def view(row: network_pb2.PortStatus) -> Json:
         group = groups[row.port.group]
         shown = {"vmName": name_of(row), "hostName": vm_of(row).host}
-        return vsp_view(call.urns, row, group, vlan_of(group, vlans)) | shown
+        state = states.get(row.port.name, PortState.VM_OFF)
+        return vsp_view(call.urns, row, group, vlan_of(group, vlans), state) | shown
 
     if paged and call.query.integer("limit") != 0:  # with a limit of 0, clients send any offset
         return call.page("vsps", rows, view)

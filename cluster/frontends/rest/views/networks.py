@@ -8,6 +8,7 @@ from typing import Any
 from cluster.frontends.identities import Urns
 from cluster.rpc.v1 import network_pb2
 from fusion.networks.switching.config import PortMode, SwitchKind
+from fusion.networks.switching.port_state import PortState
 from fusion.vms.states import vm_id
 
 SWITCH_TYPES = {SwitchKind.SOFTWARE: 0, SwitchKind.VMDQ: 1, SwitchKind.SR_IOV: 2}
@@ -111,7 +112,11 @@ def _limits(direction: str, limit: network_pb2.RateLimit) -> dict[str, int | Non
 
 
 def vsp_view(
-    urns: Urns, status: network_pb2.PortStatus, group: network_pb2.PortGroup, vlan: int
+    urns: Urns,
+    status: network_pb2.PortStatus,
+    group: network_pb2.PortGroup,
+    vlan: int,
+    state: PortState,
 ) -> dict[str, Any]:
     """Return a port of the distributed switch, which FusionCompute calls a VSP."""
     port, vm = status.port, vm_id(status.port.vm_number)
@@ -130,7 +135,7 @@ def vsp_view(
         "hostName": status.host,
         "vmVifMAC": port.mac,
         "netAddr": port.addresses[0] if port.addresses else "",
-        "status": int(port.down),
+        "status": int(port.down if state is PortState.VM_OFF else state.is_closed),
         "portType": PORT_TYPES[PortMode.TRUNK if trunk else PortMode.ACCESS],
         "vlanId": None if trunk else vlan,
         "vlanRange": group.vlans if trunk else None,

@@ -324,7 +324,11 @@ class HostSwitches:
         """Return the request for all changes that are missing here."""
         self._arrived = _NEVER
         self.outdated.clear()
-        return pb.ReadChangesRequest(revision=self.revision, vm_number=self.present_vms())
+        return pb.ReadChangesRequest(
+            revision=self.revision,
+            vm_number=self.present_vms(),
+            host=[spec.name for spec in self._host_group.specs],
+        )
 
     def apply(self, changes: pb.NetworkChanges) -> None:
         """Apply the answer to ``begin_update``.

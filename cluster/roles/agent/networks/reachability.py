@@ -90,10 +90,7 @@ class Reachability:
 
     def _is_known(self, port: Port) -> bool:
         """Return whether the groups of ``port`` have arrived here."""
-        config = self._config
-        return port.group in config.port_groups and all(
-            name in config.security_groups for name in port.security_groups
-        )
+        return self._config.has_groups_of(port)
 
     def _built(self) -> Network:
         if self._network is None:

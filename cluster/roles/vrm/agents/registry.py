@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import KW_ONLY, dataclass
 from itertools import repeat
 
@@ -44,6 +44,7 @@ class Registry(registry_pb2_grpc.RegistryServicer):
     detector: Detector
     lateness: Lateness
     network_revision: Callable[[], int]
+    network_applied: Callable[[Iterable[str], int], None]
     ports_counted: Callable[[registry_pb2.PortRows], None]
     lost: Callable[[Host], None]
     ready: Callable[[Host], None]
@@ -119,6 +120,8 @@ class Registry(registry_pb2_grpc.RegistryServicer):
 
     @unary
     async def Report(self, request: registry_pb2.ReportRequest) -> registry_pb2.ReportReply:
+        if request.network_revision:
+            self.network_applied(request.host, request.network_revision)
         if request.HasField("ports"):
             self.ports_counted(request.ports)
         if request.HasField("disks"):

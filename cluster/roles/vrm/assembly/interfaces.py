@@ -58,6 +58,7 @@ def build_registry(
         detector=compute.detector,
         lateness=lateness,
         network_revision=compute.networks.revision,
+        network_applied=compute.networks.note_report,
         ports_counted=compute.networks.counters.apply,
         lost=restarted,
         ready=core.hooks.host_ready,

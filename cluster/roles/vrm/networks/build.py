@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 
 from cluster.roles.vrm.annotations.store import AnnotationStore
@@ -16,6 +16,7 @@ from cluster.roles.vrm.networks.peers import PeersService
 from cluster.roles.vrm.networks.port_counters import ReportedCounters
 from cluster.roles.vrm.networks.port_traffic import PortTrafficService
 from cluster.roles.vrm.networks.ports import Ports
+from cluster.roles.vrm.networks.refusals import NO_SWITCH
 from cluster.roles.vrm.networks.service import NetworksService, NetworkUpdatesService, Parts
 from cluster.roles.vrm.networks.shown_ports import ShownPorts
 from cluster.roles.vrm.networks.topology import Topology
@@ -44,6 +45,11 @@ class Networks:
         """Return the present revision; 0 without a distributed switch."""
         return 0 if self.switch is None else self.switch.configuration.revision
 
+    def note_report(self, hosts: Iterable[str], revision: int) -> None:
+        """Take the ``revision`` that ``hosts`` apply, from their heartbeat."""
+        if self.switch is not None:
+            self.switch.sync.note_report(hosts, revision)
+
     def connect_cards(self, vm: Vm) -> None:
         """Give the changed network cards of a running VM their ports."""
         if self.switch is not None:
@@ -58,8 +64,7 @@ class Networks:
             self.switch.ports.check(spec, vm)
         elif any(card.port_group or card.address or card.security_groups for card in spec.vnics):
             raise InvalidInput(
-                "vm.nics: this datacenter has no port groups, addresses and security groups; name "
-                "only networks"
+                f"vm.nics: can't use port groups, addresses or security groups: {NO_SWITCH}"
             )
 
 
@@ -98,7 +103,11 @@ def serve(core: Core, datacenter: LaunchedDatacenter, network: Network, networks
     partners = TrafficIndex.of(datacenter.traffic).partners
     peers = PeersService(core.inventory, switch, partners)
     if switch is not None:
-        core.hooks.ports_of.answer_with(peers.with_peers(switch.ports.message))
+        core.hooks.ports_of.answer_with(peers.with_peers(switch.sync.ports_for_start))
+        core.hooks.is_out_of_sync.answer_with(switch.sync.is_out_of_sync)
+        core.hooks.network_changes.answer_with(lambda: networks.revision() + switch.watch.changes)
+        core.hooks.swept.follow(switch.sync.sweep)
+        core.hooks.vm_placed.follow(switch.sync.note_placement)
         core.hooks.look_at_conditions.follow(switch.mirrors.report)
         core.hooks.vms_specified.follow(lambda _: switch.ports.update_soon())
         core.hooks.vm_deleted.follow(lambda _: switch.ports.update_soon())

@@ -34,6 +34,8 @@ class NetworkConfiguration:
 
     def __init__(self, core: Core, initial: NetworkConfig) -> None:
         self._store, self._inventory = core.store, core.inventory
+        #: Configuration of the datacenter file, with which hosts boot.
+        self.initial = initial
         changes: dict[str, dict[str, Any]] = {}
         revisions: dict[tuple[str, str], int] = {}
         rows = core.store.read(
@@ -66,7 +68,7 @@ class NetworkConfiguration:
     def _connect_hosts(self) -> None:
         """Take the network cards of the present hosts, if any was added or removed."""
         datacenter = self._inventory.datacenter
-        self._added_cards: list[pb.NetworkChanges.Card] = []
+        self.added_cards: list[pb.NetworkChanges.Card] = []
         if datacenter.host_history is None or datacenter.network is None:
             return
         cards, added = (
@@ -74,7 +76,7 @@ class NetworkConfiguration:
             {h.name for h in datacenter.hosts if h.added},
         )
         self.config = with_cards(self.config, cards)
-        self._added_cards = [
+        self.added_cards = [
             pb.NetworkChanges.Card(host=each.host, nic=card.nic, to=card.to, vlans=card.vlans)
             for each in cards
             if each.host in added
@@ -118,16 +120,10 @@ class NetworkConfiguration:
     def changes_since(self, revision: int, ports: Iterable[pb.Port]) -> pb.NetworkChanges:
         """Return the changes after ``revision``, with ``ports``."""
         changes = pb.NetworkChanges(
-            revision=self.revision, ports=ports, added_cards=self._added_cards
+            revision=self.revision, ports=ports, added_cards=self.added_cards
         )
         missing = takewhile(lambda row: row[1] > revision, reversed(self._changed.items()))
         for (name, key), _ in reversed([*missing]):
-            kind = networks.KINDS[name]
-            item = getattr(self.config, kind.field).get(key)
-            if item is not None:
-                getattr(changes, kind.field).append(kind.to_message(key, item))
-            elif name == FIREWALL:
-                changes.firewalls.append(pb.Firewall(host=key))
-            else:
-                getattr(changes, f"removed_{kind.field}").append(key)
+            item = getattr(self.config, networks.KINDS[name].field).get(key)
+            networks.add_change(changes, name, key, item)
         return changes

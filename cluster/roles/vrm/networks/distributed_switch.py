@@ -14,8 +14,10 @@ from cluster.roles.vrm.networks.configuration import (
     SECURITY_GROUP,
     NetworkConfiguration,
 )
+from cluster.roles.vrm.networks.host_sync import HostSync
 from cluster.roles.vrm.networks.mirrors import Mirrors
 from cluster.roles.vrm.networks.port_mistakes import PortMistakes
+from cluster.roles.vrm.networks.port_watch import PortWatch
 from cluster.roles.vrm.networks.ports import Ports
 from cluster.roles.vrm.networks.refusals import check_existence, refuse
 from cluster.roles.vrm.tasks.events import Severity
@@ -41,6 +43,8 @@ class DistributedSwitch:
         self.mirrors = Mirrors(core, configuration, ports)
         #: Mistakes at ports, which faults cause.
         self.mistakes = PortMistakes(core, ports)
+        self.sync = HostSync(core, configuration, ports)
+        self.watch = PortWatch(core, self.sync)
 
     # Ports
 

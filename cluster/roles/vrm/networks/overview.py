@@ -48,6 +48,8 @@ class Overview:
             response.subnets.extend(it for it in self._subnets() if only in ("", it.name))
         if "uplinks" in wanted:
             response.uplinks.extend(self._uplinks())
+        if "out_of_sync_hosts" in wanted:
+            response.out_of_sync_hosts.extend(host.name for host in self.switch.sync.out_of_sync())
         for kind in map(networks.KINDS.__getitem__, (SWITCH, SECURITY_GROUP, MIRROR, FIREWALL)):
             if kind.field in wanted:
                 entries = getattr(config, kind.field).items()

@@ -10,7 +10,6 @@ import numpy as np
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm, name_of
-from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.networks.configuration import NetworkConfiguration
 from cluster.roles.vrm.networks.port_maker import PortMaker
 from cluster.roles.vrm.networks.refusals import refuse
@@ -19,8 +18,6 @@ from cluster.rpc.enumerations import VM_STATES
 from cluster.rpc.v1 import network_pb2 as pb
 from fusion.base.names import suggestion
 from fusion.errors import InvalidInput, NotFound
-from fusion.health.accounts.causes import Cause
-from fusion.health.accounts.waits import Wait
 from fusion.networks.switching.ports import Port
 from fusion.networks.vm_cards import card_violations, cards_of, port_violations
 from fusion.spec import VmSpec, Vnic
@@ -56,12 +53,10 @@ class Ports:
         self._changed: dict[int, int] = {}  # revision of the last change, by VM
         self._cards: dict[int, tuple[Vnic, ...]] = {}  # for which the ports were made
         self._dynamic: dict[int, None] = {}  # VMs with ports that end with their run
-        self._closed: dict[int, None] = {}  # VMs whose ports an operator has all shut down
         self._configured = -1  # count of changed specifications when all were last compared
         self._last = 0  # highest number of a VM with ports
         self._clock = core.clock
         self._is_update_due = False
-        core.hooks.declare_waits.follow(self._declare_waits)
         # Otherwise a VM would keep its dynamic port, unless ports were listed since its stop.
         core.hooks.check_startable.follow(lambda _: self._release_unused())
         for number, revision, written in core.store.read(
@@ -79,18 +74,16 @@ class Ports:
                 for address in port.addresses:
                     self.addresses.take(port.group, address)
 
-    def _declare_waits(self, waits: list[Wait]) -> None:
-        for vm in filter(None, map(self._inventory.vms.get, self._closed)):
-            if vm.works:
-                detail = "its port is down"
-                waits.append(Wait(vm.name, Cause.NO_NETWORK, vm.name, FIRST_SEEN, detail=detail))
-
     # Queries
 
     def of(self, vm: Vm) -> tuple[Port, ...]:
         """Return the ports of ``vm``, without its host."""
         self._update()
         return self._of_vm[vm.number]
+
+    def in_effect(self, vm: Vm) -> tuple[Port, ...]:
+        """Return the ports that ``vm`` has so far, on its host. Unlike ``of``, it makes none."""
+        return tuple(self._in_effect(vm, port) for port in self._of_vm.get(vm.number, ()))
 
     def all(self) -> Iterator[tuple[Vm, Port]]:
         """Yield all ports with their VMs, each on the present host of its VM."""
@@ -379,15 +372,12 @@ class Ports:
         self._dynamic.pop(number, None)
         if any(self._maker.is_dynamic(port.group) for port in ports):
             self._dynamic[number] = None
-        self._closed.pop(number, None)
-        if ports and not any(port.up for port in ports):
-            self._closed[number] = None
 
     def _remove(self, numbers: Iterable[int]) -> None:
         with self._store.transaction():
             for number in numbers:
                 self._maker.release(self._of_vm.pop(number))
-                for each in (self._changed, self._cards, self._dynamic, self._closed):
+                for each in (self._changed, self._cards, self._dynamic):
                     each.pop(number, None)
                 self._delete(number)
 

@@ -12,6 +12,11 @@ from fusion.networks.gateway import GATEWAY
 
 T = TypeVar("T")
 
+NO_SWITCH = (
+    "this datacenter has no distributed switch; add 'networks: {}' to its file and launch it "
+    "again, or try 'fusion up tour', which has one"
+)
+
 
 def check_existence(noun: str, name: str, known: Collection[str], *, replace: bool) -> None:
     """Raise ``NotFound`` if an object to ``replace`` is not ``known``.
@@ -35,8 +40,5 @@ def refuse(faults: Iterable[Violation]) -> None:
 def configured(part: T | None) -> T:
     """Return a part of the distributed switch. Raises ``Refused`` in datacenters without one."""
     if part is None:
-        raise Refused(
-            "this datacenter has no distributed switch; write 'networks' into its file, and launch "
-            "it again"
-        )
+        raise Refused(NO_SWITCH)
     return part

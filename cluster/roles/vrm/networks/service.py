@@ -19,7 +19,7 @@ from cluster.rpc.errors import unary
 from cluster.rpc.v1 import network_pb2 as pb
 from cluster.rpc.v1 import network_pb2_grpc
 from fusion.networks.switching.ports import Port
-from fusion.networks.switching.tagging import tagging_of
+from fusion.networks.switching.tagging import Tagging, tagging_of
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,16 +68,19 @@ class NetworksService(network_pb2_grpc.NetworksServicer):
     @unary
     async def TracePacket(self, request: pb.TracePacketRequest) -> pb.TracePacketResponse:
         failed = self._parts.overview.failed_uplinks()
-        return tracing.trace(request, self._switch.configuration, self._switch.ports, failed)
+        return tracing.trace(request, self._switch, failed)
 
     def _status(self, vm: Vm, port: Port) -> pb.PortStatus:
         config = self._switch.configuration.config
+        usual = tagging_of(config.port_groups[port.group], config)
         return pb.PortStatus(
             port=networks.port_to_message(port, vm.number),
             vm=vm.name,
             host=port.host,
-            vlans=str(tagging_of(config.port_groups[port.group], config)),
+            vlans=str(usual if port.vlan is None else Tagging(port.vlan)),
             switch=config.port_groups[port.group].switch,
+            state=self._switch.watch.state(vm, port),
+            out_of_sync=self._switch.sync.is_out_of_sync(vm.host),
         )
 
     # Groups of ports
@@ -168,4 +171,6 @@ class NetworkUpdatesService(network_pb2_grpc.NetworkUpdatesServicer):
         if self._switch is None:
             return pb.NetworkChanges()
         ports = self._switch.ports.changed_since(request.revision, request.vm_number)
-        return self._switch.configuration.changes_since(request.revision, ports)
+        changes = self._switch.configuration.changes_since(request.revision, ports)
+        self._switch.sync.note_fetch(request.host)
+        return changes

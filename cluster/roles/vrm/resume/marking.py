@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from cluster.roles.vrm.inventory.history import UNDER_WAY
-from cluster.roles.vrm.networks import port_mistakes
+from cluster.roles.vrm.networks import host_sync, port_mistakes
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.store import VrmStore
 
@@ -30,6 +30,7 @@ def mark_resume(
         )
         store.write("UPDATE vms SET cpu_unsure = 0")  # no host has other settings
         store.write("DELETE FROM network_changes WHERE kind = ?", (port_mistakes.KIND,))  # faults
+        store.write("DELETE FROM network_changes WHERE kind = ?", (host_sync.KIND,))  # all boot
         # Failovers that were under way continue, and look for a host again.
         store.write(
             "UPDATE vms SET last_host = host, host = '' WHERE host != '' AND number IN "

@@ -1,0 +1,67 @@
+"""States of ports, for port lists and for the breakdown of outages."""
+
+from __future__ import annotations
+
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
+from cluster.roles.vrm.networks.host_sync import HostSync
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.waits import Wait
+from fusion.networks.port_states import PortStates
+from fusion.networks.switching.config import NetworkConfig
+from fusion.networks.switching.port_state import PortState
+from fusion.networks.switching.ports import Port
+from fusion.vms.states import VmState
+
+#: Configurations whose ``PortStates`` are cached: the latest one, and those of lagging hosts.
+_CACHED = 8
+
+
+class PortWatch:
+    """Tracks the VMs that have a blocked port, by the settings that their hosts have received."""
+
+    def __init__(self, core: Core, sync: HostSync) -> None:
+        self._inventory, self._hooks = core.inventory, core.hooks
+        self._sync = sync
+        #: Rises whenever a port is blocked or unblocked.
+        self.changes = 0
+        self._blocked: dict[int, tuple[PortState, ...]] = {}  # states of all ports, by VM
+        self._cache: dict[int, PortStates] = {}  # by id() of the configuration that each keeps
+        for vm in core.inventory.vms.values():
+            if vm.host is not None:
+                self._update(vm)
+        sync.vm_updated.follow(self._update)
+        core.hooks.declare_waits.follow(self._declare_waits)
+
+    def state(self, vm: Vm, port: Port) -> PortState:
+        """Return the state of a port as views show it."""
+        return self._state(*self._sync.shown(vm, port))
+
+    def _state(self, config: NetworkConfig, port: Port) -> PortState:
+        if id(config) not in self._cache:
+            if len(self._cache) == _CACHED:
+                self._cache.clear()
+            self._cache[id(config)] = PortStates(config)
+        return self._cache[id(config)].of(port)
+
+    def _update(self, vm: Vm) -> None:
+        config, ports = self._sync.received(vm)
+        states = tuple(self._state(config, port) for port in ports)
+        before = self._blocked.pop(vm.number, None)
+        if any(state.blocks_vm for state in states):
+            self._blocked[vm.number] = states
+        if self._blocked.get(vm.number) != before:
+            self.changes += 1
+            self._hooks.waits_changed()
+
+    def _declare_waits(self, waits: list[Wait]) -> None:
+        # Clients and other VMs send to the first port of a VM.
+        for number, (first, *_) in self._blocked.items():
+            vm = self._inventory.vms.get(number)
+            if vm is None or not first.blocks_vm:
+                continue
+            if vm.works or vm.state is VmState.UNKNOWN:  # on a host that is cut off
+                is_stale = self._sync.is_out_of_sync(vm.host)
+                detail = first.clause + (" on a host that is out of sync" if is_stale else "")
+                waits.append(Wait(vm.name, Cause.NO_NETWORK, vm.name, FIRST_SEEN, detail=detail))

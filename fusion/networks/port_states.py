@@ -1,0 +1,40 @@
+"""The state of a port under one switch configuration. Every view of ports calls this."""
+
+from __future__ import annotations
+
+from fusion.networks.gateway import GATEWAY_PORT
+from fusion.networks.switching.config import NetworkConfig
+from fusion.networks.switching.network import Network
+from fusion.networks.switching.obstacles import obstacle
+from fusion.networks.switching.port_state import PortState
+from fusion.networks.switching.ports import Port
+from fusion.networks.switching.trace import Reason
+
+
+class PortStates:
+    """Asks the code that forwards frames, so that views can't disagree with the packets.
+
+    Only settings count. Failed links and security groups are not states of a port.
+    """
+
+    def __init__(self, config: NetworkConfig) -> None:
+        self._network = Network(config)
+        uplinks = (uplink for host in config.wiring.hosts for uplink in host.uplinks)
+        limits = [link.vlans for link in uplinks] + [link.vlans for link in config.wiring.cables]
+        self._links_limit_vlans = any(limits)
+
+    def of(self, port: Port) -> PortState:
+        """Return the state of ``port``, whose port group must be in the configuration."""
+        network = self._network
+        if closed := network.why_closed(port):
+            return closed.state
+        vlan = network.usual_tagging(port).main_vlan  # in which the gateway sends to it
+        if not network.tagging(port).carries(vlan):
+            return PortState.WRONG_VLAN
+        if not network.links.working(network.location(port)):
+            return PortState.NO_UPLINK
+        if self._links_limit_vlans:
+            reason, _ = obstacle(network, GATEWAY_PORT, vlan, port)
+            if reason is Reason.VLAN_NOT_CARRIED:
+                return PortState.VLAN_NOT_CARRIED
+        return PortState.BLOCKS_CLIENTS if port.refuses_clients else PortState.UP
