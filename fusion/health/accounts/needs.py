@@ -96,7 +96,7 @@ class Needs:
         from_s = max(absent_s, state.since_s)
         due_s = from_s + need.takeover_s
         if silence := self._silences.at(vm, at_s):
-            why = self._silences.explain(silence)
+            why = self._silences.explain(silence, need.over)
             returns_s = expected_return_s(why.awaited) if silence.is_open else silence.to_s
             has_ended_it = at_s >= self._facts.now_s or returns_s < at_s + self._facts.slack_s
             if has_ended_it and returns_s < due_s - _SAME_S:
@@ -134,7 +134,7 @@ class Needs:
         too_few_s = sorted(each.from_s for each in silent)[-lacking]
         since_s = max(too_few_s, decisive.from_s)
         vms = tuple(each.vm for each in silent)
-        return MissedNeed(via, str(need), vms, since_s, self._silences.explain(decisive))
+        return MissedNeed(via, str(need), vms, since_s, self._silences.explain(decisive, need.over))
 
     def _without_enough_vms(self, name: str, via: tuple[str, ...]) -> Iterator[MissedNeed]:
         """Yield all needs of a service that have too few VMs now."""

@@ -40,7 +40,7 @@ class Silences:
     def __init__(self, facts: Facts) -> None:
         self._facts = facts
         self._waits = VmWaits(facts)
-        self._explained: dict[Silence, Explanation] = {}
+        self._explained: dict[tuple[Silence, str], Explanation] = {}
         self._guest_clusters = {
             name: each
             for each in facts.datacenter.guest_clusters
@@ -56,6 +56,11 @@ class Silences:
             self._down.setdefault(vm, []).append(period)
             if is_failure:
                 self._failed.setdefault(vm, []).append(period)
+        #: Periods in which the port of each VM kept clients out.
+        self._blocked: dict[str, _Periods] = {}
+        for wait in facts.waits:
+            if wait.cause is Cause.NO_NETWORK:
+                self._blocked.setdefault(wait.vm, []).append((wait.from_s, wait.to_s))
         missed = {vm: list(periods) for vm, periods in self._down.items()}
         for states in facts.states.values():
             for state, to_s in with_ends(states, facts.now_s):
@@ -75,24 +80,27 @@ class Silences:
 
     def of_vm(self, vm: str) -> list[Silence]:
         """Return the failures of ``vm``, its other downtime, and the gaps of its clients."""
-        down = joined(self._down.get(vm, ()))
+        down, blocked = joined(self._down.get(vm, ())), self._blocked.get(vm, ())
         # A gap reaches from one answer to the next, so it is up to an interval longer at each end.
         reach_s = self._asked_every_s.get(vm, 0.0) + self._facts.slack_s
         periods = [*self._failed.get(vm, ()), *self._facts.downtimes.get(vm, ())]
         for from_s, to_s in self._facts.gaps.get(vm, ()):
-            inner = [period for period in down if period[0] < to_s and period[1] > from_s]
+            # An answer proves that the port was open, whatever the VRM believed.
+            until_answer = ((begin_s, min(end_s, to_s)) for begin_s, end_s in blocked)
+            inner = joined(it for it in (*down, *until_answer) if it[0] < to_s and it[1] > from_s)
             began_together = inner and 0.0 < inner[0][0] - from_s <= reach_s
             ended_together = inner and min(to_s, self._facts.now_s) - inner[-1][1] <= reach_s
             began_s = inner[0][0] if began_together else from_s
             periods.append((began_s, inner[-1][1] if ended_together else to_s))
         return self._silences(vm, periods)
 
-    def explain(self, silence: Silence) -> Explanation:
-        if silence not in self._explained:
+    def explain(self, silence: Silence, over: str = "") -> Explanation:
+        """Return why ``silence`` lasted, for clients or for the traffic ``over``."""
+        if (silence, over) not in self._explained:
             cluster = self._guest_clusters.get(silence.vm)
             of_members = [*self._of_members(cluster, silence)] if cluster else []
-            self._explained[silence] = self._waits.explain(silence, of_members)
-        return self._explained[silence]
+            self._explained[silence, over] = self._waits.explain(silence, of_members, over)
+        return self._explained[silence, over]
 
     def returns_s(self, silence: Silence) -> tuple[float, float]:
         """Return a key that orders silences by their ends, and open ones by their expected ends."""

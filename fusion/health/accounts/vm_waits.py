@@ -32,6 +32,9 @@ _IN_PLACE_OF_RESTARTS = (
     Cause.ORDER,
 )
 
+#: Waits of the VRM that explain only the time in which the guest worked.
+_WITH_WORKING_GUEST = (Cause.ISOLATED, Cause.NO_NETWORK)
+
 _WHY_STORAGE_IS_SILENT = (Cause.ARRAY_TAKEOVER, Cause.ARRAY_BOOT, Cause.POOL_BLOCKED)
 
 
@@ -69,14 +72,20 @@ class VmWaits:
         for wait in facts.waits:
             self._recorded.setdefault(wait.vm, []).append(_without_overdue_boot(wait, facts))
 
-    def explain(self, silence: Silence, of_others: Sequence[Wait] = ()) -> Explanation:
-        """Return why ``silence`` lasted. ``of_others`` are waits of VMs on which it depends."""
+    def explain(
+        self, silence: Silence, of_others: Sequence[Wait] = (), over: str = ""
+    ) -> Explanation:
+        """Return why ``silence`` lasted. ``of_others`` are waits of VMs on which it depends.
+
+        ``over`` is the traffic that found the VM silent, if its clients didn't.
+        """
         facts = self._facts
         outages = [it for it in (facts.guests or {}).get(silence.vm, ()) if silence.overlaps(it)]
         of_guest = guest_waits(outages, self._specs.get(silence.vm))
         recorded = [it for it in self._recorded.get(silence.vm, ()) if silence.overlaps(it)]
         isolations = [wait for wait in recorded if wait.cause is Cause.ISOLATED]
-        decided = [wait for wait in recorded if wait.cause is not Cause.ISOLATED]
+        of_port = [wait for wait in recorded if wait.cause is Cause.NO_NETWORK]
+        decided = [wait for wait in recorded if wait.cause not in _WITH_WORKING_GUEST]
         decided = [wait for wait in decided if not _is_mistaken(wait, of_guest)]
         of_guest = self._with_end_of_reboot(of_guest, decided)
         decided += self._of_many_vms(silence, decided, of_guest)
@@ -86,8 +95,8 @@ class VmWaits:
         decided = self._with_cuts(decided, outages)
         of_guest = self._with_cuts(of_guest, outages)
         of_network = list(self._of_network(silence, outages))
-        if not isolations:
-            decided += self._outlasting(silence, of_network, [*decided, *of_guest])
+        blocking = of_port if isolations else of_port or of_network
+        decided += self._outlasting(silence, blocking, [*decided, *of_guest])
         cuts = facts.cuts.get(silence.vm, ())
         of_cuts = [Wait(silence.vm, Cause.NO_NETWORK, silence.vm, *cut) for cut in cuts]
         unexplained = Wait(silence.vm, Cause.NO_ANSWER, silence.vm, silence.from_s, silence.to_s)
@@ -97,9 +106,11 @@ class VmWaits:
             decided,
             of_guest,
             of_others,
+            of_port,
             isolations,
             of_network,
             of_cuts,
+            self._blocked_senders(silence, over),
             [unexplained],
         )
         stretches = timeline(sources, silence.from_s, min(silence.to_s, facts.now_s), facts.slack_s)
@@ -111,6 +122,13 @@ class VmWaits:
     @cached_property
     def _network_faults(self) -> NetworkFaults:
         return NetworkFaults(self._facts)
+
+    def _blocked_senders(self, silence: Silence, over: str) -> list[Wait]:
+        """Return the waits of the VMs whose own ports kept their requests from the silent VM."""
+        requests = self._facts.datacenter.traffic.requests if over else ()
+        senders = (it.sender for it in requests if (it.traffic, it.receiver) == (over, silence.vm))
+        waits = (wait for sender in senders for wait in self._recorded.get(sender, ()))
+        return [it for it in waits if it.cause is Cause.NO_NETWORK and silence.overlaps(it)]
 
     def _with_end_of_reboot(self, of_guest: list[Wait], decided: Sequence[Wait]) -> list[Wait]:
         """Give a timer to a shutdown under way, if the VRM expects a boot after it."""
