@@ -10,9 +10,9 @@ from cluster.api.operations import networks as operations
 from cluster.api.operations.rows import Row
 from cluster.cli.terminal import output
 from cluster.cli.terminal.client import ask
+from cluster.cli.terminal.network_tables import out_of_sync_line
 from cluster.cli.terminal.options import DatacenterName, Json
-from cluster.cli.terminal.short_names import shorten
-from cluster.cli.terminal.text import padded, width_of
+from cluster.cli.terminal.trace_lines import print_path
 from fusion.units import format_count
 
 #: Ports that a verdict names.
@@ -101,12 +101,12 @@ def trace(
     if json:
         output.document(found)
         return
-    places = [shorten(step["place"]) for step in found["steps"]]
-    width = max(map(width_of, places), default=0)
-    for step, place in zip(found["steps"], places, strict=True):
-        output.sentence(step["text"], f"{step['stage']:<16}{padded(place, width + 2)}")
-    print()
+    if found["steps"]:
+        print_path(found["steps"])
+        print()
     output.sentence(f"The packet {_verdict(found, destination)}")
+    if found["out_of_sync_hosts"]:
+        output.sentence(out_of_sync_line(found["out_of_sync_hosts"]))
     for copy in found["copies"]:
         output.sentence(f"Mirror {copy['mirror']} copies it to {copy['port'] or copy['address']}")
 
@@ -114,7 +114,7 @@ def trace(
 def _verdict(found: Row, destination: str) -> str:
     if not found["reached"]:
         where = "any port" if destination == operations.TO_ALL else destination
-        return f"does not reach {where}" + (f": {found['sentence']}" if found["sentence"] else "")
+        return f"does not reach {where}. {found['dropped'] or found['sentence']}"
     if destination != operations.TO_ALL:
         return f"reaches {destination}"
     count = format_count(len(found["ports"]), "port")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Annotated
 
 import typer
@@ -22,6 +23,7 @@ from cluster.cli.terminal import network_tables, output, tables
 from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.network_objects import print_row
 from cluster.cli.terminal.options import DatacenterName, Json
+from fusion.networks.switching.port_state import PortState
 
 net = typer.Typer(
     help="Manage and inspect the network: switches, port groups, firewalls.", no_args_is_help=True
@@ -58,6 +60,13 @@ def list_networks(datacenter: DatacenterName = None, json: Json = False) -> None
             tables.show(console, columns, "")
     if len(network.uplinks) > network_tables.MOST_UPLINKS:
         output.note(f"and {len(network.uplinks) - network_tables.MOST_UPLINKS} more uplinks")
+    _print_out_of_sync(network.out_of_sync_hosts)
+
+
+def _print_out_of_sync(hosts: Sequence[str]) -> None:
+    if hosts:
+        print()
+        output.sentence(network_tables.out_of_sync_line(hosts))
 
 
 net.add_typer(ports, name="port")
@@ -84,18 +93,27 @@ def list_ports(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """List the ports of all VMs, with their addresses and hosts."""
+    """List the ports of all VMs, with their addresses, hosts and states.
+
+    The state says whether traffic gets through. On a host that is out of sync, it follows the older
+    configuration that the host still uses.
+    """
     rows = ask(datacenter, lambda it: operations.list_ports(it, vm))
     if json:
         output.document({"ports": rows})
     else:
         tables.show(output.console(), network_tables.port_columns(rows), "There are no ports.")
+        _print_out_of_sync(sorted({row["host"] for row in rows if row["out_of_sync"]}))
 
 
 @ports.command("show")
 def show_port(name: PortName, datacenter: DatacenterName = None, json: Json = False) -> None:
     """Show the details of a port."""
-    print_row(ask(datacenter, lambda it: operations.show_port(it, name)), json=json)
+    row = ask(datacenter, lambda it: operations.show_port(it, name))
+    if not json:
+        row = row | {"state": network_tables.port_phrase(row)}
+        del row["up"], row["out_of_sync"]  # the state has both
+    print_row(row, json=json)
 
 
 @ports.command("set")
@@ -173,4 +191,10 @@ def close_port(name: PortName, datacenter: DatacenterName = None, json: Json = F
 
 def _set_port(datacenter: str | None, name: str, *, down: bool, json: bool) -> None:
     row = ask(datacenter, lambda it: operations.switch_port(it, name, up=not down))
-    print_row(row, f"port {row['name']} is {'down' if down else 'up'}", json=json)
+    text = f"port {row['name']} is {'down' if down else 'up'}"
+    if row["out_of_sync"]:
+        text = f"port {row['name']} is set to {'down' if down else 'up'}, but "
+        text += network_tables.out_of_sync_line([row["host"]])
+    elif not down and row["state"] and PortState(row["state"]).blocks_vm:
+        text += f", but clients can't reach {row['vm']}: {PortState(row['state']).clause}"
+    print_row(row, text, json=json)

@@ -7,7 +7,10 @@ from collections.abc import Iterable, Sequence
 from cluster.api.operations.rows import Row
 from cluster.api.operations.security_rules import rule_text
 from cluster.cli.terminal.columns import Column
+from cluster.cli.terminal.short_names import shorten
 from cluster.rpc.v1 import network_pb2 as pb
+from fusion.base.names import some_of
+from fusion.networks.switching.port_state import PortState
 from fusion.units import format_rate
 
 #: Uplinks that a table lists; large datacenters have thousands.
@@ -137,5 +140,21 @@ def port_columns(rows: Sequence[Row]) -> list[Column]:
             dispensable=1,
         ),
         Column("HOST", [row["host"] or "-" for row in rows]),
-        Column("STATE", ["up" if row["up"] else "down" for row in rows]),
+        Column("STATE", [port_phrase(row) for row in rows]),
     ]
+
+
+def port_phrase(row: Row) -> str:
+    """Return the state of a port, as its host applies it."""
+    state = PortState(row["state"] or (PortState.UP if row["up"] else PortState.DOWN))
+    if state is PortState.VM_OFF and not row["up"]:
+        return f"{PortState.DOWN.label}, {state.label}"
+    return f"{state.label}, host out of sync" if row["out_of_sync"] else state.label
+
+
+def out_of_sync_line(hosts: Sequence[str]) -> str:
+    """Return the sentence that explains what it means that ``hosts`` are out of sync."""
+    names = some_of([shorten(host) for host in hosts])
+    if len(hosts) == 1:
+        return f"{names} is out of sync: it uses an older switch configuration until it reconnects."
+    return f"{names} are out of sync: they use an older switch configuration until they reconnect."

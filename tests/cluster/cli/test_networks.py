@@ -57,13 +57,22 @@ def test_a_port_is_closed_and_opened(fusion: Fusion) -> None:
     assert fusion("net", "trace", "client", "web-1", "--port", "80", "--json").document["reached"]
 
 
+def test_ports_of_a_closed_group_are_not_listed_as_up(fusion: Fusion) -> None:
+    assert fusion("net", "port-group", "set", "web", "--down").code == 0
+    row = fusion("net", "port", "show", "web-1", "--json").document
+    assert (row["up"], row["state"], row["out_of_sync"]) == (True, "group-down", False)
+    assert fusion("net", "port", "list", "web-1").out.rstrip().endswith("down (port group)")
+    assert "its port group is closed" in fusion("net", "port", "up", "web-1").out
+
+
 def test_a_trace_shows_every_rule(fusion: Fusion) -> None:
     said = fusion("net", "trace", "web-2", "web-1", "--port", "22")
     assert "in: allow tcp 80 (web[0]): does not fit" in said.out
     assert "in: allow members of web" in said.out
     assert said.out.endswith("The packet reaches web-1\n")
     said = fusion("net", "trace", "client", "db", "--port", "22")
-    assert said.out.endswith("The packet does not reach db: port db.0: db is off\n")
+    assert said.out.endswith("The packet does not reach db. Dropped at db: the VM is off.\n")
+    assert "sent by a client" in said.out
 
 
 def test_port_groups_change_until_they_are_removed(fusion: Fusion) -> None:
@@ -134,5 +143,5 @@ class TestWithoutNetworks:
         said = fusion("net", "list")
         assert said.code != 0
         assert (
-            "this datacenter has no distributed switch; write 'networks' into its file" in said.err
+            "this datacenter has no distributed switch; add 'networks: {}' to its file" in said.err
         )
