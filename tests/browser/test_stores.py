@@ -42,7 +42,7 @@ def test_the_page_asks_for_the_way_of_any_packet(page: Page, live: LiveDatacente
     ask(page, "web-02", "db-03", 5432)
     page.shows("web-02 reaches db-03 on port 5432.")
     ask(page, "a client", "db-03", 5432)
-    page.shows("A client does not reach db-03 on port 5432. The packet comes as far as db-03.")
+    page.shows("A client does not reach db-03 on port 5432. Dropped at db-03")
     page.until("the question in the address", "location.hash.includes('to=db-03')")
     page.expected.append("/orders")
     ask(page, "nobody", "db-03", 5432)

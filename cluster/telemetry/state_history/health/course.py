@@ -91,6 +91,8 @@ def _open_account(row: Row, outlook: Row, now_s: float) -> OutageAccount:
 def _sampled_troubles(source: Source) -> Iterator[tuple[str, object, Row]]:
     for row in source.table("pools").values():
         yield "datastore", (row["store"], row["condition"]), row
+    for row in source.table("out_of_sync").values():
+        yield "out of sync", row["host"], row
     for row in source.table("programs").values():
         if row["missed"] or row["state"] == "starting":
             yield f"program {row['state']}", row["vm"], row
@@ -166,6 +168,7 @@ def _observations(active: Sequence[Condition], counts: Counts) -> Observations:
         hosts_down={host: trouble for trouble in HostTrouble for host in values[trouble]},
         hosts_without_quorum=values["without quorum"],
         hosts_without_storage=values["without storage"],
+        hosts_out_of_sync=values["out of sync"],
         datastores=dict(values["datastore"]),
         alarms=values["alarm"],
         vrm_answers=not counts[-1],

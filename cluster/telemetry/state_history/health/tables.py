@@ -32,7 +32,7 @@ from cluster.telemetry.state_history.states import VmDisplayState
 _INPUTS = frozenset(
     {"services", "clients", "gaps", "gateway_away", "first_answers"}
     | {"accounts", "failovers", "alarms", "faults", "host_looks"}
-    | {"pools", "programs", "probes", "supervisor_away"}
+    | {"pools", "programs", "probes", "supervisor_away", "out_of_sync"}
 )
 
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections import Counter
+from collections.abc import Iterable, Sequence
 from typing import Any
 
 import grpc
@@ -13,6 +14,7 @@ from cluster.rpc.v1.network_pb2_grpc import NetworksStub
 from cluster.telemetry.state_history.sections.pace import Pace, refused
 from cluster.telemetry.state_history.sections.section import Channel, Patch
 from cluster.telemetry.state_history.sections.timeline import StateTimeline
+from fusion.networks.switching.port_state import PortState
 
 _SETTINGS = ("switches", "port_groups", "ports", "subnets", "security_groups", "mirrors")
 _LOADS = ("uplinks", "port_groups", "loads")
@@ -26,12 +28,14 @@ _WHOLE = 20
 
 
 class Networks:
-    """The tables ``networks`` and ``ways``, the log ``traffic``, and the fact ``switched``.
+    """The tables ``networks``, ``ways`` and ``out_of_sync``, the log ``traffic``, and the fact
+    ``switched``.
 
     ``networks`` has the settings, and ``ways`` answers to the questions that the rules of security
     groups pose. A row of ``traffic`` has its instant, uplinks that have changed, and bits per
     second of each port group; ``True`` follows if it has all uplinks. An uplink is its index in the
     settings, bits per second in both directions, ports, and whether it has failed.
+    ``out_of_sync`` has a row for each period in which a host lacked the latest configuration.
     """
 
     def __init__(self, channel: Channel) -> None:
@@ -40,7 +44,7 @@ class Networks:
         self._settings = Pace(soonest=4, latest=30)
         self._loads = Pace(soonest=4, latest=4)
         self._ways = Pace(soonest=4, latest=20)
-        self._known: tuple[int, list[int]] | None = None
+        self._known: tuple[object, ...] | None = None
         self._ports = 0
         self._uplinks: list[list[int]] = []
         self._groups: list[int] = []
@@ -48,14 +52,18 @@ class Networks:
         self._asked: set[tuple[str, str, str, int]] = set()
         self._timelines = StateTimeline("networks"), StateTimeline("ways")
         self._rows = 0
+        self._out_of_sync: list[str] = []
+        self._out_of_sync_rows = StateTimeline("out_of_sync", digits=3)
 
     async def read(self, states: vrm_pb2.States, patch: Patch) -> None:
         if self._exists is False:
             return
-        changes = states.generation, states.names, states.events
+        self._take_out_of_sync(states, patch)
+        of_ports = states.generation, states.network_changes, self._out_of_sync
+        changes = of_ports, states.names, states.events
         try:
             if self._settings.is_time(changes):
-                await self._read_settings(states.now_s, patch)
+                await self._read_settings(of_ports, states.now_s, patch)
             if self._loads.is_time(None):
                 await self._read_loads(states.now_s, patch)
             failed = [index for index, uplink in enumerate(self._uplinks) if uplink[3]]
@@ -67,11 +75,19 @@ class Networks:
             if self._exists is None:
                 self._exists = patch.facts["switched"] = False
 
-    async def _read_settings(self, now_s: float, patch: Patch) -> None:
+    def _take_out_of_sync(self, states: vrm_pb2.States, patch: Patch) -> None:
+        before, self._out_of_sync = self._out_of_sync, list(states.out_of_sync_host)
+        for host in before:
+            if host not in self._out_of_sync:
+                self._out_of_sync_rows.end(host, states.now_s, patch)
+        for host in self._out_of_sync:
+            self._out_of_sync_rows.put(host, {"host": host}, states.now_s, patch)
+
+    async def _read_settings(self, of_ports: object, now_s: float, patch: Patch) -> None:
         found = await self._networks.GetNetwork(pb.GetNetworkRequest(parts=_SETTINGS))
         if not self._exists:
             self._exists = patch.facts["switched"] = True
-        known = found.revision, list(found.ports)
+        known = of_ports, found.revision, list(found.ports)
         if known == self._known:
             return
         self._known, self._ports = known, sum(found.ports)
@@ -112,7 +128,7 @@ class Networks:
             ],
         }  # fmt: skip
         ports = (await self._networks.ListPorts(pb.ListPortsRequest())).ports
-        settings["closed"] = [[each.vm, each.port.group] for each in ports if each.port.down]
+        settings["closed"] = [_closed_row(each) for each in ports if _is_blocked(each)]
         self._questions = _questions(ports, found.security_groups)
         self._timelines[0].put("", settings, now_s, patch)
 
@@ -159,6 +175,8 @@ class Networks:
                 "reached": way.reached,
                 "reason": way.reason,
                 "sentence": way.sentence,
+                "dropped": way.dropped,
+                "out_of_sync_hosts": list(way.out_of_sync_hosts),
                 "steps": [
                     {"stage": each.stage, "place": each.place, "text": each.text,
                      "after": each.after, "reason": each.reason, "vlan": each.vlan or None}
@@ -166,6 +184,16 @@ class Networks:
                 ],
             }  # fmt: skip
             self._timelines[1].put(question, answer, now_s, patch)
+
+
+def _is_blocked(status: pb.PortStatus) -> bool:
+    return PortState(status.state).blocks_vm
+
+
+def _closed_row(status: pb.PortStatus) -> list[str]:
+    """Return the VM, port group, MAC address, state and label of a blocked port."""
+    port = status.port
+    return [status.vm, port.group, port.mac, status.state, PortState(status.state).label]
 
 
 def _rule(rule: pb.SecurityRule) -> dict[str, Any]:
@@ -179,23 +207,25 @@ def _rule(rule: pb.SecurityRule) -> dict[str, Any]:
 
 
 def _questions(
-    ports: Iterable[pb.PortStatus], groups: Iterable[pb.SecurityGroup]
+    ports: Sequence[pb.PortStatus], groups: Iterable[pb.SecurityGroup]
 ) -> list[tuple[str, str, str, int]]:
     """Return source, destination, protocol and port of packets about which people would ask.
 
-    Each rule that lets packets in poses one, and each port that somebody has closed.
+    Each rule that lets packets in poses one, and each blocked port.
     """
     first: dict[str, str] = {}
+    counts = Counter(each.vm for each in ports)
     closed, any_vm = list[tuple[str, int]](), ""
     entry = {group.name: _entry(group) for group in groups}
     for each in ports:
-        any_vm = any_vm or each.vm
+        name = each.vm if counts[each.vm] == 1 else each.port.name  # a trace needs one port
+        any_vm = any_vm or name
         for group in each.port.security_groups:
-            if not each.port.down:
-                first.setdefault(group, each.vm)
-        if each.port.down:
+            if not _is_blocked(each):
+                first.setdefault(group, name)
+        if _is_blocked(each):
             doors = [entry[group] for group in each.port.security_groups if entry.get(group)]
-            closed.append((each.vm, doors[0] if doors else 80))
+            closed.append((name, doors[0] if doors else 80))
     found = [("client", vm, "tcp", door) for vm, door in closed[-_MOST_CLOSED:]]
     for owner in groups:
         for rule in owner.rules:

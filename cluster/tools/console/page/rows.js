@@ -59,12 +59,13 @@
  * @typedef {{ began: number, ended: number | null, switches: { name: string, bonding: string, vlans: string }[],
  *   groups: PortGroup[], subnets: { name: string, vlan: number, network: string, free: number }[],
  *   security: { name: string, rules: Rule[] }[], mirrors: [name: string, problem: string][],
- *   uplinks: [host: string, nic: string, on: string, to: string, link: number][], closed: [vm: string, group: string][] }} Settings
+ *   uplinks: [host: string, nic: string, on: string, to: string, link: number][], closed: ClosedPort[] }} Settings
+ * @typedef {[vm: string, group: string, mac?: string, state?: string, label?: string]} ClosedPort older records have only the first two
  * @typedef {[index: number, sent: number, received: number, ports: number, failed: boolean]} UplinkUse
  * @typedef {[at: number, uplinks: UplinkUse[], groups: number[], whole: boolean]} Traffic
  * @typedef {{ source: string, destination: string, protocol: string, port: number }} Question
  * @typedef {{ stage: string, place: string, text: string, after: number, reason: string, vlan?: number | null }} Step
  * @typedef {Question & { began: number, ended?: number | null, reached: boolean, reason: string, sentence: string,
- *   steps: Step[], asked?: boolean }} Way answer to a question; `asked` by this page
+ *   steps: Step[], dropped?: string | null, out_of_sync_hosts?: string[], asked?: boolean }} Way answer to a question; `asked` by this page
  */
 export {};

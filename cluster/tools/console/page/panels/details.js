@@ -9,6 +9,7 @@ import { drawLines } from "../charts/lines.js";
 import { bytes, clock, percent, plural, rate } from "../format.js";
 import { haOf, hostSpec, memoryUsed, presentAt, rulesOf, vmSpec } from "../inventory.js";
 import { isOver } from "../past.js";
+import { blockedPort, outOfSync } from "../ports.js";
 import { reports } from "../run.js";
 import { h } from "../ui.js";
 
@@ -31,6 +32,16 @@ export const reveal = (subject) => (/** @type {HTMLElement} */ section) => {
 /** @param {number} mhz */
 const gigahertz = (mhz) => `${(mhz / 1000).toFixed(1)}\u00a0GHz`;
 
+/** The blocked ports of the VM in `row`, and whether its host is out of sync. @param {Page} page @param {number} row @param {string[]} macs */
+function PortStates({ run, time, frame }, row, macs) {
+  const lines = macs.flatMap((mac) => {
+    const label = blockedPort(run, time, mac);
+    return label ? [Line(h("span.bad", label), macs.length > 1 && mac)] : [];
+  });
+  const isStale = outOfSync(run, time).includes(run.about.hosts[frame.vmHost[row]]);
+  return isStale ? [...lines, Line(h("span.bad", "host out of sync"))] : lines;
+}
+
 /** @param {PlacementRule} rule */
 const Rule = ({ name, kind, strength, vms, hosts, across, enabled, broken }) =>
   Line(h("span", { class: broken && "bad" }, name),
@@ -51,6 +62,7 @@ export function VmDetails(page, row) {
       ["Memory", spec && bytes(spec.memory)],
       ["Network", spec?.cards.map(([portGroup, mac, addresses, security]) =>
         Line(addresses.join(", ") || "no address", portGroup, mac, security.length > 0 && `security: ${security.join(", ")}`))],
+      ["Port state", spec && PortStates(page, row, spec.cards.map(([, mac]) => mac))],
       ["Volumes", Volumes(page, name)],
       ["Snapshots", snapshots.map((one) => Line(one.name, clock(one.taken, about.starts), one.memory && "with memory", one.size != null && bytes(one.size)))],
       ["HA", spec && (haOf(run, spec) === "on" ? `restart priority ${spec.priority}` : haOf(run, spec))],

@@ -4,6 +4,7 @@ import { clock, number, percent, plural, seconds } from "../format.js";
 import { HostActions } from "../host_actions.js";
 import { movesUntil, stateAt } from "../migrations.js";
 import { short } from "../names.js";
+import { outOfSync } from "../ports.js";
 import { downAt } from "../accounts.js";
 import { Outlook } from "./account.js";
 import { gapOf, takeovers } from "../outages.js";
@@ -27,6 +28,7 @@ export function Host(page) {
   const shown = state.vms === name ? vms : vms.slice(0, SHOWN);
   return h("section", { key: "host", paint: !state.vm && reveal(name) },
     h("h2", name, h("small", [...where, plural(vms.length, "VM"), look !== 0 && HOST_STATES[look],
+      outOfSync(run, page.time).includes(name) && "out of sync",
       look !== NO_QUORUM && alarmed(page.run, "host.no-quorum", page.time).includes(name) && "no quorum",
       alarmed(page.run, "host.watchdog-reset", page.time).includes(name) && "reset by its watchdog", reports(look) && `CPU ${percent(frame.hostLoad[host] / 255)}`]
       .filter(Boolean).join(" · "))),
