@@ -17,12 +17,16 @@ from fusion.vms.states import VmState
 #: Configurations whose ``PortStates`` are cached: the latest one, and those of lagging hosts.
 _CACHED = 8
 
+#: Hosts fetch a change one after the other. Those within this time share one update of all waits.
+_TOGETHER_S = 0.2
+
 
 class PortWatch:
     """Tracks the VMs that have a blocked port, by the settings that their hosts have received."""
 
     def __init__(self, core: Core, sync: HostSync) -> None:
-        self._inventory, self._hooks = core.inventory, core.hooks
+        self._core = core
+        self._is_update_due = False
         self._sync = sync
         #: Rises whenever a port is blocked or unblocked.
         self.changes = 0
@@ -53,12 +57,22 @@ class PortWatch:
             self._blocked[vm.number] = states
         if self._blocked.get(vm.number) != before:
             self.changes += 1
-            self._hooks.waits_changed()
+            self._update_waits_soon()
+
+    def _update_waits_soon(self) -> None:
+        def update() -> None:
+            self._is_update_due = False
+            if not self._core.store.closed:
+                self._core.hooks.waits_changed()
+
+        if not self._is_update_due:
+            self._is_update_due = True
+            self._core.clock.call_later(_TOGETHER_S, update)
 
     def _declare_waits(self, waits: list[Wait]) -> None:
         # Clients and other VMs send to the first port of a VM.
         for number, (first, *_) in self._blocked.items():
-            vm = self._inventory.vms.get(number)
+            vm = self._core.inventory.vms.get(number)
             if vm is None or not first.blocks_vm:
                 continue
             if vm.works or vm.state is VmState.UNKNOWN:  # on a host that is cut off
