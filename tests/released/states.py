@@ -25,7 +25,10 @@ from tests.support.worlds.resume_trial import operated, varied_datacenter
 STATES, STORES = DATA / "states", DATA / "stores.txt"
 
 #: Messages in stores that collections for support leave out, and those of memory images.
-_NOT_COLLECTED = ("Annotation", "BlackBoxCopy", "User", "VolumeEntry", "Outgoing", "TrafficState")
+_NOT_COLLECTED = (
+    *("Annotation", "BlackBoxCopy", "User", "VolumeEntry", "Outgoing", "TrafficState"),
+    "NetworkChanges",
+)
 
 
 def stored_messages() -> list[str]:

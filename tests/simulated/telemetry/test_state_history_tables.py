@@ -114,7 +114,7 @@ def test_a_closed_port_is_asked_about(watched: Watched) -> None:
     (closed,) = [way for way in watched.present("ways") if way["destination"] == "web-2"]
     assert (closed["port"], closed["reason"]) == (80, "port-down")
     (settings,) = watched.present("networks")
-    assert settings["closed"] == [["web-2", "web"]]
+    assert settings["closed"] == [["web-2", "web", "28:6e:d4:00:00:20", "down", "down"]]
 
 
 def test_a_datacenter_without_a_distributed_switch_says_so() -> None:
