@@ -96,7 +96,7 @@ class TimeControl:
             if failure.code() is grpc.StatusCode.UNIMPLEMENTED:
                 raise launched_by_other_version(name) from failure
             if failure.code() not in NO_ANSWER:
-                raise error_of(failure) from failure
+                raise error_of(failure, f"datacenter {name}") from failure
             if self._run.phase == "launching":
                 raise NothingRuns(
                     f"datacenter {name} is still being launched; try again in a moment"

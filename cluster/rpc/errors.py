@@ -1,4 +1,8 @@
-"""Errors across a connection: ``FusionError`` on both sides, gRPC status codes in between."""
+"""Errors across a connection: ``FusionError`` on both sides, gRPC status codes in between.
+
+Roles turn failed calls into text only here, so that gRPC's own wording, such as "Stream removed
+(recvmsg:Connection reset by peer)", never reaches a task, an event or an alarm.
+"""
 
 from collections.abc import AsyncIterator, Awaitable, Callable
 from functools import wraps
@@ -44,6 +48,20 @@ NO_ANSWER = (grpc.StatusCode.UNAVAILABLE, *TOO_LATE)
 #: Beginning of the details of an UNAVAILABLE with which the VRM refuses a change.
 MANAGEMENT_DOWN = "management is down"
 
+_NOT_RESPONDING = "isn't responding"
+
+#: Statuses that gRPC itself reports, each with what operators read about the callee.
+_GRPC_FAILURES = {
+    **dict.fromkeys(NO_ANSWER, _NOT_RESPONDING),
+    grpc.StatusCode.UNIMPLEMENTED: "doesn't support this request",
+    grpc.StatusCode.UNAUTHENTICATED: "didn't accept the caller's credentials",
+    grpc.StatusCode.UNKNOWN: "failed unexpectedly; its log has the details",
+    grpc.StatusCode.INTERNAL: "broke off the request",
+}
+
+#: Entry of the trailing metadata by which our servers tell their UNAVAILABLE from that of gRPC.
+_OWN_REASON = ("fusion-reason", "own")
+
 #: Entry of the trailing metadata of a call that has failed for lack of room.
 _LACKS_ROOM = ("fusion-cause", "lack-of-room")
 
@@ -85,25 +103,47 @@ def management_refusal(failure: grpc.aio.AioRpcError) -> str:
     return details if details.startswith(MANAGEMENT_DOWN) else ""
 
 
-def reason_of(failure: grpc.aio.AioRpcError) -> str:
-    """Return the details of ``failure``, with the type that they had at the callee."""
-    details = failure.details() or ""
-    metadata = tuple(failure.trailing_metadata() or ())
-    if _LACKS_ROOM in metadata:
-        return LackOfRoom(details)
-    kind = next((kind for kind in ObstacleKind if (_OBSTACLE, kind.value) in metadata), None)
-    return details if kind is None else blocked_by(kind, details)
+def reason_of(failure: grpc.aio.AioRpcError, callee: str = "it") -> str:
+    """Return why a call to ``callee``, such as "host cna-03", has failed.
+
+    That is the callee's own sentence, with the type that it had there. A failure that gRPC reports
+    gets a plain sentence instead.
+    """
+    if _is_from_callee(failure):
+        details = failure.details() or ""
+        metadata = tuple(failure.trailing_metadata() or ())
+        if _LACKS_ROOM in metadata:
+            return LackOfRoom(details)
+        kind = next((kind for kind in ObstacleKind if (_OBSTACLE, kind.value) in metadata), None)
+        return details if kind is None else blocked_by(kind, details)
+    return f"{callee} {_GRPC_FAILURES[failure.code()]}"
 
 
-def error_of(failure: grpc.aio.AioRpcError) -> FusionError:
+def describe_failure(failure: grpc.aio.AioRpcError, callee: str) -> str:
+    """Return the sentence of ``reason_of``, and name ``callee`` also if the sentence is its own."""
+    reason = reason_of(failure, callee)
+    if not _is_from_callee(failure):
+        return reason
+    subject = f"{callee} {_NOT_RESPONDING}" if failure.code() in NO_ANSWER else callee
+    return caused_by(f"{subject}: {reason}", reason)
+
+
+def describe_exception(error: BaseException) -> str:
+    """Return an unexpected ``error`` in one line for operators."""
+    if isinstance(error, grpc.aio.AioRpcError):
+        return describe_failure(error, "a peer")
+    return f"{type(error).__name__}: {error}"
+
+
+def error_of(failure: grpc.aio.AioRpcError, callee: str = "it") -> FusionError:
     """Return ``failure`` as an error: plain ``FusionError`` where the connection failed."""
-    kind = _ERROR.get(failure.code())
-    details = reason_of(failure)
-    if kind is not None:
-        return kind(details)
-    return FusionError(
-        caused_by(f"{failure.code().name.lower().replace('_', ' ')}: {details}", details)
-    )
+    return _ERROR.get(failure.code(), FusionError)(reason_of(failure, callee))
+
+
+def _is_from_callee(failure: grpc.aio.AioRpcError) -> bool:
+    """Return whether one of our servers wrote the details of ``failure``, and not gRPC."""
+    is_ours_only = failure.code() not in _GRPC_FAILURES
+    return is_ours_only or _OWN_REASON in tuple(failure.trailing_metadata() or ())
 
 
 Servicer = TypeVar("Servicer")
@@ -151,14 +191,15 @@ def unary_with_context(
 
 async def abort_call(context: Any, error: FusionError) -> None:
     """End a call with the status of ``error``, and with the kind of its obstacle."""
-    silent = isinstance(error, Silent)
-    status = grpc.StatusCode.UNAVAILABLE if silent else status_of(error)
+    status, metadata = status_of(error), []
+    if isinstance(error, Silent):
+        status = grpc.StatusCode.UNAVAILABLE
+        metadata.append(_OWN_REASON)
     if is_lack_of_room(error):
-        await context.abort(status, details_of(error), (_LACKS_ROOM,))
+        metadata.append(_LACKS_ROOM)
     elif obstacle := obstacle_of(error):
-        await context.abort(status, details_of(error), ((_OBSTACLE, obstacle),))
-    else:
-        await context.abort(status, details_of(error))
+        metadata.append((_OBSTACLE, obstacle))
+    await context.abort(status, details_of(error), tuple(metadata))
 
 
 async def abort_if_disk_failed(context: Any, error: Exception) -> None:
@@ -168,7 +209,7 @@ async def abort_if_disk_failed(context: Any, error: Exception) -> None:
     can answer its repetition.
     """
     if reason := disk_error(error):
-        await context.abort(grpc.StatusCode.UNAVAILABLE, f"cannot write to the disk ({reason})")
+        await abort_call(context, Silent(f"cannot write to the disk ({reason})"))
 
 
 def streaming(

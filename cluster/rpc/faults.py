@@ -152,6 +152,4 @@ async def _call(
     except grpc.aio.AioRpcError as failure:
         if failure.code() in NO_ANSWER:
             raise FusionError("the datacenter does not answer requests about faults") from failure
-        if failure.code() is grpc.StatusCode.ABORTED:  # a plain error, with its own sentence
-            raise FusionError(failure.details() or "") from failure
-        raise error_of(failure) from failure
+        raise error_of(failure, "the datacenter") from failure

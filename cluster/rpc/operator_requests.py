@@ -9,7 +9,11 @@ from typing import TypeVar
 
 import grpc
 
-from cluster.rpc.errors import NO_ANSWER, management_refusal, reason_of
+from cluster.rpc.errors import (
+    NO_ANSWER,
+    management_refusal,
+    reason_of,
+)
 from cluster.rpc.v1 import vrm_pb2
 from cluster.runtime.clock import Clock
 from fusion.base.reasons import with_obstacle
@@ -77,7 +81,9 @@ async def call_until_answered(
 
 def refused(request: OperatorRequest, failure: grpc.aio.AioRpcError) -> OperatorRequest:
     """Return ``request`` with the reason for which the VRM did not accept it."""
-    return request.ended_by(reason_of(failure) or failure.code().name, OrderOutcome.REFUSED)
+    return request.ended_by(
+        reason_of(failure, "the VRM") or failure.code().name, OrderOutcome.REFUSED
+    )
 
 
 def with_outcome(

@@ -154,7 +154,7 @@ async def read(
                 "the VRM does not answer, so the current state cannot be read; try again when "
                 "'fusion status' works"
             ) from None
-        raise error_of(failure) from None
+        raise error_of(failure, "the VRM") from None
 
 
 async def _with_cold_start(reading: Reading, network: Network) -> Reading:

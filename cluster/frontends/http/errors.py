@@ -76,7 +76,7 @@ def http_error_of(error: FusionError | grpc.aio.AioRpcError, *, written: bool = 
             return unavailable("the VRM does not answer; try again later")
         if error.code() is grpc.StatusCode.ALREADY_EXISTS:
             return refused(error.details() or "it exists already")
-        error = error_of(error)
+        error = error_of(error, "the VRM")
     if isinstance(error, InvalidInput) and not written:
         return refused(str(error))
     for kind, make in ((InvalidInput, invalid), (NotFound, not_found), (Refused, refused)):

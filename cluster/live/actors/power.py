@@ -48,7 +48,7 @@ class LivePower:
             log = power_pb2_grpc.PowerLogStub(self._network.channel(self._peer, Plane.BMC))
             loss = await log.ReadLoss(request, timeout=self._timeout_s)
         except grpc.aio.AioRpcError as failure:
-            raise error_of(failure) from failure
+            raise error_of(failure, "the BMC") from failure
         return loss.ago_s if loss.HasField("ago_s") else None
 
     async def change_hosts(self, changes: Sequence[HostChange]) -> None:
@@ -57,7 +57,7 @@ class LivePower:
         try:
             await racks.ChangeHosts(request, timeout=self._timeout_s)
         except grpc.aio.AioRpcError as failure:
-            raise error_of(failure) from failure
+            raise error_of(failure, "the BMC") from failure
 
     async def without_power(self) -> Sequence[str]:
         """Return all hosts that have no power."""
@@ -72,7 +72,7 @@ class LivePower:
         try:
             reply = await log.ReadSitePower(power_pb2.PowerListRequest(), timeout=self._timeout_s)
         except grpc.aio.AioRpcError as failure:
-            raise error_of(failure) from failure
+            raise error_of(failure, "the BMC") from failure
         return site_power_from_message(reply)
 
     async def _list_off(self) -> power_pb2.PowerList:
@@ -80,7 +80,7 @@ class LivePower:
         try:
             return await log.ListOff(power_pb2.PowerListRequest(), timeout=self._timeout_s)
         except grpc.aio.AioRpcError as failure:
-            raise error_of(failure) from failure
+            raise error_of(failure, "the BMC") from failure
 
     def _stub(self) -> power_pb2_grpc.PowerStub:
         # Not kept, since the address of the peer may change.
@@ -96,5 +96,5 @@ class LivePower:
         try:
             reply = await method(request, timeout=self._timeout_s)
         except grpc.aio.AioRpcError as failure:
-            raise error_of(failure) from failure
+            raise error_of(failure, "the BMC") from failure
         return reply.incarnation

@@ -88,7 +88,7 @@ class SharedBook(Book):
                     f"{self._silence()}, and may have recorded the fault; see 'fusion chaos "
                     "status' when it is back"
                 ) from failure
-            raise error_of(failure) from failure
+            raise error_of(failure, "the datacenter") from failure
         return reply.name
 
     async def strike(self, written: WrittenFault, disks: Collection[str] = ()) -> None:
@@ -135,7 +135,7 @@ class SharedBook(Book):
                 break
             except grpc.aio.AioRpcError as failure:
                 if failure.code() not in NO_ANSWER:
-                    raise error_of(failure) from failure
+                    raise error_of(failure, "the datacenter") from failure
                 await self._clock.sleep(_RETRY_S)
             else:
                 return True

@@ -7,6 +7,7 @@ import asyncio
 import grpc
 
 from cluster.roles.vm_locations import VmLocation, VmLocations
+from cluster.rpc.errors import reason_of
 from cluster.rpc.v1 import vrm_pb2, vrm_pb2_grpc
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network
@@ -76,4 +77,4 @@ class Wakes:
         except grpc.aio.AioRpcError as failure:
             if failure.code() is grpc.StatusCode.FAILED_PRECONDITION:
                 self._next_s[number] = now_s  # the next client gets the reason as well
-                raise Refused(failure.details() or f"VM {vm_id(number)} does not wake") from None
+                raise Refused(reason_of(failure) or f"VM {vm_id(number)} does not wake") from None

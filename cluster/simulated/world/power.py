@@ -283,7 +283,7 @@ class SimulatedPowerSupply:
         try:
             await method(stub)(request, timeout=SWITCH_TIMEOUT_S)
         except grpc.aio.AioRpcError as failure:
-            raise error_of(failure) from failure
+            raise error_of(failure, "the BMC") from failure
 
 
 class SimulatedPower:

@@ -7,6 +7,7 @@ from typing import TypeVar
 
 import grpc
 
+from cluster.rpc.errors import describe_failure
 from cluster.rpc.operator_requests import RETRY_S
 from cluster.runtime.clock import Clock
 from fusion.errors import FusionError
@@ -27,6 +28,5 @@ async def retry_until_answered(call: Callable[[], Awaitable[R]], clock: Clock) -
             return await call()
         except grpc.aio.AioRpcError as failure:
             if clock.now() - began_s > PATIENCE_S:
-                why = failure.details() or failure.code().name
-                raise FusionError(f"the datacenter does not answer: {why}") from failure
+                raise FusionError(describe_failure(failure, "the datacenter")) from failure
         await clock.sleep(RETRY_S)

@@ -94,5 +94,5 @@ def _refused(error: FusionError | HttpError | grpc.aio.AioRpcError) -> Response:
         if error.wait_s:
             response.headers["Retry-After"] = str(round(error.wait_s + 0.5))
         return response
-    known = error_of(error) if isinstance(error, grpc.aio.AioRpcError) else error
+    known = error_of(error, "the VRM") if isinstance(error, grpc.aio.AioRpcError) else error
     return problem(_STATUS.get(type(known), 409), str(known))

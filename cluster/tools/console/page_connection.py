@@ -67,7 +67,7 @@ class PageConnection(Connection):
                 if refusal := management_refusal(failure):
                     raise FusionError(refusal) from failure
                 if failure.code() not in NO_ANSWER:
-                    error = error_of(failure)
+                    error = error_of(failure, "the VRM")
                     raise type(error)(_COMMAND.sub("", str(error))) from failure
                 if not self._repeatable:
                     remedy = "check whether the request was carried out before you try again"

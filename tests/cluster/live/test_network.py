@@ -81,7 +81,7 @@ def test_the_gateway_sees_deadlines_in_emulated_seconds(address: str) -> None:
 def test_callers_wait_emulated_seconds(address: str) -> None:
     async def play(network: LiveNetwork) -> None:
         async with asyncio.timeout(20):  # wall-clock time: 25 emulated seconds are half a second
-            with pytest.raises(FusionError, match="deadline exceeded"):
+            with pytest.raises(FusionError, match="the BMC isn't responding"):
                 await LivePower(network, timeout_s=25.0).off("a")
 
     with_server(LiveNetwork(lambda _: address, LiveClock(0.0, SPEED)), play)

@@ -35,7 +35,7 @@ class Aborted(Exception):
 class Context:
     """Context of a call from the second generation of the VRM."""
 
-    async def abort(self, code: grpc.StatusCode, details: str) -> None:
+    async def abort(self, code: grpc.StatusCode, details: str, _metadata: object = ()) -> None:
         raise Aborted(code, details)
 
     def invocation_metadata(self) -> object:

@@ -22,6 +22,7 @@ from cluster.roles.agent.black_boxes.pauses import Pauses
 from cluster.roles.agent.black_boxes.trail import Trail
 from cluster.roles.agent.host.host_group import HostGroup
 from cluster.roles.agent.vms.vm_copies import VmCopies
+from cluster.rpc.errors import describe_exception
 from cluster.rpc.v1.registry_pb2 import Notice
 from cluster.rpc.v1.storage_pb2 import RenewReply, RenewRequest
 from cluster.runtime.black_box_files import BlackBoxFiles
@@ -154,7 +155,7 @@ class Recorder:
 
     def note_end(self, error: BaseException) -> None:
         """Record the traceback of an error that ends the process."""
-        self._add_error("host.crashed", f"{type(error).__name__}: {error}", error, "")
+        self._add_error("host.crashed", describe_exception(error), error, "")
 
     def note_pause(self, from_s: float, until_s: float) -> None:
         self._pauses.add(from_s, until_s)

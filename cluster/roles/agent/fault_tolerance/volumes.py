@@ -10,6 +10,7 @@ from cluster.roles.agent.migration.context import MigrationContext
 from cluster.roles.agent.migration.handover import RETRY_GAP
 from cluster.roles.agent.vms.ledgers.writer import BATCH, order_at
 from cluster.roles.agent.vms.volume_opening import WantedVm
+from cluster.rpc.errors import reason_of
 from cluster.rpc.v1 import storage_pb2
 from fusion.errors import Refused
 from fusion.spec import VolumeSpec, indexed
@@ -72,7 +73,7 @@ async def _write(
             case grpc.StatusCode.RESOURCE_EXHAUSTED:
                 return False
             case grpc.StatusCode.FAILED_PRECONDITION:
-                raise Refused(f"VM {vm_id(wanted.vm)}: {failure.details()}") from None
+                raise Refused(f"VM {vm_id(wanted.vm)}: {reason_of(failure)}") from None
             case _:
                 await context.clock.sleep(RETRY_GAP * limit_s)
     else:

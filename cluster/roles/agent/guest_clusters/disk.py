@@ -12,6 +12,7 @@ from cluster.roles.agent.guest_clusters.guest import Guest
 from cluster.roles.agent.vms.ledgers.memory import GuestSilent, LedgerMemory
 from cluster.roles.agent.vms.ledgers.reader import restore_blocks
 from cluster.roles.agent.vms.ledgers.writer import order_at
+from cluster.rpc.errors import reason_of
 from cluster.rpc.reservations import command_to_message, reservation_from_message
 from cluster.rpc.v1 import shared_volumes_pb2 as pb
 from cluster.rpc.v1 import storage_pb2
@@ -144,7 +145,7 @@ async def _answer(call: Awaitable[R]) -> R:
     try:
         return await call
     except grpc.aio.AioRpcError as failure:
-        text = failure.details() or failure.code().name
+        text = reason_of(failure, "its storage")
         if failure.code() is grpc.StatusCode.PERMISSION_DENIED:
             raise ReservationConflict(text) from None
         if failure.code() is grpc.StatusCode.RESOURCE_EXHAUSTED:

@@ -14,6 +14,7 @@ from cluster.roles.agent.migration.handover import request_hand_over
 from cluster.roles.agent.vms.starter import parse_vm_number, parse_vm_spec
 from cluster.roles.agent.vms.vm_copy import Beginning
 from cluster.roles.agent.vms.volume_opening import WantedVm
+from cluster.rpc.errors import reason_of
 from cluster.rpc.v1 import agent_pb2, images_pb2, storage_pb2
 from cluster.rpc.v1.images_pb2_grpc import ImagesStub
 from cluster.runtime.interruption import Interruption
@@ -110,7 +111,7 @@ class Wake:
                     self.progress.done_bytes += reply.part.stored_bytes
                     part += 1
             except grpc.aio.AioRpcError as failure:
-                why = f"storage {home} did not return its memory: {failure.details()}"
+                why = f"storage {home} did not return its memory: {reason_of(failure)}"
                 raise Refused(why) from None
             if clock.now() - sent_s > limit_s:
                 raise Refused(f"host {self.host} was suspended")

@@ -83,9 +83,10 @@ class MemoryImageWriter:
                 await self._images[array].WriteMemory(request, timeout=limit_s / 2)
                 break
             except grpc.aio.AioRpcError as failure:
-                why = f"storage {array} did not take its memory: {failure.details()}"
                 if failure.code() not in NO_ANSWER or clock.now() >= until_s:
-                    raise Refused(caused_by(why, reason_of(failure))) from None
+                    reason = reason_of(failure)
+                    why = f"storage {array} did not take its memory: {reason}"
+                    raise Refused(caused_by(why, reason)) from None
             await clock.sleep(RETRY_GAP * limit_s)
         self._progress.done_bytes += part.stored_bytes
         self._parts += 1

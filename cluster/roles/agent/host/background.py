@@ -14,6 +14,7 @@ from typing import Any, TypeVar
 
 from cluster.roles.agent.host.host_group import HostGroup
 from cluster.roles.agent.host.notices import NoticeQueue
+from cluster.rpc.errors import describe_exception
 from cluster.runtime.clock import Clock
 from cluster.runtime.hooks import Event
 from fusion.errors import FusionError
@@ -67,7 +68,7 @@ class Background:
         Returns an error with the same text, for callers.
         """
         cause = _first_cause(error)
-        reason = f"{what} failed unexpectedly: {type(cause).__name__}: {cause}"
+        reason = f"{what} failed unexpectedly: {describe_exception(cause)}"
         self.on_error(reason, error, host)
         # This also fails a simulated run, so that no unexpected error goes unnoticed there.
         handle = asyncio.get_running_loop().call_exception_handler

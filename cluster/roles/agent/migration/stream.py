@@ -12,10 +12,13 @@ import grpc
 
 from cluster.roles.agent.migration.framing import Data, Receive, unframed
 from cluster.roles.agent.migration.timeouts import PACKING_S, SharedTimeout
-from cluster.rpc.errors import error_of
+from cluster.rpc.errors import describe_failure
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.runtime.clock import Clock
+from cluster.runtime.log import Logger
 from fusion.errors import FusionError
+
+log = Logger(__name__)
 
 #: Most messages with pages that may be unacknowledged.
 WINDOW = 8
@@ -146,5 +149,6 @@ class PageStream:
     async def _broken(self) -> StreamBroken:
         """Return the error with which the call ended."""
         code, details = await self._call.code(), await self._call.details()
+        log.info("a stream ended", destination=self._destination, code=code.name, details=details)
         failure = grpc.aio.AioRpcError(code, grpc.aio.Metadata(), grpc.aio.Metadata(), details)
-        return StreamBroken(f"host {self._destination}: {error_of(failure)}")
+        return StreamBroken(describe_failure(failure, f"host {self._destination}"))

@@ -12,7 +12,7 @@ import grpc
 from cluster.roles.agent.hibernation.orders import ImageOrders
 from cluster.roles.agent.migration.context import MigrationContext
 from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
-from cluster.rpc.errors import TOO_LATE
+from cluster.rpc.errors import TOO_LATE, reason_of
 from cluster.rpc.v1 import images_pb2
 from cluster.rpc.v1.images_pb2_grpc import ImagesStub, SnapshotsStub
 from cluster.runtime.log import Logger
@@ -184,7 +184,7 @@ class SnapshotTaker:
             return (
                 too_long(pause_s)
                 if late
-                else f"storage {array} did not take it ({failure.details()})"
+                else f"storage {array} did not take it ({reason_of(failure)})"
             )
         return ""
 

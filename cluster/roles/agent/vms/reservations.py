@@ -12,7 +12,7 @@ from cluster.roles.agent.vms.ledgers.memories import ANSWERING
 from cluster.roles.agent.vms.ledgers.writer import order_at
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import NOT_FROZEN, VmCopy
-from cluster.rpc.errors import NO_ANSWER
+from cluster.rpc.errors import NO_ANSWER, reason_of
 from cluster.rpc.v1 import shared_volumes_pb2 as pb
 from cluster.rpc.v1.shared_volumes_pb2_grpc import ArraySharedVolumesStub, HostReservationsServicer
 from cluster.runtime.clock import Clock
@@ -81,13 +81,13 @@ class HostReservations(HostReservationsServicer):
             if code is grpc.StatusCode.ABORTED:
                 return None
             if code is grpc.StatusCode.PERMISSION_DENIED:
-                raise Refused(f"reservation conflict: {failure.details()}") from None
+                raise Refused(f"reservation conflict: {reason_of(failure)}") from None
             if code in NO_ANSWER:
                 raise Refused(
                     f"storage {volume.array} did not answer {copy}, and may or may not have "
                     "carried out the command; 'fusion volume reservation' shows the result"
                 ) from None
-            why = f"storage {volume.array} refused a reservation command: {failure.details()}"
+            why = f"storage {volume.array} refused a reservation command: {reason_of(failure)}"
             void = code is grpc.StatusCode.FAILED_PRECONDITION and copy.epoch == epoch
             if void and not copy.changes_owner and volume in copy.volumes:
                 self.copies.discard([copy], why)

@@ -10,6 +10,7 @@ from typing import Any, NamedTuple
 import grpc
 
 from cluster.roles.agent.host.array_client import ArrayStubs
+from cluster.rpc.errors import reason_of
 from cluster.rpc.v1 import storage_pb2
 from cluster.runtime.clock import Clock
 from fusion.spec import VmSpec
@@ -154,8 +155,7 @@ class VolumeOpener:
         try:
             reply, answered = await self._call(array, requests)
         except grpc.aio.AioRpcError as failure:
-            what = f"{failure.code().name}, {failure.details()}"
-            reason = f"storage {array} did not open its volumes: {what}"
+            reason = f"storage {array} did not open its volumes: {reason_of(failure)}"
             refusals = [{each.vm: reason for each in one.wanted} for one in hosts]
             return [_OpenAnswer({}, refused, answered=False) for refused in refusals]
         barred, until_s = frozenset(reply.barred), sent_s + reply.lease_s

@@ -13,7 +13,7 @@ from cluster.roles.agent.hibernation.progress import OrderProgress
 from cluster.roles.agent.migration.context import MigrationContext
 from cluster.roles.agent.migration.handover import RETRY_GAP
 from cluster.roles.agent.vms.vm_copy import VmCopy
-from cluster.rpc.errors import NO_ANSWER, reason_of
+from cluster.rpc.errors import NO_ANSWER, describe_failure, reason_of
 from cluster.rpc.v1 import storage_pb2, volumes_pb2
 from cluster.rpc.v1 import volume_moves_pb2 as pb
 from cluster.rpc.v1.volume_moves_pb2_grpc import ArrayMovesStub
@@ -109,7 +109,7 @@ class VolumeCopier:
                 return await call(timeout=surroundings.lease_s)
             except grpc.aio.AioRpcError as failure:
                 if failure.code() is grpc.StatusCode.NOT_FOUND and array == self._source.array:
-                    raise NotFound(f"storage {array}: {failure.details()}") from None
+                    raise NotFound(describe_failure(failure, f"storage {array}")) from None
                 if failure.code() not in NO_ANSWER:
                     why = reason_of(failure)
                     raise Refused(caused_by(f"storage {array} refused: {why}", why)) from None

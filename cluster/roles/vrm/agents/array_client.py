@@ -8,7 +8,7 @@ from typing import Generic, TypeVar
 import grpc
 
 from cluster.roles.vrm.inventory.records import Vm
-from cluster.rpc.errors import error_of, reason_of
+from cluster.rpc.errors import describe_failure, error_of, reason_of
 from cluster.rpc.v1 import storage_pb2, storage_pb2_grpc
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network, Plane, Stubs
@@ -150,7 +150,7 @@ async def answer_of(array: str, call: Awaitable[Reply]) -> Reply:
             raise error from None
         if failure.code() is grpc.StatusCode.RESOURCE_EXHAUSTED:
             raise Refused(reason_of(failure) or f"storage {array} is full") from None
-        raise ArrayUnavailable(f"storage {array} does not answer ({error})") from failure
+        raise ArrayUnavailable(describe_failure(failure, f"storage {array}")) from failure
 
 
 async def repeat_while_silent(

@@ -16,6 +16,7 @@ from cluster.roles.vrm.inventory.records import Desired, Host
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.roles.vrm.tasks.tasks import Task
+from cluster.rpc.errors import error_of
 from cluster.runtime.power import Power
 from cluster.runtime.quiet import SkipConditions
 from fusion.errors import FusionError
@@ -171,7 +172,7 @@ class HostPower:
 
     def _handle_refusal(self, host: Host, error: FusionError | grpc.aio.AioRpcError) -> str:
         """Return why ``host`` was not switched on, after recording the state that it is in."""
-        cause = error.details() if isinstance(error, grpc.aio.AioRpcError) else str(error)
+        cause = error_of(error, "the BMC") if isinstance(error, grpc.aio.AioRpcError) else error
         reason = f"host {host.name} cannot be switched on: {cause}"
         if host.state is HostState.BOOTING:  # else its agent registered all the same, or it is off
             if host.incarnation > host.ended:

@@ -7,7 +7,11 @@ import grpc
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.guest_clusters.watch import ClusterWatch, Condition
 from cluster.roles.vrm.tasks.events import Severity
-from cluster.rpc.errors import NO_ANSWER, error_of, unary
+from cluster.rpc.errors import (
+    NO_ANSWER,
+    error_of,
+    unary,
+)
 from cluster.rpc.v1 import guest_clusters_pb2 as pb
 from cluster.rpc.v1.guest_clusters_pb2_grpc import ClusterMembersStub, GuestClustersServicer
 from cluster.runtime.network import Stubs
@@ -59,7 +63,7 @@ class GuestClustersService(GuestClustersServicer):
             await self._hosts[before.hosts[name]].TakeOver(order, timeout=SWITCH_S)
         except grpc.aio.AioRpcError as failure:
             if failure.code() not in NO_ANSWER:
-                raise error_of(failure) from None
+                raise error_of(failure, f"host {before.hosts[name]}") from None
             raise FusionError(
                 f"{name} has not confirmed that it took over; 'fusion guest-cluster list' shows "
                 "which member is active"

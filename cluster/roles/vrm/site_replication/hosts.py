@@ -11,7 +11,7 @@ import grpc
 
 from cluster.roles.vrm.inventory.records import Host
 from cluster.roles.vrm.snapshots.snapshot_log import VmSnapshot
-from cluster.rpc.errors import error_of
+from cluster.rpc.errors import reason_of
 from cluster.rpc.v1 import snapshots_pb2 as pb
 from cluster.rpc.v1 import snapshots_pb2_grpc
 from cluster.runtime.network import Network, Stubs
@@ -91,9 +91,9 @@ class HoldingHosts:
         replies = await asyncio.gather(
             *(ask(host, request) for host, request in requests.items()), return_exceptions=True
         )
-        for reply in replies:
+        for host, reply in zip(requests, replies, strict=True):
             if isinstance(reply, grpc.aio.AioRpcError):
-                raise Refused(str(error_of(reply)))
+                raise Refused(reason_of(reply, f"host {host}"))
             if isinstance(reply, BaseException):
                 raise reply
         return replies

@@ -8,11 +8,10 @@ from typing import Any
 
 import grpc
 
-from cluster.rpc.errors import NO_ANSWER, error_of
+from cluster.rpc.errors import NO_ANSWER, describe_failure, error_of
 from cluster.rpc.v1 import copies_pb2 as pb
 from cluster.rpc.v1.copies_pb2_grpc import GroupCopiesStub
 from cluster.runtime.clock import Clock
-from fusion.base.reasons import caused_by
 from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 from fusion.policy.site_line import SharedLine, transfer_s
 
@@ -135,7 +134,7 @@ async def ask_once(
         return await call
     except grpc.aio.AioRpcError as failure:
         error = error_of(failure)
-        why = caused_by(f"{peer.datacenter}: {error}", error)
+        why = describe_failure(failure, peer.datacenter)
         if isinstance(error, _FINAL):
             raise next(kind for kind in _FINAL if isinstance(error, kind))(why) from None
         if failure.code() in NO_ANSWER:

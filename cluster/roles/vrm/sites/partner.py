@@ -89,6 +89,6 @@ class Partner:
         except grpc.aio.AioRpcError as failure:
             if failure.code() in NO_ANSWER:
                 raise SiteSilent(f"{site.name} does not answer") from failure
-            raise error_of(failure) from failure
+            raise error_of(failure, site.name) from failure
         self.answered_s = self._clock.now()
         return reply

@@ -9,7 +9,7 @@ import grpc
 from cluster.roles.vrm.agents.array_client import ArrayCalls
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.snapshots.snapshot_log import VmSnapshot
-from cluster.rpc.errors import error_of
+from cluster.rpc.errors import describe_failure, error_of
 from cluster.rpc.v1 import (
     agent_pb2,
     agent_pb2_grpc,
@@ -112,11 +112,12 @@ class SnapshotHosts:
                 error = error_of(failure)
                 if isinstance(error, Refused | NotFound | InvalidInput):
                     raise error from None
+                why = describe_failure(failure, f"host {host.name}")
                 continue
             if reply.missing:
                 raise ArraysSlow(reply.missing)
             return
-        raise FusionError(f"host {host.name} does not answer ({error})")
+        raise FusionError(why)
 
     async def follow(self, host: Host, snapshot: VmSnapshot) -> agent_pb2.ImageOrderProgress | None:
         """Return the progress of the memory, after a heartbeat interval or at its end.

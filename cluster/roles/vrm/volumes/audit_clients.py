@@ -11,7 +11,7 @@ from cluster.roles.vrm.agents.array_client import ArrayCalls
 from cluster.roles.vrm.agents.client import AgentClient, AgentUnavailable
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.rpc.convert import volume_from_message, volume_to_message
-from cluster.rpc.errors import error_of
+from cluster.rpc.errors import describe_failure
 from cluster.rpc.swap_files import files_from_message
 from cluster.rpc.v1 import volume_audit_pb2 as pb
 from cluster.rpc.v1.volume_audit_pb2_grpc import ArrayAuditStub, HostVolumesStub
@@ -59,7 +59,7 @@ class AuditHosts(AgentClient):
         try:
             reply = await self._volumes[host.name].ListHostVolumes(request, timeout=self._attempt_s)
         except grpc.aio.AioRpcError as failure:
-            raise AgentUnavailable(f"it does not answer ({error_of(failure)})") from failure
+            raise AgentUnavailable(describe_failure(failure, "it")) from failure
         return {
             each.vm_number: HostCopy(
                 each.epoch, each.revision, tuple(map(volume_from_message, each.volumes))

@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 import grpc
 
 from cluster.roles.gateway.clients import client_to_message
+from cluster.rpc.errors import reason_of
 from cluster.rpc.v1 import service_pb2 as pb
 from cluster.rpc.v1.service_pb2_grpc import GatewayStub
 from cluster.runtime.network import Network, Plane
@@ -90,7 +91,7 @@ async def added_clients(
     try:
         added = list((await gateway.AddClients(request, timeout=ANSWER_S)).client)
     except grpc.aio.AioRpcError as failure:
-        why = failure.details() or failure.code().name
+        why = reason_of(failure, "its gateway")
         raise Refused(
             f"the running datacenter accepted no more clients: {why}; shut it down with 'fusion "
             "down', so that the experiment launches its own"

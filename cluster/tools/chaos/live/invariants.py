@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 import grpc
 
 from cluster.rpc.convert import host_from_message
+from cluster.rpc.errors import reason_of
 from cluster.rpc.v1 import agent_pb2, agent_pb2_grpc, common_pb2, vrm_pb2, vrm_pb2_grpc
 from cluster.runtime.clock import Clock
 from cluster.runtime.network import Network
@@ -39,7 +40,7 @@ async def violations(network: Network, clock: Clock) -> tuple[str, ...]:
             found = tuple(find_violations(*await _request(network)))
         except grpc.aio.AioRpcError as failure:
             if clock.now() > deadline_s:
-                why = failure.details() or failure.code().name
+                why = reason_of(failure, "the datacenter")
                 raise FusionError(f"the invariants could not be checked: {why}") from failure
         if found is not None and (not found or clock.now() > deadline_s):
             return found

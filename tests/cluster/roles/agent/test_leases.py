@@ -79,7 +79,7 @@ def test_a_vm_does_not_start_if_its_array_bars_it_or_is_silent() -> None:
             reply = await world.start(both, disk_vm("one"), disk_vm("late"), epoch=6)
             reasons = {each.vm: each.reason for each in reply.refusals}
             assert list(reasons) == [VM, "i-00000003"]
-            assert "san-2 did not open its volumes: UNAVAILABLE" in reasons[VM]
+            assert "san-2 did not open its volumes: it isn't responding" in reasons[VM]
             assert "does not let it in at epoch 6" in reasons["i-00000003"]
             assert [each.silent_array for each in reply.refusals] == ["san-2", ""]
             assert list(await world.listed()) == ["i-00000002"]

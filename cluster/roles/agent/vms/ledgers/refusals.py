@@ -26,6 +26,7 @@ from cluster.roles.agent.vms.ledgers.memories import LedgerMemories
 from cluster.roles.agent.vms.ledgers.memory import LedgerMemory
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import NOT_FROZEN, FreezeCause, VmCopy
+from cluster.rpc.errors import reason_of
 from cluster.runtime.log import Logger
 from fusion.vms.guest.ledger import Ledger
 from fusion.vms.states import vm_id
@@ -55,12 +56,12 @@ class ArrayRefusals:
         match failure.code():
             case grpc.StatusCode.FAILED_PRECONDITION:
                 if _shows_stale_copy(memory, sent_epoch):
-                    reason = failure.details()
+                    reason = reason_of(failure)
                     why = f"storage {volume.array} refused to {operation} for it: {reason}"
                     self.copies.discard([copy], why)
                 return False
             case grpc.StatusCode.PERMISSION_DENIED:
-                self._drop_unwritten(memory, f"reservation conflict: {failure.details()}")
+                self._drop_unwritten(memory, f"reservation conflict: {reason_of(failure)}")
                 return True
             case grpc.StatusCode.RESOURCE_EXHAUSTED:
                 memory.full = True

@@ -291,7 +291,7 @@ def test_what_a_source_never_tells_of_is_given_up_at_either_end(*, obeys: bool) 
         stage["cna-01"].vms[1] = VmState.RUNNING
         told = await stage.world.end(task)
         assert told.status == FAILED
-        assert "cna-01 does not answer (unknown: " in told.reason
+        assert "cna-01 failed unexpectedly" in told.reason
         assert called_off(stage, "cna-02") == (0 if obeys else 1)
         stage["cna-01"].puppet.failure = None
         await stage.world.state_is("web", RUNNING)

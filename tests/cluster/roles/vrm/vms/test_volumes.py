@@ -126,7 +126,7 @@ def test_a_vm_whose_array_never_answers_is_not_created() -> None:
             await world.stub.StartVm(vrm_pb2.VmOrder(vm="web"))
         task = await world.end(task)
         assert task.status == FAILED
-        assert "storage san-1 does not answer" in task.reason
+        assert "storage san-1 isn't responding" in task.reason
         assert not await world.vms()
         assert await volumes(world) == {"ds-1": -1}
 
