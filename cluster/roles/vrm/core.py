@@ -13,6 +13,7 @@ from cluster.roles.vrm.inventory.migration_log import MigrationLog
 from cluster.roles.vrm.inventory.operations import VmOperations
 from cluster.roles.vrm.inventory.pair_log import PairLog
 from cluster.roles.vrm.inventory.storage_reach import StorageReach
+from cluster.roles.vrm.inventory.takeover_log import TakeoverLog
 from cluster.roles.vrm.inventory.wait_log import WaitLog
 from cluster.roles.vrm.published import Published
 from cluster.roles.vrm.tasks.events import Events
@@ -47,6 +48,7 @@ class Core:
     migrations: MigrationLog
     evacuated: Evacuated
     pairs: PairLog
+    takeovers: TakeoverLog
     reach: StorageReach
     hooks: Hooks
     outcomes: Outcomes
@@ -76,6 +78,7 @@ class Core:
             migrations=MigrationLog(store, inventory, tasks),
             evacuated=Evacuated(store),
             pairs=PairLog(store, inventory),
+            takeovers=TakeoverLog(store),
             reach=reach,
             hooks=inventory.hooks,
             outcomes=Outcomes(tasks, events),

@@ -15,6 +15,7 @@ from cluster.roles.vrm.inventory.failover_log import Failover
 from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.migration_log import Migration
 from cluster.roles.vrm.inventory.records import Host, Vm, name_of
+from cluster.roles.vrm.inventory.takeover_log import Takeover
 from cluster.roles.vrm.tasks.events import Event, Severity
 from cluster.roles.vrm.tasks.tasks import Task, Tasks, TaskStatus
 from cluster.rpc.clusters import cluster_to_message
@@ -25,7 +26,7 @@ from fusion.errors import InvalidInput
 from fusion.hosts.states import HostState
 from fusion.spec import ArraySpec, ClusterSpec, Datacenter
 from fusion.storage.conditions import NEARLY_FULL
-from fusion.vms.states import MAY_BE_FROZEN, ON_HOST, VmState
+from fusion.vms.states import MAY_BE_FROZEN, ON_HOST, VmState, vm_id
 
 _STATUS = {status: vrm_pb2.TaskStatus.Value(f"TASK_STATUS_{status.name}") for status in TaskStatus}
 _SEVERITY = {severity: vrm_pb2.Severity.Value(f"SEVERITY_{severity.name}") for severity in Severity}
@@ -246,6 +247,19 @@ def task_answer(task: Task) -> vrm_pb2.Task:
         cancellable=task.cancellable,
         entity_name=task.entity_name,
         migration=task.migration,
+    )
+
+
+def takeover_answer(takeover: Takeover) -> vrm_pb2.FtTakeover:
+    return vrm_pb2.FtTakeover(
+        number=takeover.number,
+        vm=vm_id(takeover.vm_number),
+        vm_name=takeover.vm_name,
+        from_host=takeover.from_host,
+        to_host=takeover.to_host,
+        cause=takeover.cause,
+        at_s=takeover.at_s,
+        paused_s=takeover.paused_s,
     )
 
 

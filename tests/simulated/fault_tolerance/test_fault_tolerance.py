@@ -108,7 +108,7 @@ def test_the_last_host_gets_no_standby_while_it_is_silent() -> None:
         site.world.kill_host(before.primary)
         site.run_for(10.0)
         assert (site.pair().takeovers, site.pairs_begun()) == (1, begun)
-        assert "has been silent since" in site.events("vm.unprotected")[0]
+        assert "hasn't responded since" in site.events("vm.unprotected")[0]
         assert site.lost() == 0
 
 

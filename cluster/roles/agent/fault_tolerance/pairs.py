@@ -169,7 +169,7 @@ class AgentPairs:
     def end_host(self, host: str) -> None:
         """Forget all pairs of ``host``, which has lost its power."""
         for key in [key for key in self._copies if key[0] == host]:
-            self._copies.pop(key).end(f"host {host} lost its power")
+            self._copies.pop(key).end(f"host {host} lost power")
         for key in [key for key in self._primaries if key[0] == host]:
             self._primaries.pop(key).cancel()
 

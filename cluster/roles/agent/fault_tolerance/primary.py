@@ -101,7 +101,7 @@ class Primary:
         )
         self._boot = context.host_group.guest(copy.host, copy.vm)[1]
         self._copying, self._keeping = Interruption(), Interruption()
-        self._switches = ""  # reason for which the standby is to take over
+        self._switches: pb.TakeOver | None = None  # request that the standby is to get
         self._sent_fault: GuestFault | None = None  # in the last checkpoint
         self._sent_disk_wait_s = 0.0  # the same
         self.standby_failed = False  # that ended the pair
@@ -118,7 +118,7 @@ class Primary:
         if self._task is not None:
             self._task.cancel()
         self._gate.close()
-        self.state.change(Phase.LOST, 0, f"host {self.copy.host} lost its power")
+        self.state.change(Phase.LOST, 0, f"host {self.copy.host} lost power")
 
     def end(self, reason: PairEnded | StandbySilent) -> None:
         """End the pair from outside; ``state`` has the outcome."""
@@ -127,7 +127,10 @@ class Primary:
 
     def figures_message(self) -> agent_pb2.PairFigures:
         """Return the present figures for the VRM."""
-        return self.figures.message(self._pauses.expected, self._pauses.slowdown)
+        figures = self.figures.message(self._pauses.expected, self._pauses.slowdown)
+        if self.state.phase is Phase.PROTECTED:
+            figures.heartbeat_age_s = self.silence.lasts_s(self._clock.now())
+        return figures
 
     def note_reached(self, sent_s: float) -> None:
         """Note that a message of ``sent_s`` reached the standby, which waits for others until its
@@ -136,9 +139,9 @@ class Primary:
         if not self._switches:
             self._gate.alone_until_s = sent_s + self.request.settings.timeout_s
 
-    def switch(self, reason: str) -> None:
+    def switch(self, reason: str, *, lacks_storage: bool = False) -> None:
         """Have the standby take over after a last checkpoint."""
-        self._switches = reason
+        self._switches = pb.TakeOver(reason=reason, lacks_storage=lacks_storage)
         self._gate.wanted.set()
 
     def check(self) -> None:
@@ -154,7 +157,7 @@ class Primary:
             self._pauses.update(now_s)
             self._rounds.update_load()
             if self.silence.check(now_s):
-                raise StandbySilent(f"host {self.request.copying.destination} is silent")
+                raise StandbySilent(f"host {self.request.copying.destination} isn't responding")
         except (PairEnded, StandbySilent) as end:
             self.end(end)
             return
@@ -162,7 +165,7 @@ class Primary:
             self._gate.wanted.set()
         if not self._switches and not self.copy.leased(now_s):
             arrays = " and ".join(self.copy.ended(now_s))
-            self.switch(f"host {self.copy.host} has no lease on {arrays}")
+            self.switch(f"host {self.copy.host} has no lease on {arrays}", lacks_storage=True)
 
     def _has_new_fault(self) -> bool:
         """Return whether the standby lacks a fault of the guest, which has no output to send it."""

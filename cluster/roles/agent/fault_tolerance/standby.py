@@ -67,6 +67,7 @@ class Standby:
         self._interruption = Interruption()
         self._taking_over: asyncio.Task[None] | None = None
         self._outage_s = self._resumed_s = 0.0
+        self._primary_lacks_storage = False
 
     def takeover(self) -> agent_pb2.PairTakeover | None:
         """Return the time for which nobody ran the VM, if it is here by now."""
@@ -74,7 +75,10 @@ class Standby:
             return None
         ago_s = self._clock.now() - self._resumed_s
         return agent_pb2.PairTakeover(
-            lasted_s=self._outage_s, ago_s=ago_s, requested=self._course.requested
+            lasted_s=self._outage_s,
+            ago_s=ago_s,
+            requested=self._course.requested,
+            lacks_storage=self._primary_lacks_storage,
         )
 
     @property
@@ -171,6 +175,7 @@ class Standby:
         match message.WhichOneof("what"):
             case "take_over":
                 self._course.requested = True
+                self._primary_lacks_storage = message.take_over.lacks_storage
                 self.check()
             case "release":
                 # A primary that has lost the VM also sends this, so only the array can decide.
@@ -204,7 +209,7 @@ class Standby:
         if self.state.phase.ended or self._taking_over is not None:
             return
         if silent and not self._course.complete:
-            self.end(f"host {self.primary} was silent during the first copy")
+            self.end(f"host {self.primary} stopped responding during the first copy")
         elif silent or self._course.requested:
             why = "its host is silent" if silent else "its host requested it"
             self._taking_over = self._context.background.start(

@@ -36,9 +36,9 @@ class CheckpointStream(PageStream):
             else:
                 raise StreamBroken(f"host {self._destination} answered a checkpoint wrongly")
 
-    async def request_take_over(self, reason: str) -> None:
+    async def request_take_over(self, request: pb.TakeOver) -> None:
         """Return once the standby runs the VM."""
-        await self._write(pb.Outgoing(take_over=pb.TakeOver(reason=reason)))
+        await self._write(pb.Outgoing(take_over=request))
         while not (await self._read()).HasField("resumed"):
             pass
 

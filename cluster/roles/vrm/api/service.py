@@ -195,6 +195,7 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
         answer.task_changes = self._tasks.changes
         answer.alarm_changes = self._alarms.revision
         answer.service_changes = self._services.changes
+        answer.pair_changes = self._core.pairs.changes
         answer.wait_changes = self._core.waits.changes
         if (outdated_since_s := self._waits_service.outdated_since_s()) is not None:
             answer.waits_outdated_since_s = outdated_since_s
@@ -535,7 +536,11 @@ class VrmService(vrm_pb2_grpc.VrmServicer):
     ) -> vrm_pb2.ListFailoversAnswer:
         vm = self._inventory.vm(request.vm) if request.vm else None
         found = self._core.failovers.later_than(request.after, vm)
-        return vrm_pb2.ListFailoversAnswer(failovers=list(map(messages.failover_answer, found)))
+        answer = vrm_pb2.ListFailoversAnswer(failovers=map(messages.failover_answer, found))
+        if request.HasField("takeovers_after"):
+            takeovers = self._core.takeovers.later_than(request.takeovers_after, vm)
+            answer.takeovers.extend(map(messages.takeover_answer, takeovers))
+        return answer
 
     @unary
     async def ListDatastores(

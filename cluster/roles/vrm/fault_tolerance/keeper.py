@@ -49,6 +49,7 @@ from cluster.roles.vrm.fault_tolerance.placing import StandbyPlacing
 from cluster.roles.vrm.inventory.failover_log import Cause, Failover, Loss
 from cluster.roles.vrm.inventory.pair_log import Pair, PairHasBegun
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
+from cluster.roles.vrm.inventory.takeover_log import Takeover, TakeoverCause
 from cluster.roles.vrm.migration.standby_destinations import reason_to_wait
 from cluster.roles.vrm.tasks.events import Severity
 from cluster.rpc import convert
@@ -189,7 +190,6 @@ class PairKeeper:
     async def switch(self, pair: Pair) -> None:
         """Have the standby of ``pair`` take over. Raises ``FusionError`` if it cannot."""
         assert pair.primary is not None, "the pair has begun"
-        pair.planned = True
         await self.agents.client.switch_pair(pair.primary, pair)
 
     async def _request_end(self, pair: Pair) -> None:
@@ -299,7 +299,7 @@ class PairKeeper:
             standby is pair.suspect and self.core.inventory.last_report_s(standby) <= pair.left_s
         )
         if may_be_dead:
-            silent = "the only candidate, has been silent since it lost the VM"
+            silent = "the only candidate, hasn't responded since it lost the VM"
             raise Refused(why_wait or f"host {standby.name}, {silent}")
         return standby
 
@@ -317,12 +317,12 @@ class PairKeeper:
         if vm.operation is not None or not vm.holds.free:
             return "an operation on it is under way"
         if self._is_to_migrate(vm):
-            return "it migrates"
+            return "it is migrating"
         if vm.has_lost_volume:
             return str(vm.unserved)
         if vm.recovering:
             return "it has just been restarted"
-        return "" if vm.host.reachable else f"host {vm.host.name} does not report"
+        return "" if vm.host.reachable else f"host {vm.host.name} isn't responding"
 
     async def _follow_pair(self, pair: Pair) -> None:
         """Follow a pair until its hosts no longer decide on the owner of the VM."""
@@ -337,11 +337,13 @@ class PairKeeper:
             # The primary answers at the next change of the phase, or after a heartbeat interval.
             progress = await self._progress_at(pair, primary)
             end_report = None
-            if progress is not None and progress.phase in ENDED:
+            if progress is None:
+                pair.figures.ClearField("heartbeat_age_s")  # the last value says nothing about now
+            elif progress.phase in ENDED:
                 end_report = progress
                 if why_unfit:
                     end_report.reason = why_unfit
-            elif progress is not None:
+            else:
                 is_still_changing = pair.phase == CHANGING and progress.phase == CHANGING
                 self._record_progress(pair, progress)
                 if not is_still_changing and not pair.doubted:
@@ -488,7 +490,7 @@ class PairKeeper:
         if vm.has_lost_volume:
             return str(vm.unserved)
         if self._is_to_migrate(vm):
-            return "it migrates"
+            return "it is migrating"
         return end_report.reason
 
     async def _has_taken_over(self, pair: Pair, standby: Host) -> bool:
@@ -584,27 +586,25 @@ class PairKeeper:
         primary = pair.primary
         assert primary is not None
         is_standby_lost = standby.has_lost(pair.standby_incarnation)
-        takeover = pair.takeover  # None unless the standby has reported it
-        is_planned = pair.planned and takeover is not None and takeover.requested
-        pair.left = primary
-        pair.left_s = self.core.clock.now()
-        pair.left_paused_s = None if takeover is None else takeover.lasted_s
-        if takeover is not None:  # the pause of the guest explains a part of its outage
-            to_s = pair.left_s - takeover.ago_s
-            from_s = to_s - takeover.lasted_s
-            self.core.waits.add(
-                Wait(vm.name, WaitCause.STANDBY_TAKEOVER, vm.name, from_s, to_s, to_s)
-            )
-        if is_planned:
-            pair.suspect = None
-        else:
-            pair.suspect = primary
-            self.room.doubt(primary)
         with self.core.store.transaction():
+            now_s = self.core.clock.now()
+            takeover = self.core.takeovers.add(vm, primary, standby, pair.takeover, now_s)
+            is_planned = takeover.cause is TakeoverCause.PLANNED
+            pair.left, pair.left_s, pair.left_paused_s = primary, now_s, takeover.paused_s
+            if takeover.paused_s is not None:  # the pause explains a part of the VM's outage
+                from_s, to_s = takeover.at_s - takeover.paused_s, takeover.at_s
+                self.core.waits.add(
+                    Wait(vm.name, WaitCause.STANDBY_TAKEOVER, vm.name, from_s, to_s, to_s)
+                )
+            if is_planned:
+                pair.suspect = None
+            else:
+                pair.suspect = primary
+                self.room.doubt(primary)
             self.agents.copies.mark(primary, vm)
             self._record_end(pair, taken_over=True)
             self._record_owner(vm, standby, pair.epochs.taken)
-            text = f"VM {vm.title} continues on {standby.name}, its standby, after {primary.name}"
+            text = _describe_takeover(vm, takeover)
             severity = Severity.INFO if is_planned else Severity.WARNING
             self.core.events.emit_about(vm, severity, "vm.taken-over", text, host=standby)
             if is_planned and primary.withdrawn:  # the VM may be brought back after the maintenance
@@ -699,6 +699,21 @@ class PairKeeper:
 
     async def _sleep_one_interval(self) -> None:
         await self.core.clock.sleep(self.core.interval_s)
+
+
+def _describe_takeover(vm: Vm, takeover: Takeover) -> str:
+    """Return the text of the event ``vm.taken-over``."""
+    primary = takeover.from_host
+    way = f"from {primary} to its standby on {takeover.to_host}"
+    match takeover.cause:
+        case TakeoverCause.PLANNED:
+            return f"VM {vm.title} switched over {way}, as planned"
+        case TakeoverCause.NO_HEARTBEAT:
+            return f"VM {vm.title} failed over {way} because {primary} stopped responding"
+        case TakeoverCause.STORAGE_LESS:
+            return f"VM {vm.title} failed over {way} because {primary} lost its storage"
+        case TakeoverCause.UNKNOWN:
+            return f"VM {vm.title} failed over {way}"
 
 
 def _hosts_of(pair: Pair) -> tuple[Host, Host]:

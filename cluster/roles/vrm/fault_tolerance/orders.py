@@ -149,7 +149,7 @@ class PairOrders:
     async def _end_when_single(self, vm: Vm, task: Task) -> None:
         while (pair := self.core.pairs.of(vm)) is not None and vm.spec.fault_tolerance is None:
             await pair.changed.wait()
-        self.core.outcomes.succeed(task, f"VM {vm.title} has no standby any longer", vm)
+        self.core.outcomes.succeed(task, f"VM {vm.title} no longer has a standby", vm)
 
     async def _switch(self, pair: Pair, task: Task) -> None:
         vm, number, takeovers = pair.vm, pair.number, pair.takeovers

@@ -71,7 +71,6 @@ class Pair:
     left_s: float = -math.inf
     left_paused_s: float | None = None  # pause of the guest then, if the standby reported it
     suspect: Host | None = None  # the same, while it may be dead
-    planned: bool = False  # the VRM has requested the standby to take over
     doubted: bool = False  # a report hinted at another owner
     last_held_s: float = math.inf  # when the primary last reported the VM, if it now lacks it
     down_s: float = math.inf  # since when the VM runs nowhere, if the outcome takes long
@@ -154,6 +153,8 @@ class PairLog:
         self._store = store
         self._inventory = inventory
         self._pairs: dict[int, Pair] = {}
+        #: Grows with every change of a phase, a reason or the set of protected VMs.
+        self.changes = 0
         forms = {
             "vm": ColumnCodec(["vm_number"], lambda vm: (vm.number,), inventory.vms.__getitem__),
             "primary": host_form(inventory, "primary_host"),
@@ -165,6 +166,7 @@ class PairLog:
         of_present_vms = "WHERE vm_number IN (SELECT number FROM vms) ORDER BY vm_number"
         for pair in self._table.read(of_present_vms):
             self._pairs[pair.vm.number] = pair
+            self.changes += 1
             if pair.under_way and pair.standby is not None:
                 self._activate(pair, pair.standby)
 
@@ -180,6 +182,7 @@ class PairLog:
         pair = self._pairs.get(vm.number)
         if pair is None:
             pair = self._pairs[vm.number] = Pair(vm, now_s)
+            self.changes += 1
             self._table.put(pair)
         return pair
 
@@ -194,7 +197,7 @@ class PairLog:
             pair.standby, pair.standby_incarnation = standby, standby.incarnation
             pair.epochs = Epochs(vm.epoch, first, first + 1, first + 2)
             pair.epoch_lost = first + 3
-            pair.under_way, pair.planned = True, False
+            pair.under_way = True
             pair.last_held_s = pair.down_s = pair.stranded_s = math.inf
             self._table.put(pair)
         pair.beginning = Interruption()
@@ -220,6 +223,7 @@ class PairLog:
     def remove(self, pair: Pair) -> None:
         """Delete the record of a VM that is protected no longer."""
         self._pairs.pop(pair.vm.number, None)
+        self.changes += 1
         self._store.write("DELETE FROM pairs WHERE vm_number = ?", (pair.vm.number,))
 
     def set_phase(
@@ -228,6 +232,7 @@ class PairLog:
         if (phase, reason) != (pair.phase, pair.reason):
             pair.note_change(phase, now_s)
             pair.phase, pair.reason, pair.since_s = phase, reason, now_s
+            self.changes += 1
             pair.changed.notify()
 
     def on(self, host: Host) -> list[Pair]:

@@ -320,4 +320,12 @@ ALTER TABLE tasks ADD COLUMN obstacle TEXT NOT NULL DEFAULT '';
 ALTER TABLE tasks ADD COLUMN forced_stops TEXT NOT NULL DEFAULT '';
 UPDATE tasks SET obstacle = 'room' WHERE lacks_room;
 """,
+    # FT takeovers.
+    """
+CREATE TABLE takeovers (
+    number INTEGER PRIMARY KEY, vm_number INTEGER NOT NULL, vm_name TEXT NOT NULL,
+    from_host TEXT NOT NULL, to_host TEXT NOT NULL, cause TEXT NOT NULL, at_s REAL NOT NULL,
+    paused_s REAL
+);
+""",
 )

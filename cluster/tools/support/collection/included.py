@@ -76,6 +76,7 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "template_clones": "vm_number template follows",
         "pairs": "vm_number number primary_host primary_incarnation standby standby_incarnation "
         "epoch_before epoch_paired epoch_alone epoch_taken epoch_lost takeovers under_way down_s",
+        "takeovers": "number vm_number vm_name from_host to_host cause at_s paused_s",
         "restart_changes": "vm_number change:ReconfigureVmOrder",
         "roles": "number name message:Role",
         "alarms": "serial name level object cluster host vm_id vm message raised_s updated_s "
