@@ -16,6 +16,7 @@ from cluster.api.handles.execution import *
 from cluster.api.handles.fault_tolerance import *
 from cluster.api.handles.faults import *
 from cluster.api.handles.forecasts import *
+from cluster.api.handles.ft_records import *
 from cluster.api.handles.handle import *
 from cluster.api.handles.host_resources import *
 from cluster.api.handles.hosts import *

@@ -6,11 +6,12 @@ from enum import StrEnum
 from typing import Self
 
 from cluster.api.connection import Connection, only
+from cluster.api.handles.ft_records import FtTakeover
 from cluster.api.handles.handle import Collection, Driven, Handle
 from cluster.api.handles.names import plain_name
 from cluster.api.handles.records import Record, Records
 from cluster.api.handles.vms import Vm
-from cluster.api.operations.failovers import list_failovers
+from cluster.api.operations.failovers import list_failovers, list_takeovers
 from cluster.api.operations.guest_clusters import list_guest_clusters, switch_guest_cluster
 from cluster.api.operations.rows import Row
 
@@ -126,8 +127,13 @@ class WithAvailability(Driven):
 
     @property
     def failovers(self) -> Records[Failover]:
-        """Its failovers up to now, oldest first."""
+        """Its HA restarts up to now, oldest first. FT takeovers are in ``takeovers``."""
         return Records(map(Failover, self._driver.read(list_failovers).rows))
+
+    @property
+    def takeovers(self) -> Records[FtTakeover]:
+        """Its FT takeovers up to now, oldest first."""
+        return Records(map(FtTakeover, self._driver.read(list_takeovers)))
 
     @property
     def guest_clusters(self) -> GuestClusters:

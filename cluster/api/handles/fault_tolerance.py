@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from enum import StrEnum
 from functools import partial
 from typing import Literal, overload
 
 from cluster.api import values
+from cluster.api.handles.ft_records import FtPair, FtSettings
 from cluster.api.handles.hosts import Host
 from cluster.api.handles.migrations import Plan
 from cluster.api.handles.names import optional_name
@@ -16,53 +16,7 @@ from cluster.api.handles.vm_life_cycle import VmHandle
 from cluster.api.operations import fault_tolerance as operations
 from cluster.api.values import Duration
 
-__all__ = ["FtPair", "FtSettings", "FtState", "ProtectionForecast", "ProtectionPlan"]
-
-
-class FtState(StrEnum):
-    """State of a protected VM; it is ``unprotected`` while it waits for a standby."""
-
-    UNPROTECTED = "unprotected"
-    COPYING = "copying"
-    PROTECTED = "protected"
-    CHANGING = "changing"
-    ALONE = "alone"
-    LOST = "lost"
-
-
-class FtSettings(Record):
-    """Settings of a protection."""
-
-    #: Time between two checkpoints.
-    interval_s: float
-    #: Silence after which the standby takes over.
-    timeout_s: float
-
-
-class FtPair(Record):
-    """A protected VM and its standby. Its figures are None before the first checkpoint."""
-
-    #: Id of the VM.
-    vm: str
-    vm_name: str
-    state: FtState
-    reason: str | None
-    #: Names of the two hosts.
-    primary: str | None
-    standby: str | None
-    since_s: float
-    takeovers: int
-    settings: FtSettings
-    #: Measured time between two checkpoints.
-    interval_s: float | None
-    #: Time by which answers come later.
-    latency_s: float | None
-    #: Pause of the guest at each checkpoint.
-    pause_s: float | None
-    #: Share of 1 by which work takes longer.
-    slowdown: float | None
-    wire_bytes_s: float | None
-    checkpoints: int | None
+__all__ = ["ProtectionForecast", "ProtectionPlan"]
 
 
 class ProtectionForecast(Record):

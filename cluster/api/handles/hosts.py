@@ -9,6 +9,7 @@ from typing import Any, Literal, overload
 
 from cluster.api import values
 from cluster.api.connection import Connection, only
+from cluster.api.handles.ft_records import FtPair
 from cluster.api.handles.handle import Collection, Driven, Handle
 from cluster.api.handles.host_resources import BlackBoxes, HostCpu, HostGpus, HostMemory, HostNuma
 from cluster.api.handles.names import optional_name, plain_name, plain_names
@@ -18,6 +19,7 @@ from cluster.api.handles.tasks import Task, submitted
 from cluster.api.operations import host_resources, rolling
 from cluster.api.operations import hosts as operations
 from cluster.api.operations.black_boxes import black_box
+from cluster.api.operations.fault_tolerance import pairs_of_host
 from cluster.api.operations.faults import crash_host, explain_escape
 from cluster.api.operations.host_gpus import list_gpus
 from cluster.api.operations.host_votes import explain_votes
@@ -134,6 +136,10 @@ class HostDetails(HostSummary):
     #: Saved since linked clones share pages.
     memory_saved_bytes: int | None
     guests: Records[VmSummary]
+    #: Fault-tolerant VMs that run on it.
+    ft_primaries: Records[FtPair]
+    #: Fault-tolerant VMs whose standby it holds.
+    ft_standbys: Records[FtPair]
 
 
 class LibvirtAddresses(Record):
@@ -152,8 +158,9 @@ class Host(HostFields, Handle):
 
     def details(self) -> HostDetails:
         """Return the host with its hardware and its VMs."""
-        found = self._driver.do(lambda it: operations.host_with_vms(it, self._key))
-        return HostDetails(host_details(*found))
+        host, guests = self._driver.do(lambda it: operations.host_with_vms(it, self._key))
+        pairs = self._driver.read(lambda it: pairs_of_host(it, host.spec.name))
+        return HostDetails(host_details(host, guests) | pairs)
 
     def libvirt(self) -> LibvirtAddresses:
         """Return its addresses for clients of libvirt. Raises ``Refused`` if it has none."""

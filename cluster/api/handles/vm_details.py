@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from cluster.api.handles.ft_records import FtPair
 from cluster.api.handles.program_records import ProgramSummary
 from cluster.api.handles.records import Fields, Record, Records
 from cluster.api.operations.vm_settings import SchedulingClass
@@ -184,3 +185,5 @@ class VmDetails(Record, VmFields):
     memory_shared_clones: int | None
     #: Its real program, if it has one.
     program: ProgramSummary | None
+    #: Its protection by a standby, if it has fault tolerance.
+    ft_pair: FtPair | None

@@ -11,6 +11,7 @@ from cluster.api.handles.records import Json
 from cluster.api.handles.tasks import Orderable, Task
 from cluster.api.handles.vm_details import VmDetails, VmFields
 from cluster.api.operations import vms as operations
+from cluster.api.operations.fault_tolerance import pair_of_vm
 from cluster.api.operations.programs import program_row
 from cluster.api.operations.rows import Row
 from cluster.api.operations.vm_details import vm_details
@@ -45,7 +46,8 @@ class VmHandle(Orderable, VmFields):
 
     async def _show(self, connection: Connection) -> Row:
         vm = await self._find(connection, shared_memory=True)
-        return vm_details(vm) | {"program": program_row(connection, vm)}
+        pair = await pair_of_vm(connection, vm)
+        return vm_details(vm) | {"program": program_row(connection, vm), "ft_pair": pair}
 
     def start(self, host: Host | str | None = None, *, wait: bool = True) -> Task:
         """Start it on ``host`` or not at all; by default where the placement policy prefers."""

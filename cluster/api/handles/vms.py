@@ -11,7 +11,8 @@ from cluster.api import values
 from cluster.api.connection import Connection
 from cluster.api.handles.clusters import Cluster
 from cluster.api.handles.datastores import Datastore
-from cluster.api.handles.fault_tolerance import FtPair, ProtectableVm
+from cluster.api.handles.fault_tolerance import ProtectableVm
+from cluster.api.handles.ft_records import FtPair
 from cluster.api.handles.handle import Collection, Driven, Handle
 from cluster.api.handles.hosts import Host
 from cluster.api.handles.migrations import MigratableVm, Migration

@@ -1,4 +1,4 @@
-"""Restarts of VMs whose host was lost.
+"""HA restarts of VMs whose host was lost, and FT takeovers, which are listed apart from them.
 
 The ``phases`` of a failover are the steps of the VRM, and no explanation: fencing overlaps the
 detection, so only accounts say which timer decided. The steps fill the gap between two responses to
@@ -17,6 +17,7 @@ from cluster.api.connection import Connection
 from cluster.api.errors import Unreachable
 from cluster.api.operations.clients import read_clients
 from cluster.api.operations.rows import Row
+from cluster.rpc.fault_tolerance import takeover_row
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import service_pb2 as service
 from cluster.rpc.v1 import vrm_pb2 as vrm
@@ -51,14 +52,16 @@ class FailoverList:
     """Rows of all failovers, oldest first, and what is not known about the gaps of clients."""
 
     rows: list[Row]
+    #: FT takeovers, oldest first. They are no failovers, since nothing is restarted.
+    takeovers: list[Row]
     #: Error of a gateway that has not answered.
     silence: Unreachable | None
     gaps_unknown_until_s: float
 
 
 async def list_failovers(connection: Connection) -> FailoverList:
-    stub = VrmStub(connection.channel)
-    found = (await connection.call(stub.ListFailovers, vrm.ListFailoversQuery())).failovers
+    answer = await _ask_vrm(connection)
+    found = answer.failovers
     try:
         clients, silence = await read_clients(connection, gaps=True), None
     except Unreachable as problem:
@@ -68,7 +71,18 @@ async def list_failovers(connection: Connection) -> FailoverList:
         failover_row(each, gap_of(each, clients), outages_of(record, each.vm_name, each))
         for each in found
     ]
-    return FailoverList(rows, silence, gaps_unknown_until_s(found, clients))
+    takeovers = list(map(takeover_row, answer.takeovers))
+    return FailoverList(rows, takeovers, silence, gaps_unknown_until_s(found, clients))
+
+
+async def list_takeovers(connection: Connection) -> list[Row]:
+    """Return the FT takeovers, oldest first."""
+    return list(map(takeover_row, (await _ask_vrm(connection)).takeovers))
+
+
+async def _ask_vrm(connection: Connection) -> vrm.ListFailoversAnswer:
+    query = vrm.ListFailoversQuery(takeovers_after=0)
+    return await connection.call(VrmStub(connection.channel).ListFailovers, query)
 
 
 def gaps_unknown_until_s(

@@ -6,15 +6,12 @@ from cluster.api import values
 from cluster.api.connection import Connection
 from cluster.api.operations.rows import Row
 from cluster.api.values import Duration
-from cluster.rpc.v1 import agent_pb2 as agent
+from cluster.rpc.fault_tolerance import pair_row
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import pairs_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.pairs_pb2_grpc import FaultToleranceStub
 from fusion.errors import InvalidInput
-
-#: State of a protected VM that waits for a standby.
-UNPROTECTED = "unprotected"
 
 
 def pair_settings(interval: Duration, timeout: Duration) -> common.PairSettings:
@@ -67,28 +64,19 @@ async def list_pairs(connection: Connection, vm: str = "") -> list[Row]:
     return [pair_row(pair) for pair in answer.pairs]
 
 
-def pair_row(pair: pb.Pair) -> Row:
-    """Return a pair; figures that do not exist yet are null."""
-    figures = pair.figures if pair.figures.checkpoints else None
+async def pair_of_vm(connection: Connection, vm: vrm.Vm) -> Row | None:
+    """Return the pair of ``vm``; ``None`` if it has no fault tolerance."""
+    if not vm.spec.HasField("fault_tolerance"):
+        return None
+    return next(iter(await list_pairs(connection, vm.id)), None)
+
+
+async def pairs_of_host(connection: Connection, host: str) -> Row:
+    """Return the pairs of the FT VMs that run on ``host``, and of the standbys that it holds."""
+    pairs = await list_pairs(connection)
     return {
-        "vm": pair.vm,
-        "vm_name": pair.vm_name,
-        "state": _state(pair.phase),
-        "reason": pair.reason or None,
-        "primary": pair.primary or None,
-        "standby": pair.standby or None,
-        "since_s": pair.since_s,
-        "takeovers": pair.takeovers,
-        "settings": {
-            "interval_s": pair.settings.interval_s,
-            "timeout_s": pair.settings.timeout_s,
-        },
-        "interval_s": figures.interval_s if figures else None,
-        "latency_s": figures.latency_s if figures else None,
-        "pause_s": figures.pause_s if figures else None,
-        "slowdown": figures.slowdown if figures else None,
-        "wire_bytes_s": figures.wire_bytes_s if figures else None,
-        "checkpoints": figures.checkpoints if figures else None,
+        "ft_primaries": [pair for pair in pairs if pair["primary"] == host],
+        "ft_standbys": [pair for pair in pairs if pair["standby"] == host],
     }
 
 
@@ -119,9 +107,3 @@ def protection_row(plan: pb.ProtectionPlan) -> Row:
         if forecast
         else None,
     }
-
-
-def _state(phase: agent.PairPhase.ValueType) -> str:
-    if phase == agent.PAIR_PHASE_UNSPECIFIED:
-        return UNPROTECTED
-    return agent.PairPhase.Name(phase).removeprefix("PAIR_PHASE_").lower()

@@ -1,4 +1,4 @@
-"""``failover``: restarts of VMs whose host was lost, and the causes of their downtime."""
+"""``failover``: FT takeovers and HA restarts, and the causes of their downtime."""
 
 from __future__ import annotations
 
@@ -15,13 +15,15 @@ from cluster.cli.terminal.client import ask
 from cluster.cli.terminal.columns import Column
 from cluster.cli.terminal.health import outage_lines, print_lines
 from cluster.cli.terminal.options import DatacenterName, Json
+from cluster.rpc.v1 import common_pb2 as common
+from cluster.rpc.v1 import vrm_pb2 as vrm
 from fusion.base.names import format_names
 from fusion.health.accounts.words import causes_of_outages
 from fusion.units import format_duration
 
-failovers = typer.Typer(help="List HA restarts of VMs after host failures.", no_args_is_help=True)
+failovers = typer.Typer(help="List HA restarts and FT takeovers of VMs.", no_args_is_help=True)
 
-SILENT_NAMED = 5
+HOSTS_NAMED = 5
 
 
 @failovers.callback()
@@ -31,39 +33,74 @@ def _group() -> None:
 
 @failovers.command("list")
 def list_failovers(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the HA failovers, oldest first, with the causes of their downtime.
+    """List FT takeovers and HA restarts, oldest first, with their downtime.
 
-    GAP is the downtime during which a client of the VM got no response. DOWN is the time for which
-    the guest did not work, from its first failure. WHY is the account of that outage.
+    In an FT takeover, the standby continues the VM without a reboot. PAUSED is the time from the
+    primary's last message until then.
+
+    In an HA restart, the VM boots on another host. GAP is the time in which a client of the VM got
+    no response. DOWN is the time in which the guest didn't work. WHY breaks down that outage.
     """
 
-    async def question(client: RemoteConnection) -> tuple[operations.FailoverList, list[str]]:
+    async def question(client: RemoteConnection) -> tuple[operations.FailoverList, list[vrm.Host]]:
         found = await operations.list_failovers(client)
-        return found, [] if found.rows else operations.silent_hosts(await client.hosts())
+        return found, [] if found.rows else await client.hosts()
 
-    found, silent = ask(datacenter, question)
-    rows = found.rows
+    found, hosts = ask(datacenter, question)
+    rows, takeovers = found.rows, found.takeovers
     if found.silence is not None:
         output.warning(f"{found.silence}; the gaps of clients are unknown")
     if json:
-        output.document({"failovers": rows})
+        output.document({"failovers": rows, "takeovers": takeovers})
     else:
-        accounts = ask(datacenter, read_accounts)
-        tables.show(output.console(), _columns(rows, accounts), _nothing(silent))
+        accounts, console = ask(datacenter, read_accounts), output.console()
+        if takeovers:
+            console.print("FT takeovers: the standby continued the VM, without a reboot")
+            tables.show(console, _takeover_columns(takeovers), "")
+            console.print()
+        if takeovers and rows:
+            console.print("HA restarts: the VM rebooted on another host")
+        nothing = explain_none("HA restarts" if takeovers else "failovers", hosts)
+        tables.show(console, _columns(rows, accounts), nothing)
         print_lines(outage_lines(accounts))
     output.note_kept("failovers", len(rows))
+    output.note_kept("takeovers", len(takeovers))
     if since_s := found.gaps_unknown_until_s:
         output.warning(
             f"some gaps of clients in the first {format_duration(since_s)} are no longer kept"
         )
 
 
-def _nothing(silent: Sequence[str]) -> str:
-    """Return a sentence for an empty list; ``silent`` hosts may soon be declared dead."""
-    if not silent:
-        return "There were no failovers."
-    verb = "is" if len(silent) == 1 else "are"
-    return f"There are no failovers yet; {format_names(silent, SILENT_NAMED)} {verb} silent."
+def explain_none(what: str, hosts: Sequence[vrm.Host]) -> str:
+    """Return the text for an empty list of ``what``, with the hosts that are in trouble."""
+    states = {host.spec.name: host.state for host in hosts}
+    dead = [name for name, state in states.items() if state == common.HOST_STATE_FAULTY]
+    isolated = [name for name, state in states.items() if state == common.HOST_STATE_ISOLATED]
+    silent = [name for name in operations.silent_hosts(hosts) if name not in (*dead, *isolated)]
+    sentences = [f"There are no {what} yet." if silent or isolated else f"There were no {what}."]
+    if silent:
+        sentences.append(f"{_hosts_are(silent)} not responding, but not yet declared dead.")
+    if isolated:
+        sentences.append(f"{_hosts_are(isolated)} cut off from the VRM.")
+    if dead:
+        sentences.append(f"{_hosts_are(dead)} dead; 'fusion status' shows any VMs that are down.")
+    return "\n".join(sentences)
+
+
+def _hosts_are(names: Sequence[str]) -> str:
+    return f"{format_names(names, HOSTS_NAMED)} {'is' if len(names) == 1 else 'are'}"
+
+
+def _takeover_columns(rows: Sequence[Row]) -> list[Column]:
+    return [
+        Column("#", [str(row["number"]) for row in rows], right=True, dispensable=2),
+        Column("VM", [row["vm_name"] for row in rows]),
+        Column("FROM", [row["from_host"] for row in rows]),
+        Column("TO", [row["to_host"] for row in rows]),
+        Column("CAUSE", [row["cause"] for row in rows], dispensable=1),
+        Column("AT", [tables.clock(row["at_s"]) for row in rows]),
+        Column("PAUSED", [_length(row["paused_s"]) for row in rows], right=True),
+    ]
 
 
 def _columns(rows: Sequence[Row], accounts: Accounts) -> list[Column]:

@@ -24,7 +24,11 @@ fault_tolerance = typer.Typer(
 
 @fault_tolerance.command("list")
 def list_pairs(datacenter: DatacenterName = None, json: Json = False) -> None:
-    """List the fault-tolerant VMs with their standbys and their overhead."""
+    """List the fault-tolerant VMs with their standbys and their overhead.
+
+    INTERVAL is the time between checkpoints, and PAUSE the guest's pause for each. DELAY is added
+    to its responses. OVERHEAD is how much longer its work takes.
+    """
     rows = ask(datacenter, operations.list_pairs)
     if json:
         output.document({"pairs": rows})
@@ -36,11 +40,12 @@ def list_pairs(datacenter: DatacenterName = None, json: Json = False) -> None:
         Column("STATE", [row["state"] for row in rows], coloured=True),
         Column("INTERVAL", [_time(row["interval_s"]) for row in rows], right=True, dispensable=2),
         Column("DELAY", [_time(row["latency_s"]) for row in rows], right=True),
-        Column("PAUSE", [_time(row["pause_s"]) for row in rows], right=True, dispensable=3),
+        Column("PAUSE", [_time(row["pause_s"]) for row in rows], right=True, dispensable=4),
         Column("OVERHEAD", [_share(row["slowdown"]) for row in rows], right=True, dispensable=1),
-        Column("TAKEOVERS", [str(row["takeovers"]) for row in rows], right=True, dispensable=4),
-        Column("REASON", [row["reason"] or "" for row in rows]),
+        Column("TAKEOVERS", [str(row["takeovers"]) for row in rows], right=True, dispensable=3),
     ]
+    if any(row["reason"] for row in rows):
+        columns.append(Column("REASON", [row["reason"] or "" for row in rows]))
     tables.show(
         output.console(), columns, "No VM has fault tolerance; turn it on with 'fusion vm protect'."
     )

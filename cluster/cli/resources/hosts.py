@@ -9,8 +9,10 @@ import typer
 
 from cluster.api.connection import only
 from cluster.api.operations import hosts as operations
+from cluster.api.operations.fault_tolerance import pairs_of_host
 from cluster.api.operations.host_votes import explain_votes
 from cluster.api.operations.hosts import host_details, host_row, host_state
+from cluster.api.operations.rows import Row
 from cluster.api.operations.tasks import ENDED, TaskOrder, task_status
 from cluster.api.worlds.remote import RemoteConnection
 from cluster.cli.resources import host_changes, host_rolls
@@ -22,6 +24,7 @@ from cluster.cli.resources.host_numa import show_numa
 from cluster.cli.resources.host_processors import show_processors
 from cluster.cli.terminal import output, submission, tables
 from cluster.cli.terminal.client import ask, ask_parties
+from cluster.cli.terminal.ft_facts import host_ft_facts
 from cluster.cli.terminal.options import DatacenterName, InCluster, Json, WithDisks
 from cluster.cli.terminal.submission import (
     SubmissionOutcome,
@@ -81,7 +84,7 @@ def show_host(
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> None:
-    """Show a host, its hardware and its VMs."""
+    """Show a host, its hardware, its VMs and the FT standbys that it holds."""
     if libvirt:
         run = find_in_cluster(datacenter)
         places = ask_parties(run, lambda it: operations.libvirt_addresses(it, name))
@@ -92,13 +95,19 @@ def show_host(
         else:
             output.file_content(f"{places['uri']}\n")
         return
-    host, guests = ask(datacenter, lambda client: operations.host_with_vms(client, name))
+
+    async def read(client: RemoteConnection) -> tuple[vrm.Host, list[vrm.Vm], Row]:
+        host, guests = await operations.host_with_vms(client, name)
+        return host, guests, await pairs_of_host(client, host.spec.name)
+
+    host, guests, pairs = ask(datacenter, read)
     if json:
-        output.document(host_details(host, guests))
+        output.document(host_details(host, guests) | pairs)
         return
     console = output.console()
     machine = machine_of(find(datacenter), host.spec.name)
-    tables.show_facts(console, _facts(host) | ({"Machine": machine} if machine else {}))
+    facts = _facts(host) | ({"Machine": machine} if machine else {}) | host_ft_facts(pairs)
+    tables.show_facts(console, facts)
     console.print()
     tables.show(console, tables.vm_columns(guests), "The host has no VMs.")
 

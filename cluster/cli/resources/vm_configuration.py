@@ -8,6 +8,7 @@ from typing import Annotated
 import typer
 
 from cluster.api.operations import vms as operations
+from cluster.api.operations.fault_tolerance import pair_of_vm
 from cluster.api.operations.programs import program_row
 from cluster.api.operations.rows import Row
 from cluster.api.operations.vm_details import vm_details
@@ -39,17 +40,17 @@ vm_configuration = typer.Typer()
 
 @vm_configuration.command("show")
 def show_vm(name: Vm, datacenter: DatacenterName = None, json: Json = False) -> None:
-    """Show a VM, its configuration and its CPU usage."""
+    """Show a VM, its configuration, CPU usage and fault tolerance."""
 
-    async def read(client: RemoteConnection) -> tuple[vrm.Vm, Row | None]:
+    async def read(client: RemoteConnection) -> tuple[vrm.Vm, Row | None, Row | None]:
         vm = await operations.find_vm(client, name, shared_memory=True)
-        return vm, program_row(client, vm)
+        return vm, program_row(client, vm), await pair_of_vm(client, vm)
 
-    vm, program = ask(datacenter, read)
+    vm, program, pair = ask(datacenter, read)
     if json:
-        output.document(vm_details(vm) | {"program": program})
+        output.document(vm_details(vm) | {"program": program, "ft_pair": pair})
     else:
-        facts = vm_facts(vm) | (program_facts(program) if program else {})
+        facts = vm_facts(vm, pair) | (program_facts(program) if program else {})
         tables.show_facts(output.console(), facts)
 
 

@@ -7,6 +7,7 @@ from typing import Any
 from cluster.api.operations.rows import Row
 from cluster.api.operations.vm_details import counted_bytes, used_bytes, workload_row
 from cluster.api.operations.vms import has_disk_load
+from cluster.cli.terminal.ft_facts import vm_ft_facts
 from cluster.cli.terminal.tables import vm_phrase
 from cluster.cli.terminal.vm_changes import changes_at_restart
 from cluster.rpc.convert import numa_from_message, plan_from_message, vm_from_message
@@ -31,8 +32,8 @@ def _disk(vm: vrm.Vm) -> str:
     return f"{served:.0f} of {wanted:.0f} IOPS, {waits:.0f} % I/O wait"
 
 
-def vm_facts(vm: vrm.Vm) -> dict[str, str]:
-    """Return the lines of ``vm show``."""
+def vm_facts(vm: vrm.Vm, pair: Row | None) -> dict[str, str]:
+    """Return the lines of ``vm show``; ``pair`` is the VM's fault tolerance, if it has that."""
     spec, cpu = vm.spec, vm.spec.cpu
     share = f", shared: {spec.gpu_percent:g} % of one under full load" if spec.gpu_shared else ""
     binding = "Belongs to host" if spec.belongs_to_host else "Pinned to"
@@ -59,6 +60,7 @@ def vm_facts(vm: vrm.Vm) -> dict[str, str]:
         **({"NUMA": numa_text(numa_from_message(spec.numa))} if spec.HasField("numa") else {}),
         "Guest": _guest(vm),
         "HA": "on, if its cluster has HA" if spec.ha else "off",
+        **vm_ft_facts(pair),
         "Autostart": _autostart(spec),
         **({"Start": f"given up without storage {vm.given_up_for}"} if vm.given_up_for else {}),
         **({"Boot needs": _needs(spec)} if spec.boot_needs else {}),

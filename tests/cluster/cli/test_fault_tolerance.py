@@ -9,7 +9,6 @@ from typing import Any
 
 import pytest
 
-from cluster.rpc.services import add_services
 from cluster.rpc.v1 import agent_pb2, common_pb2
 from cluster.rpc.v1 import pairs_pb2 as pb
 from cluster.rpc.v1 import vrm_pb2 as vrm
@@ -71,7 +70,7 @@ def fake(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[FakePairs]
     monkeypatch.setenv("FUSION_HOME", str(tmp_path))
     monkeypatch.setenv("COLUMNS", "120")
     pairs = FakePairs()
-    with ServedVrm(add_others=lambda server: add_services(server, pairs)) as served:
+    with ServedVrm(pairs=pairs) as served:
         a_run("demo", served.port, tmp_path / "run-1")
         yield pairs
 

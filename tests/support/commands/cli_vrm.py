@@ -19,8 +19,9 @@ from cluster.rpc.errors import streaming, unary
 from cluster.rpc.services import add_services
 from cluster.rpc.v1 import agent_pb2 as agent
 from cluster.rpc.v1 import common_pb2 as common
-from cluster.rpc.v1 import services_pb2
+from cluster.rpc.v1 import pairs_pb2, services_pb2
 from cluster.rpc.v1 import vrm_pb2 as vrm
+from cluster.rpc.v1.pairs_pb2_grpc import FaultToleranceServicer
 from cluster.rpc.v1.vrm_pb2_grpc import VrmServicer
 from fusion.errors import InvalidInput, NotFound, Refused
 from fusion.hosts.states import HostState
@@ -365,6 +366,15 @@ class FakeVrm(VrmServicer):
             await asyncio.Event().wait()
 
 
+class NoPairs(FaultToleranceServicer):
+    """Fault tolerance of a datacenter without protected VMs."""
+
+    async def ListPairs(
+        self, request: pairs_pb2.ListPairsQuery, _: Any
+    ) -> pairs_pb2.ListPairsAnswer:
+        return pairs_pb2.ListPairsAnswer()
+
+
 class ServedVrm:
     """A ``FakeVrm`` on its own port, served by its own thread.
 
@@ -372,9 +382,13 @@ class ServedVrm:
     """
 
     def __init__(
-        self, port: int = 0, add_others: Callable[[grpc.aio.Server], None] = lambda _: None
+        self,
+        port: int = 0,
+        add_others: Callable[[grpc.aio.Server], None] = lambda _: None,
+        pairs: FaultToleranceServicer | None = None,
     ) -> None:
         self.vrm = FakeVrm()
+        self._pairs = pairs or NoPairs()
         self._add_others = add_others
         self.port = port
         self._loop = asyncio.new_event_loop()
@@ -406,7 +420,7 @@ class ServedVrm:
 
     async def _start(self) -> None:
         self._server = grpc.aio.server()
-        add_services(self._server, self.vrm)
+        add_services(self._server, self.vrm, self._pairs)
         self._add_others(self._server)
         self.port = self._server.add_insecure_port(f"127.0.0.1:{self.port}")
         await self._server.start()

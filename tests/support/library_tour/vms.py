@@ -42,6 +42,7 @@ def _moves(dc: Datacenter, vm: Vm) -> list[object]:
     assert pair is not None
     vm.switch()
     found += [vm.host == pair.standby, vm.name in [each.vm_name for each in dc.ft_pairs]]
+    found.append([each.to_host for each in dc.takeovers] == [pair.standby])
     vm.unprotect()
     return [*found, vm.ft_pair]
 
