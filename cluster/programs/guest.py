@@ -163,7 +163,7 @@ class Guest:
             self.link.connect(False)  # first: a dead machine is silent, and sends no reset
             machine.kill()
             self.program.cut()
-            self.note("off", f"is off, because {cause}")
+            self.note("off", f"is off, because {cause}", cause=cause)
 
     def _note_change(self) -> None:
         changed, self._changed = self._changed, asyncio.Event()
@@ -188,7 +188,8 @@ class Guest:
         if paused:
             machine.set_paused(True)
             self.link.connect(False)  # its kernel would go on answering
-            self.note("paused", f"is paused, because {self._pause_cause()}")
+            cause = self._pause_cause()
+            self.note("paused", f"is paused, because {cause}", cause=cause)
         else:
             self.link.connect(True)
             machine.set_paused(False)

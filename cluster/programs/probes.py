@@ -102,7 +102,8 @@ class Probes:
     def _add(self, index: int, sent_s: float, failure: str) -> None:
         supervisor, figures, name = self._supervisor, self._figures[index], self._specs[index].name
         if failure and not figures.failure:
-            supervisor.log_event("probe-failed", "", f"probe {name} fails: {failure}", probe=name)
+            text = f"probe {name} fails: {failure}"
+            supervisor.log_event("probe-failed", "", text, probe=name, failure=failure)
         elif figures.failure and not failure:
             supervisor.log_event("probe-answered", "", f"probe {name} has answers", probe=name)
         ended_s = supervisor.clock.now()

@@ -27,6 +27,7 @@ from cluster.telemetry.state_history.sections.balance import Balance
 from cluster.telemetry.state_history.sections.clients import Clients
 from cluster.telemetry.state_history.sections.events import Events
 from cluster.telemetry.state_history.sections.failovers import Failovers
+from cluster.telemetry.state_history.sections.fault_tolerance import FtPairs
 from cluster.telemetry.state_history.sections.inventory import HostSpecs, Rules, VmSpecs
 from cluster.telemetry.state_history.sections.moves import Moves
 from cluster.telemetry.state_history.sections.networks import Networks
@@ -53,6 +54,7 @@ SECTIONS: Sequence[MakeSection] = (
     Alarms,
     Tasks,
     Failovers,
+    FtPairs,
     Moves,
     Balance,
     Networks,

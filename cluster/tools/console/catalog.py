@@ -9,6 +9,7 @@ from typing import Any, Protocol
 
 from cluster.telemetry.state_history.health.tables import with_health
 from cluster.telemetry.state_history.history_file import FRAMES, TABLES, HistoryFile, summary_of
+from cluster.tools.console.older_events import with_takeovers
 from cluster.tools.console.older_runs import TableRun, has_tables
 from cluster.tools.console.recorded_programs import with_programs
 from fusion.base.host_names import HostNames
@@ -37,7 +38,8 @@ def read(folder: Path) -> Recording:
     """
     run = _as_recorded(folder)
     try:
-        run.document = _with_domain(with_health(with_programs(run.document, folder)))
+        document = with_takeovers(with_programs(run.document, folder))
+        run.document = _with_domain(with_health(document))
     except (AttributeError, LookupError, TypeError, ValueError):
         raise InvalidInput(f"{folder / TABLES} is damaged: a table has incomplete rows") from None
     return run

@@ -164,9 +164,11 @@ class TableRun:
         for time_s, rows in self._by_time("events").items():
             for row in rows:
                 if row.get("kind"):
-                    about = row.get("vm") or row.get("host") or row.get("cluster") or ""
+                    vm = row.get("vm", "")
+                    name = self._names[self._vms[vm]] if vm in self._vms else vm
+                    about = name or row.get("host") or row.get("cluster") or ""
                     level, text = row.get("level", "info"), row.get("text", "")
-                    yield [round(time_s, 3), level, row["kind"], about, text]
+                    yield [round(time_s, 3), level, row["kind"], about, text, row.get("host", "")]
 
     def _tasks(self) -> Iterator[tuple[str, dict[str, Any]]]:
         for time_s, rows in self._by_time("tasks").items():

@@ -11,6 +11,7 @@ from cluster.programs.logs import Entry, read_log
 from cluster.programs.places import ProgramPlaces
 from cluster.telemetry.state_history.sections.section import Patch
 from cluster.telemetry.state_history.sections.timeline import StateTimeline
+from cluster.tools.console.older_events import typed_program_event
 from cluster.tools.console.programs import kind_of_failure, shortened
 
 #: Lines of all VMs together; of each VM, the last ones are taken.
@@ -30,7 +31,7 @@ def with_programs(document: dict[str, Any], folder: Path) -> dict[str, Any]:
         return document
     tables = _Tables()
     for event in read_log(places.events):
-        tables.add(event)
+        tables.add(typed_program_event(event))
     vms = [file.stem for file in sorted(places.log("any").parent.glob("*.jsonl"))]
     lines = [
         (entry["at_s"], entry["at_s"], vm, shortened(entry["text"]))
@@ -65,7 +66,7 @@ class _Tables:
                 self._before_pause[vm] = last
             state = {
                 "state": _STATES[kind],
-                "cause": event["text"].partition(", because ")[2] or None,
+                "cause": event.get("cause") or None,
                 "starts": last["starts"] + (kind == "started"),
                 "exit_code": event.get("exit_code", last["exit_code"]),
                 "missed": kind == "ended" and event["exit_code"] != 0,
@@ -73,7 +74,7 @@ class _Tables:
             self._programs.put(vm, {**last, **state}, at_s, self.patch)
 
     def _add_probe(self, event: Entry) -> None:
-        name, failure = event["probe"], kind_of_failure(event["text"].partition(" fails: ")[2])
+        name, failure = event["probe"], kind_of_failure(event.get("failure", ""))
         state = "failing" if event["kind"] == "probe-failed" else "answering"
         row = {"name": name, "state": state, "failure": failure}
         self._probes.put(name, row, event["at_s"], self.patch)

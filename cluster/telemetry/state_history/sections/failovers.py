@@ -1,4 +1,4 @@
-"""Failovers: the way of each VM from a lost host to a new one."""
+"""Failovers and FT takeovers: the way of each VM from a lost host to a new one."""
 
 from __future__ import annotations
 
@@ -13,22 +13,44 @@ PHASES = ("last_seen", "detected", "fenced", "queued", "placed", "started", "run
 
 
 class Failovers:
-    """The table ``failovers``."""
+    """The tables ``failovers``, with HA restarts, and ``takeovers``.
+
+    The second one exists even without rows, so that readers can tell that a record has it.
+    """
 
     def __init__(self, channel: Channel) -> None:
         self._vrm = VrmStub(channel)
-        self._seen = (-1, -1)
+        self._seen: tuple[int, int, int] | None = None
+        self._last_takeover = 0
         self._followed = Followed()
 
     async def read(self, states: pb.States, patch: Patch) -> None:
-        seen = states.generation, states.task_changes
+        seen = states.generation, states.task_changes, states.pair_changes
         if seen == self._seen and not self._followed.under_way:
             return
-        answer = await self._vrm.ListFailovers(pb.ListFailoversQuery(after=self._followed.after))
+        query = pb.ListFailoversQuery(
+            after=self._followed.after, takeovers_after=self._last_takeover
+        )
+        answer = await self._vrm.ListFailovers(query)
+        if answer.takeovers or self._seen is None:
+            patch.tables["takeovers"] = {str(it.number): _takeover(it) for it in answer.takeovers}
+        if answer.takeovers:
+            self._last_takeover = answer.takeovers[-1].number
         self._seen = seen
         rows = {each.number: _row(each) for each in answer.failovers}
         if changed := self._followed.changed(rows):
             patch.tables["failovers"] = changed
+
+
+def _takeover(takeover: pb.FtTakeover) -> dict[str, Any]:
+    return {
+        "vm": takeover.vm_name,
+        "from": takeover.from_host,
+        "to": takeover.to_host,
+        "cause": takeover.cause,
+        "paused": round(takeover.paused_s, 3) if takeover.HasField("paused_s") else None,
+        "ended": round(takeover.at_s, 3),
+    }
 
 
 def _row(failover: pb.Failover) -> dict[str, Any]:

@@ -37,6 +37,12 @@ export class Lights {
       for (let at = row + left; at < row + right; at++) pixels[at] = colour;
   }
 
+  /** The standby of a fault-tolerant VM: the corners of a light. @param {number} x @param {number} y @param {number} w @param {number} h @param {number} colour */
+  standby(x, y, w, h, colour) {
+    const across = w * .3, down = h * .3;
+    for (const left of [x, x + w - across]) for (const top of [y, y + h - down]) this.rect(left, top, across, down, colour);
+  }
+
   /**
    * A shape for each state, as tiles have. That of a VM in trouble is one piece, so that people can count them.
    * @param {number} x @param {number} y @param {number} w @param {number} h

@@ -75,15 +75,6 @@ export function gapOf(run, { vm, detected, running }) {
   return during.reduce((/** @type {Gap | null} */ longest, gap) => (longest && length(longest) >= length(gap) ? longest : gap), null);
 }
 
-/** Protected VMs that went on from their standbys. @param {Run["about"]} about @returns {{ at: number, vm: string, from: string, to: string }[]} */
-export const takeovers = ({ events = [] }) =>
-  events.filter((/** @type {any[]} */ [, , kind]) => kind === "vm.taken-over").map((/** @type {any[]} */ [at, , , vm, message, host]) => {
-    if (host != null) return { at, vm, from: "", to: host };
-    // In older records, only the message has the hosts.
-    const [, to = "", from = ""] = message.match(/continues on (\S+), its standby, after (\S+)/) ?? [];
-    return { at, vm, from, to };
-  });
-
 /** A fault with its targets: any kind has words. @param {Run} run @param {Outage["faults"][number]} fault */
 function faultOf({ about }, { kind, targets }) {
   const who = whom(targets, about), words = kind.replaceAll("_", " ").replace(/\b(vrm|vlan)\b/, (word) => word.toUpperCase());

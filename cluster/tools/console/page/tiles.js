@@ -41,3 +41,22 @@ export function drawTile(c, look, { x, y, w, h }, { name, state, load, from }) {
   if (tall) write(c, said, left, middle + apart, ink, `${size - .5}px ${look.font}`, "left", w - 12);
   else if (w >= 96) write(c, said, x + w - 7, middle, ink, `11px ${look.font}`, "right", 42);
 }
+
+/**
+ * The standby of a fault-tolerant VM: a dashed outline, since it takes room on its host but doesn't run.
+ * @param {CanvasRenderingContext2D} c
+ * @param {Look} look
+ * @param {{ x: number, y: number, w: number, h: number }} place
+ * @param {{ name: string, isReady: boolean }} standby
+ */
+export function drawStandbyTile(c, look, { x, y, w, h }, { name, isReady }) {
+  c.lineWidth = 1;
+  c.setLineDash([4, 3]);
+  box(c, x + .5, y + .5, w - 1, h - 1, 4, null, isReady ? look.accent : look.quiet);
+  c.setLineDash([]);
+  const said = isReady ? "FT standby" : "FT syncing", tall = h >= 30, middle = y + h / 2, size = Math.max(11.5, Math.min(17, h * .2, w * .1)),
+    left = x + Math.max(7, size * .7), apart = size * (h < 38 ? .55 : .66);
+  write(c, name, left, tall ? middle - apart : middle, look.quiet, `500 ${size}px ${look.font}`, "left", tall || w < 96 ? w - 12 : w - 60);
+  if (tall) write(c, said, left, middle + apart, look.quiet, `${size - .5}px ${look.font}`, "left", w - 12);
+  else if (w >= 96) write(c, "standby", x + w - 7, middle, look.quiet, `11px ${look.font}`, "right", 52);
+}

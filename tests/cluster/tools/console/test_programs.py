@@ -79,14 +79,27 @@ def test_health_follows_programs(changes: dict[str, object], level: str, summary
     assert (health.level, health.summary) == (level, summary)
 
 
-def test_a_record_has_the_states_and_lines_of_its_logs(tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("paused", "failed"),
+    [
+        ({"text": "", "cause": "its host hangs"}, {"text": "", "failure": "exit code 1: etcdctl"}),
+        (
+            {"text": "db is paused, because its host hangs"},
+            {"text": "probe p fails: exit code 1: etcdctl"},
+        ),
+    ],
+    ids=["typed", "older"],
+)
+def test_a_record_has_the_states_and_lines_of_its_logs(
+    tmp_path: Path, paused: dict[str, str], failed: dict[str, str]
+) -> None:
     places, document = ProgramPlaces(tmp_path), {"tables": {}, "logs": {}}
     assert with_programs(document, tmp_path) == document
     events = [
         {"kind": "started", "text": "db has started its program"},
         {"kind": "ready", "text": "db has a program that is ready"},
-        {"kind": "paused", "text": "db is paused, because its host hangs"},
-        {"kind": "probe-failed", "text": "probe p fails: exit code 1: etcdctl", "probe": "p"},
+        {"kind": "paused", **paused},
+        {"kind": "probe-failed", "probe": "p", **failed},
         {"kind": "continued", "text": "db goes on"},
         {"kind": "failed", "text": "db cannot start its program: 'etcd'"},
         {"kind": "ended", "text": "db has a program that cannot start", "exit_code": 127},

@@ -48,8 +48,8 @@ const Rule = ({ name, kind, strength, vms, hosts, across, enabled, broken }) =>
     kind === "vms-to-hosts" ? `${vms.join(", ")} ${strength.replace("-", " ")} run on ${hosts.join(", ")}`
       : `${strength} ${kind.replace("-", " ")} ${vms.join(", ")}${across === "racks" ? " across racks" : ""}`, !enabled && "disabled", broken);
 
-/** @param {Page} page @param {number} row */
-export function VmDetails(page, row) {
+/** @param {Page} page @param {number} row @param {[name: string, value: Child][]} ft facts of its fault tolerance */
+export function VmDetails(page, row, ft) {
   const { run, time } = page, { about } = run, name = about.vms[row], spec = vmSpec(run, name, time);
   const snapshots = /** @type {Snapshot[]} */ (about.snapshots ?? []).filter((one) => one.vm === name && one.taken <= time && !isOver(one.ended, time)),
     group = presentAt(/** @type {SiteGroup[] | undefined} */ (about.site_groups), time).find((one) => one.vms.includes(name));
@@ -66,6 +66,7 @@ export function VmDetails(page, row) {
       ["Volumes", Volumes(page, name)],
       ["Snapshots", snapshots.map((one) => Line(one.name, clock(one.taken, about.starts), one.memory && "with memory", one.size != null && bytes(one.size)))],
       ["HA", spec && (haOf(run, spec) === "on" ? `restart priority ${spec.priority}` : haOf(run, spec))],
+      ...ft,
       ["Pinned to", spec?.pinned],
       ["Rules", spec && rulesOf(run, time, "vms", name, spec.cluster).map(Rule)],
       ["Site group", group && Line(group.name, `served by ${group.served_by}`)],
@@ -85,8 +86,8 @@ function Volumes({ run, time }, vm) {
   return found;
 }
 
-/** @param {Page} page @param {number} row */
-export function HostDetails(page, row) {
+/** @param {Page} page @param {number} row @param {[name: string, value: Child][]} ft facts of its fault-tolerant VMs and standbys */
+export function HostDetails(page, row, ft) {
   const { run, frame, time } = page, { about } = run, name = about.hosts[row], spec = hostSpec(run, name),
     used = reports(frame.hostState[row]) ? memoryUsed(run, name, time) : undefined;
   return [
@@ -100,6 +101,7 @@ export function HostDetails(page, row) {
           h("span.meter", h("i", { style: `width:${Math.min(100, used / spec.usable * 100)}%` }))])],
       ["Address", spec?.address !== name && spec?.address],
       ["Network", spec?.nics.map(([nic, link]) => Line(`${nic}, ${rate(link)}`))],
+      ...ft,
       ["Rules", rulesOf(run, time, "hosts", name, about.cluster?.[row]).map(Rule)],
     ),
   ];

@@ -7,11 +7,13 @@ import { short } from "../names.js";
 import { outOfSync } from "../ports.js";
 import { downAt } from "../accounts.js";
 import { Outlook } from "./account.js";
-import { gapOf, takeovers } from "../outages.js";
+import { describeTakeover, takeoversUntil } from "../fault_tolerance.js";
+import { gapOf } from "../outages.js";
 import { byHost, GONE, HOST_STATES, MOVES, NO_QUORUM, OFF, PROTECTED, reports, RUNS, STATES, UNREACHABLE } from "../run.js";
 import { h } from "../ui.js";
 import { VmActions } from "../vm_actions.js";
 import { HostDetails, reveal, VmDetails } from "./details.js";
+import { hostFtFacts, vmFtFacts } from "./fault_tolerance.js";
 import { VmProgram } from "./programs.js";
 
 const SHOWN = 8;
@@ -33,7 +35,7 @@ export function Host(page) {
       alarmed(page.run, "host.watchdog-reset", page.time).includes(name) && "reset by its watchdog", reports(look) && `CPU ${percent(frame.hostLoad[host] / 255)}`]
       .filter(Boolean).join(" · "))),
     HostActions(page, name),
-    HostDetails(page, host),
+    HostDetails(page, host, hostFtFacts(page, name)),
     h("div.list.vms", shown.map((vm) => {
       const s = frame.vmState[vm], share = frame.vmLoad[vm] / 255, title = about.vms[vm];
       return h("button.vm", { key: vm, class: title === state.vm && "on", title, onclick: () => go({ vm: title === state.vm ? null : title }) }, h("span", short(title, 18)),
@@ -56,7 +58,7 @@ export function Vm(page) {
     account && h("div.account", Outlook(account, time)),
     VmActions(page, state.vm ?? ""),
     VmProgram(page, state.vm ?? ""),
-    VmDetails(page, row),
+    VmDetails(page, row, vmFtFacts(page, state.vm ?? "")),
     ways.length > 0 && h("ol.events", ways.map(({ at, from, to, why, level }) =>
       h("li", { key: `${at} ${to}`, class: level }, h("time", clock(at, run.about.starts)), h("i"), h("p", from ? `${from} → ${to} ` : `To ${to}: `, h("span.quiet", why))))),
     Dashboard(page, "vm", state.vm ?? ""));
@@ -84,8 +86,8 @@ function waysOf({ run, time }, vm) {
     found.push({ at: row.last_seen ?? row.detected, from: row.from, to, level: "error",
       why: back ? `after a failure; ${gap ? "no answer" : "off"} for ${seconds(took)}` : row.ended != null && row.ended <= time ? row.outcome : "lost its host" + (to === "…" ? "" : ", boots there") });
   }
-  for (const { at, vm: who, from, to } of takeovers(run.about))
-    if (who === vm && at <= time) found.push({ at, from, to, level: "warn", why: "failed over to its standby" });
+  for (const row of takeoversUntil(run, time))
+    if (row.vm === vm) found.push({ at: row.ended, from: row.from, to: row.to, level: row.cause === "planned" ? "info" : "warn", why: describeTakeover(row) });
   for (const move of movesUntil(run, time))
     if (move.vm_name === vm && stateAt(move, time) === "moved")
       found.push({ at: move.ended ?? 0, from: move.source, to: move.destination, level: "info", why: move.pause ? `migrated; downtime ${seconds(move.pause)}` : "migrated" });

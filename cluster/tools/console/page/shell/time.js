@@ -1,6 +1,7 @@
 /** @import { Page } from "../types.js" */
 /** @import { Playback } from "../playback.js" */
 /** @import { Run } from "../run.js" */
+import { pairsAt } from "../fault_tolerance.js";
 import { clock, plural } from "../format.js";
 import { BOOTS, FROZEN, GONE, LOST, MOVES, STATES, UNREACHABLE, WAITS } from "../run.js";
 import { drawStrip, timeAt } from "../strip.js";
@@ -45,7 +46,8 @@ export function Time({ run, other, frame, time, state, go }, playback) {
       state.at != null
         && h("button.button", { onclick: () => playback.stop(null) }, run.live ? "Now" : "End"),
       h("div.key", map ? h("span", h("i.ramp"), "load of a VM") : "VMs that do not run:",
-        STATES.filter((_, look) => (map ? look > 0 && look !== GONE && (look <= MOVES || (look === UNREACHABLE ? frame.unreachable : frame.count[look])) : OUT.includes(look))).map(sign))),
+        STATES.filter((_, look) => (map ? look > 0 && look !== GONE && (look <= MOVES || (look === UNREACHABLE ? frame.unreachable : frame.count[look])) : OUT.includes(look))).map(sign),
+        map && pairsAt(run, time).some(({ standby }) => standby) && h("span", h("i.sign.standby"), "FT standby"))),
     h("div.strip",
       h("canvas", { role: "slider", tabindex: 0, "aria-label": "Time", "aria-valuemin": Math.floor(run.first),
         "aria-valuemax": Math.ceil(run.last), "aria-valuenow": Math.round(time),

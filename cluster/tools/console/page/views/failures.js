@@ -6,12 +6,14 @@
  * @typedef {NonNullable<ReturnType<typeof read>>} Shown
  */
 import { closestToUsers, downAt, downtimeOf, isOpen, lostUntil, phaseOn } from "../accounts.js";
+import { takeoversUntil } from "../fault_tolerance.js";
 import { clock, number, plural } from "../format.js";
 import { columnsOf, short } from "../names.js";
 import { healthAt } from "../health.js";
 import { nothing } from "../notes.js";
-import { exact, gapsByVm, outagesUntil, takeovers, titleOf } from "../outages.js";
+import { exact, gapsByVm, outagesUntil, titleOf } from "../outages.js";
 import { Bar, DownNow, SIGNS, signOf } from "../panels/account.js";
+import { Takeovers } from "../panels/fault_tolerance.js";
 import { Failures } from "../panels/outage.js";
 import { isOver } from "../past.js";
 import { serviceOf } from "../run.js";
@@ -64,7 +66,9 @@ function Lanes(page, shown) {
   // A lane also has the outages of other failures, so that nothing looks up while it was down.
   const inSight = Map.groupBy(/** @type {Account[]} */ (run.about.accounts).filter(({ began, ended }) => began < first + span && !isOver(ended, first)),
     ({ kind, name }) => `${kind} ${name}`);
-  const ways = new Map(failovers.filter(({ to, placed }) => to && isOver(placed, time)).map(({ vm, from, to }) => [vm, `${short(from, 11)} → ${short(to, 11)}`]));
+  const takeovers = takeoversUntil(run, Math.min(time, first + span)).filter(({ ended, cause }) => ended >= first && cause !== "planned");
+  const ways = new Map([...takeovers, ...failovers.filter(({ to, placed }) => to && isOver(placed, time))]
+    .map(({ vm, from, to }) => [vm, `${short(from, 11)} → ${short(to, 11)}`]));
   /** @param {string} kind */
   const linesOf = (kind) => [...Map.groupBy(accounts.filter((each) => each.kind === kind), ({ name }) => name)]
     .map(([name, own]) => ({ kind, name, own, lost: own.reduce((sum, each) => sum + lostUntil(each, time), 0) }))
@@ -80,7 +84,7 @@ function Lanes(page, shown) {
       h("span", short(name, NAME)), lane(parts), h("em", exact(lost)), h("em.way", { title: remark }, remark));
   };
   const services = linesOf("service"), vms = linesOf("vm"), longest = accounts.reduce((most, { name }) => Math.max(most, columnsOf(name)), 8);
-  const went = takeovers(run.about).filter(({ at }) => at >= first && at <= Math.min(time, first + span)).length;
+  const went = new Set(takeovers.map(({ vm }) => vm)).size;
   return h("div.card.lanes", { style: `--name:${Math.min(NAME, longest) + 2}ch` },
     h("h2", titleOf(run, outage), h("small", `at ${clock(outage.at, run.about.starts)}`),
       went > 0 && h("small", `${plural(went, "protected VM")} failed over to ${went === 1 ? "its standby" : "their standbys"}.`)),
@@ -123,7 +127,7 @@ const ticks = (span) => {
 /** @param {Page} page */
 export function side(page) {
   const shown = read(page), { time, state, go } = page;
-  if (!shown) return null;
+  if (!shown) return Takeovers(page);
   const { begun, down, outage, accounts, vms, failovers } = shown, chosen = vms.get(state.vm ?? "")?.at(-1);
   // While something else is down, the view does not begin with the account of this failure.
   const isHidden = down.length > 0 && !accounts.includes(down[0][0]), account = chosen ?? (isHidden && closestToUsers(accounts, time)[0]);
@@ -131,6 +135,7 @@ export function side(page) {
     account && h("section", h("h2", "Where the time went"), Bar(account, time),
       chosen && h("div.acts", h("button.button", { onclick: () => go({ view: "map" }) }, "Show it on the map"))),
     Hosts(failovers, time),
+    Takeovers(page),
     h("section", h("h2", "Failures so far"), Failures(page, begun.slice(-FAILURES), outage),
       begun.length > FAILURES && h("p.quiet", `${begun.length - FAILURES} before that`)),
   ];

@@ -4,6 +4,7 @@
  * @import { Page } from "../types.js"
  */
 import { boxesOf } from "../boxes.js";
+import { standbysIn } from "../fault_tolerance.js";
 import { percent, plural } from "../format.js";
 import { drawMap, hostAt, vmAt } from "../map.js";
 import { nothing } from "../notes.js";
@@ -42,9 +43,10 @@ export function main(page) {
       paint: (/** @type {HTMLCanvasElement} */ canvas) => drawMap(canvas, run, index, { host, vm }), onpointermove: about.hosts.length > MANY && tip,
       onpointerleave: () => state.tip && go({ tip: null }), onclick: choose }),
     over >= 0 && about.hosts[over] && h("div.tip", { style: `left:${x + 14}px;top:${y + 14}px` }, about.vms[below] ?? about.hosts[over],
-      h("small", [about.vms[below] && STATES[frame.vmState[below]], about.vms[below] && about.hosts[over], boxesOf(about).names[boxesOf(about).of[over]], !about.vms[below] && HOST_STATES[frame.hostState[over]]].filter(Boolean).join(" · ")))),
+      h("small", [about.vms[below] && (frame.vmHost[below] === over ? STATES[frame.vmState[below]] : "FT standby"), about.vms[below] && about.hosts[over], boxesOf(about).names[boxesOf(about).of[over]], !about.vms[below] && HOST_STATES[frame.hostState[over]]].filter(Boolean).join(" · ")))),
     Parties(page),
     h("div.unseen", about.hosts.length > 100 ? RackTable(run, frame) : HostTable(run, frame),
+      standbysIn(run, frame).map((standby) => h("p", `${about.hosts[standby.host]} holds the FT standby of ${about.vms[standby.vm]}.`)),
       withoutHost(frame, about.hosts.length).map(({ text }) => h("p", `${text}.`))),
   ];
 }
