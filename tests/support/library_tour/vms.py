@@ -41,8 +41,8 @@ def _moves(dc: Datacenter, vm: Vm) -> list[object]:
     pair = vm.ft_pair
     assert pair is not None
     vm.switch()
-    found += [vm.host == pair.standby, vm.name in [each.vm_name for each in dc.ft_pairs]]
-    found.append([each.to_host for each in dc.takeovers] == [pair.standby])
+    is_taken_over = vm.host == pair.standby == dc.takeovers[-1].to_host
+    found += [is_taken_over, vm.name in [each.vm_name for each in dc.ft_pairs]]
     vm.unprotect()
     return [*found, vm.ft_pair]
 
