@@ -52,7 +52,8 @@ _NOT_RESPONDING = "isn't responding"
 
 #: Statuses that gRPC itself reports, each with what operators read about the callee.
 _GRPC_FAILURES = {
-    **dict.fromkeys(NO_ANSWER, _NOT_RESPONDING),
+    grpc.StatusCode.UNAVAILABLE: _NOT_RESPONDING,
+    **dict.fromkeys(TOO_LATE, "didn't respond in time"),
     grpc.StatusCode.UNIMPLEMENTED: "doesn't support this request",
     grpc.StatusCode.UNAUTHENTICATED: "didn't accept the caller's credentials",
     grpc.StatusCode.UNKNOWN: "failed unexpectedly; its log has the details",

@@ -130,7 +130,7 @@ def test_figures_of_a_silent_array_are_unknown(dc: Datacenter, printed: Printed)
     with dc.fault("array_crash", "san"):
         assert (volume.allocated_bytes, snapshot.stored_bytes) == (None, None)
         assert not dc.datastores["gold"].reachable
-        with pytest.raises(FusionError, match="storage san isn't responding"):
+        with pytest.raises(FusionError, match="storage san does not answer"):
             volume.reservation.to_dict()
         audit = dc.volumes.audit()
         assert not audit.agrees and [each.party for each in audit.silent] == ["san"]

@@ -152,7 +152,7 @@ def test_what_cannot_be_undone_is_told_and_stays_written_down(run: RunState) -> 
 
     async def play(injector: LiveInjector) -> None:
         (healed,) = await injector.heal_left()
-        assert "unavailable" in healed.failure
+        assert healed.failure == "the BMC isn't responding"
         assert len(injector.under_way()) == 1
 
     with_injector(run, play)
@@ -229,7 +229,7 @@ def test_records_hold_every_kind_of_parameters(run: RunState) -> None:
 
 def test_a_fault_that_has_failed_to_begin_is_not_kept_for_a_repetition(run: RunState) -> None:
     reboot = Fault(FaultKind.REBOOT, 0.0, 0.0, ("cna-02",))  # power control does not answer
-    with pytest.raises(FusionError, match="unavailable"):
+    with pytest.raises(FusionError, match="the BMC isn't responding"):
         with_injector(run, lambda injector: injector.inject(reboot))
     assert (FaultRegistry(Path(run.folder)).faults(), HealedFaults(Path(run.folder)).faults()) == (
         [],

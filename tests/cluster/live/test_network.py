@@ -81,7 +81,7 @@ def test_the_gateway_sees_deadlines_in_emulated_seconds(address: str) -> None:
 def test_callers_wait_emulated_seconds(address: str) -> None:
     async def play(network: LiveNetwork) -> None:
         async with asyncio.timeout(20):  # wall-clock time: 25 emulated seconds are half a second
-            with pytest.raises(FusionError, match="the BMC isn't responding"):
+            with pytest.raises(FusionError, match="the BMC didn't respond in time"):
                 await LivePower(network, timeout_s=25.0).off("a")
 
     with_server(LiveNetwork(lambda _: address, LiveClock(0.0, SPEED)), play)
@@ -138,7 +138,7 @@ def test_a_call_ends_when_its_peer_falls_silent_however_late(
             unanswered = asyncio.ensure_future(LivePower(network, timeout_s=3600.0).off("a"))
             await asyncio.sleep(idle_s)  # by default gRPC would stop after two pings without data
             link.fall_silent()
-            with pytest.raises(FusionError, match="unavailable"):
+            with pytest.raises(FusionError, match="the BMC isn't responding"):
                 await unanswered
             await network.close()
 
@@ -168,7 +168,7 @@ def elsewhere(address: str) -> str:
 
 def test_beyond_loopback_both_sides_show_certificates(elsewhere: str, tls: Tls) -> None:
     async def play(network: LiveNetwork) -> int:
-        with pytest.raises(FusionError, match="unavailable"):
+        with pytest.raises(FusionError, match="the BMC isn't responding"):
             plain = LiveNetwork(lambda _: elsewhere)
             await LivePower(plain, timeout_s=60.0).on("a")
         return await LivePower(network, timeout_s=100.0).on("a")
@@ -195,7 +195,7 @@ def test_a_stranger_with_a_certificate_of_another_authority_is_turned_away(
 
     async def play(_: LiveNetwork) -> None:
         network = LiveNetwork(lambda _: elsewhere, tls=impostor)
-        with pytest.raises(FusionError, match="unavailable"):
+        with pytest.raises(FusionError, match="the BMC isn't responding"):
             await LivePower(network, timeout_s=60.0).on("a")
         await network.close()
 

@@ -183,7 +183,7 @@ def test_over_the_wire_an_order_goes_on_when_its_caller_gives_up(
         network = LiveNetwork({"bmc": free_address()}.__getitem__)
         service = PowerService(supply, lambda: SitePower({}, []))
         server = await network.serve("bmc", service.register, Plane.BMC)
-        with pytest.raises(FusionError, match="the BMC isn't responding"):
+        with pytest.raises(FusionError, match="the BMC didn't respond in time"):
             await LivePower(network, timeout_s=0.2).on("a")
         workshop.held.set()
         incarnation = await LivePower(network).on("a")

@@ -37,8 +37,8 @@ def sent(error: FusionError) -> grpc.aio.AioRpcError:
     ("code", "details", "text"),
     [
         (Code.UNAVAILABLE, RESET, "isn't responding"),
-        (Code.DEADLINE_EXCEEDED, "Deadline Exceeded", "isn't responding"),
-        (Code.CANCELLED, "CANCELLED", "isn't responding"),
+        (Code.DEADLINE_EXCEEDED, "Deadline Exceeded", "didn't respond in time"),
+        (Code.CANCELLED, "CANCELLED", "didn't respond in time"),
         (Code.INTERNAL, "Received RST_STREAM with error code 2", "broke off the request"),
         (Code.UNIMPLEMENTED, "Method not found!", "doesn't support this request"),
         (

@@ -119,7 +119,7 @@ def test_a_hung_packed_process_does_not_hear_the_button(launched: Launched) -> N
     process = world.supply.process("cna-01")
     assert process is not None
     process.hang()
-    with pytest.raises(FusionError, match="the BMC isn't responding"):
+    with pytest.raises(FusionError, match="the BMC didn't respond in time"):
         world.run(world.supply.off("cna-01"))
     world.run_until(21.0)
     process.wake()
