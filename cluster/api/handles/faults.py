@@ -136,10 +136,15 @@ class Faults(Collection[Fault]):
         return await faults.active_faults(connection)
 
     def heal(self) -> None:
-        """End all of them. If one cannot be healed, the others are, before the error is raised."""
+        """End all of them, and power on the hosts that ``Host.crash`` has stopped.
+
+        If one cannot be healed, the others are, before the error is raised.
+        """
         healed = self._driver.do(faults.heal)
-        if failed := [f"{faults.label(each)}: {each.failure}" for each in healed if each.failure]:
-            raise FusionError("; ".join(failed))
+        if healed.warning:
+            warnings.warn(healed.warning, RuntimeWarning, stacklevel=2)
+        if healed.failures:
+            raise FusionError("; ".join(healed.failures))
 
 
 class WithFaults(Driven):

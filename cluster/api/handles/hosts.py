@@ -19,8 +19,9 @@ from cluster.api.handles.tasks import Task, submitted
 from cluster.api.operations import host_resources, rolling
 from cluster.api.operations import hosts as operations
 from cluster.api.operations.black_boxes import black_box
+from cluster.api.operations.crashes import crash_host
 from cluster.api.operations.fault_tolerance import pairs_of_host
-from cluster.api.operations.faults import crash_host, explain_escape
+from cluster.api.operations.faults import explain_escape
 from cluster.api.operations.host_gpus import list_gpus
 from cluster.api.operations.host_votes import explain_votes
 from cluster.api.operations.hosts import host_details, host_row
@@ -240,7 +241,7 @@ class Host(HostFields, Handle):
         )
 
     def crash(self) -> None:
-        """Cut its power without notifying the VRM. It stays off until it is powered on."""
+        """Cut its power without notifying the VRM. ``on`` or ``Faults.heal`` brings it back."""
         self._driver.do(lambda it: crash_host(it, self._key))
 
     def enter_maintenance(

@@ -55,6 +55,7 @@ AT_ONCE = (QUESTIONS - _NEVER) | {
     "/fusion.v1.Faults/ListRecentFaults",
     "/fusion.v1.Gateway/ReadAttempts",
     "/fusion.v1.PowerLog/ListOff",
+    "/fusion.v1.PowerLog/ReadSitePower",
     "/fusion.v1.ServiceMeasurements/ReadServiceHistory",
 }
 

@@ -209,21 +209,23 @@ def heal(
         ),
     ] = "",
     *,
+    every: Annotated[bool, typer.Option("--all", help="Heal everything, as without ID.")] = False,
     datacenter: DatacenterName = None,
     json: Json = False,
 ) -> int:
     """Heal one active fault or all of them, whichever command injected them.
 
-    A host that 'fusion host crash' has stopped stays dead until 'fusion host on'.
+    Without an ID, this also powers on crashed hosts, such as those of 'fusion host crash'. Hosts
+    that were powered off in order or are on standby stay off.
     """
     from cluster.cli.chaos import by_hand
 
-    return by_hand.heal(datacenter, name, json=json)
+    return by_hand.heal(datacenter, "" if every else name, json=json)
 
 
 @chaos_live.command()
 def status(datacenter: DatacenterName = None, json: Json = False) -> int:
-    """List the active faults and their effects."""
+    """List the active faults with their effects, and the crashed hosts."""
     from cluster.cli.chaos import by_hand
 
     return by_hand.status(datacenter, json=json)

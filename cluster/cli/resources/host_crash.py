@@ -18,10 +18,11 @@ def crash(
 ) -> None:
     """Crash hosts to test HA: cut their power, and leave the VRM to detect the failure.
 
-    They stay dead until 'fusion host on'. For a crash that is healed after a time, use 'fusion
-    chaos inject host_crash'.
+    They stay off until 'fusion chaos heal' or 'fusion host on'. For a crash that is healed after a
+    set time, use 'fusion chaos inject host_crash'.
     """
-    from cluster.api.operations.faults import check_hosts, crash_host
+    from cluster.api.operations.crashes import crash_host
+    from cluster.api.operations.faults import check_hosts
 
     async def cut_power() -> None:
         async with opened(find_living(datacenter)) as connection:

@@ -63,6 +63,10 @@ class LivePower:
         """Return all hosts that have no power."""
         return (await self._list_off()).hosts
 
+    async def crashed(self) -> Sequence[str]:
+        """Return the hosts that are off since ``host crash``, or since their process died."""
+        return [crash.host for crash in (await self._list_off()).crashes]
+
     async def operator_cuts(self) -> Sequence[power_pb2.PowerList.OperatorCut]:
         """Return the last cut by ``fusion host crash`` of each host that had one."""
         return (await self._list_off()).operator_cuts

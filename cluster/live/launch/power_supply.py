@@ -127,10 +127,10 @@ class PowerSupply:
                 return slot.on[host]
             return await self._switch_on(slot, host)
 
-    async def off(self, host: str) -> int:
+    async def off(self, host: str, *, by_operator: bool = False) -> int:
         slot = self._slot(host)
         async with slot.changing:
-            return await self._switch_off(slot, host)
+            return await self._switch_off(slot, host, by_operator=by_operator)
 
     async def reset(self, host: str) -> int:
         slot = self._slot(host)
@@ -179,6 +179,15 @@ class PowerSupply:
                 is_over=host in self._removed or self._incarnations.last(host) > incarnation,
             )
             for host, (incarnation, at_s) in self._operator_cuts.items()
+        ]
+
+    def crashes(self) -> list[pb.PowerList.Crash]:
+        """Return the hosts that are off since ``host crash``, or since their process died."""
+        cut = self._incarnations.crashed()
+        return [
+            pb.PowerList.Crash(host=host, by_operator=host in cut)
+            for host in self.without_power
+            if host in cut or self._incarnations.is_wanted(host)
         ]
 
     @property
@@ -265,8 +274,8 @@ class PowerSupply:
             self._losses.add(host, incarnation, self._now_s())
         slot.on.clear()
 
-    async def _switch_off(self, slot: _Slot, host: str) -> int:
-        self._incarnations.end(host)
+    async def _switch_off(self, slot: _Slot, host: str, *, by_operator: bool = False) -> int:
+        self._incarnations.end(host, by_operator=by_operator)
         if host in slot.on:
             self._losses.add(host, slot.on[host], self._now_s())
         last = slot.on.pop(host, 0) or self._incarnations.last(host)
@@ -303,7 +312,7 @@ class PowerService(power_pb2_grpc.PowerServicer, power_pb2_grpc.PowerLogServicer
             self._supply.check_present(request.host)
             self._supply.note_operator_cut(request.host)
             log.info(CUT_BY_OPERATOR, host=request.host)
-        return await self._complete(self._supply.off(request.host))
+        return await self._complete(self._supply.off(request.host, by_operator=request.by_operator))
 
     @unary
     async def Reset(self, request: pb.PowerRequest) -> pb.PowerReply:
@@ -315,8 +324,11 @@ class PowerService(power_pb2_grpc.PowerServicer, power_pb2_grpc.PowerLogServicer
 
     @unary
     async def ListOff(self, request: pb.PowerListRequest) -> pb.PowerList:
-        cuts = self._supply.operator_cuts()
-        return pb.PowerList(hosts=self._supply.without_power, operator_cuts=cuts)
+        return pb.PowerList(
+            hosts=self._supply.without_power,
+            operator_cuts=self._supply.operator_cuts(),
+            crashes=self._supply.crashes(),
+        )
 
     @unary
     async def ReadSitePower(self, request: pb.PowerListRequest) -> pb.SitePower:

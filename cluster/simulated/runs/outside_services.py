@@ -81,7 +81,7 @@ class _PowerService(PowerServicer, PowerLogServicer):
         if request.by_operator:
             self._supply.check_present(request.host)
             log.info(CUT_BY_OPERATOR, host=request.host)
-        return await _reply(self._power.off, request)
+        return await _reply(partial(self._power.off, by_operator=request.by_operator), request)
 
     @unary
     async def Reset(self, request: pb.PowerRequest) -> pb.PowerReply:
@@ -93,7 +93,8 @@ class _PowerService(PowerServicer, PowerLogServicer):
 
     @unary
     async def ListOff(self, request: pb.PowerListRequest) -> pb.PowerList:
-        return pb.PowerList(hosts=self._supply.without_power)
+        crashes = (pb.PowerList.Crash(host=it, by_operator=True) for it in self._supply.crashed)
+        return pb.PowerList(hosts=self._supply.without_power, crashes=crashes)
 
     @unary
     async def ReadSitePower(self, request: pb.PowerListRequest) -> pb.SitePower:

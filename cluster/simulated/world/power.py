@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from typing import Any, NamedTuple
 
 import grpc
@@ -83,6 +84,7 @@ class SimulatedPowerSupply:
         self._delays = _delays(datacenter, self._starting)
         self._cuts = dict.fromkeys(self._chassis, 0)
         self._losses = PowerLosses()
+        self._crashed: set[str] = set()
         self.history = SimulatedPowerHistory(datacenter.arrays, clock)
         #: Whether processes take no time to start.
         self.starts_at_once = False
@@ -124,6 +126,12 @@ class SimulatedPowerSupply:
         return [host for host, on in self.requested.items() if not on and host in self._present]
 
     @property
+    def crashed(self) -> list[str]:
+        """Names of hosts that ``host crash`` stopped, and that nobody has switched since."""
+        crashed = self._crashed & self._present
+        return sorted(host for host in crashed if not self._switching[host].locked())
+
+    @property
     def not_working(self) -> set[str]:
         """Names of hosts that are off or hang."""
 
@@ -163,6 +171,7 @@ class SimulatedPowerSupply:
                 self.check_present(host)
                 process = running = self.process(host)
                 if process is not None and self.powered[host]:
+                    self._crashed.discard(host)
                     return self.incarnations[host]
                 self.incarnations[host] += 1
                 cuts = self._cuts[host]
@@ -176,14 +185,19 @@ class SimulatedPowerSupply:
             if not process.alive:
                 raise FusionError(f"host {host}: its process died as it came on")
             self.powered[host] = True
+            self._crashed.discard(host)
             self.came_on(host)
             self.working_changed()
             return self.incarnations[host]
 
-    async def off(self, host: str) -> int:
+    async def off(self, host: str, *, by_operator: bool = False) -> int:
         """Cut the power of ``host`` alone, immediately, also while it is coming on."""
         packed = len(self.chassis(host).hosts) > 1
         process = self.process(host)
+        if not by_operator:
+            self._crashed.discard(host)
+        elif self.requested[host]:
+            self._crashed.add(host)
         self.requested[host] = False
         self._cuts[host] += 1
         if process is not None and packed:
@@ -299,8 +313,8 @@ class SimulatedPower:
     async def on(self, host: str) -> int:
         return await self._run(self._supply.on, host)
 
-    async def off(self, host: str) -> int:
-        return await self._run(self._supply.off, host)
+    async def off(self, host: str, *, by_operator: bool = False) -> int:
+        return await self._run(partial(self._supply.off, by_operator=by_operator), host)
 
     async def reset(self, host: str) -> int:
         return await self._run(self._supply.reset, host)

@@ -1,4 +1,4 @@
-"""``chaos inject --rack``, and the hosts that ``chaos heal`` does not bring back."""
+"""``chaos inject --rack``, and crashed hosts in ``chaos status`` and ``chaos heal``."""
 
 import pytest
 
@@ -27,12 +27,24 @@ def test_a_rack_has_its_present_hosts(dc, fusion):
     assert said.document["targets"] == ["b2"]
 
 
-def test_only_a_host_that_stays_dead_is_named(dc, fusion):
+def test_status_lists_the_crashed_host_that_heal_powers_on(dc, fusion):
     dc.hosts["b2"].off()
     fusion("chaos", "inject", "power_off", "b1")
-    assert "host on" not in fusion("chaos", "status").err
+    assert fusion("chaos", "status", "--json").document["crashed_hosts"] == []
     fusion("host", "crash", "a1")
-    for command in "status", "heal", "heal":
-        assert "'fusion host on a1'" in fusion("chaos", command).err
-    assert fusion("host", "on", "a1").code == 0
-    assert "host on" not in fusion("chaos", "heal").err
+    assert fusion("chaos", "status", "--json").document["crashed_hosts"] == [{"name": "a1"}]
+    assert "a1 has crashed; 'fusion chaos heal' powers it on" in fusion("chaos", "status").out
+    healed = fusion("chaos", "heal", "--json").document
+    assert [fault["targets"] for fault in healed["healed"]] == [["b1"]]
+    assert healed["crashed_hosts"] == [{"name": "a1", "failure": ""}]
+    assert fusion("chaos", "heal", "--json").document == {"healed": [], "crashed_hosts": []}
+
+
+def test_healing_one_fault_leaves_a_crashed_host_off(dc, fusion):
+    fusion("host", "crash", "a1")
+    fault = fusion("chaos", "inject", "power_off", "b1", "--json").document["id"]
+    assert "still off after a crash: a1" in fusion("chaos", "heal", fault).err
+    by_host_name = fusion("chaos", "heal", "a1")
+    assert by_host_name.code != 0
+    assert "without an ID" in by_host_name.err
+    assert fusion("chaos", "heal", "--all").out == "powered on a1, which had crashed\n"

@@ -100,13 +100,14 @@ class Machine(
         self.on = {"cna-01": 1, "cna-02": 1}
         self.last = dict(self.on)
         self.orders: list[str] = []
+        self.crashes: list[power_pb2.PowerList.Crash] = []
 
     def register(self, server: Any) -> None:
         add_services(server, self)
 
     @unary
     async def ListOff(self, request: Any) -> power_pb2.PowerList:
-        return power_pb2.PowerList(hosts=self.last.keys() - self.on.keys())
+        return power_pb2.PowerList(hosts=self.last.keys() - self.on.keys(), crashes=self.crashes)
 
     @unary
     async def On(self, request: Any) -> power_pb2.PowerReply:
@@ -170,6 +171,15 @@ def with_machine(
         return machine
 
     return asyncio.run(session())
+
+
+def test_a_crashed_host_is_not_switched_off_again(run: RunState) -> None:
+    async def play(injector: LiveInjector, machine: Machine) -> None:
+        del machine.on["cna-01"]
+        machine.crashes.append(power_pb2.PowerList.Crash(host="cna-01", by_operator=True))
+        await injector.heal(await injector.inject(Fault(FaultKind.POWER_OFF, 0, 0, ("cna-01",))))
+
+    assert with_machine(run, play).orders == []
 
 
 def test_a_host_is_powered_off_in_good_order_until_it_is_healed(run: RunState) -> None:

@@ -108,6 +108,41 @@ def test_off_ends_the_process_and_tells_what_ended(supply: PowerSupply, workshop
     assert supply.deaths == []  # it was switched off on purpose
 
 
+@pytest.mark.parametrize(
+    ("steps", "by_operator"),
+    [
+        ("crash", [True]),
+        ("crash crash", [True]),
+        ("die", [False]),
+        ("die crash", [True]),
+        ("off", []),
+        ("off crash", []),
+        ("crash off", []),
+        ("crash on", []),
+        ("crash on die", [False]),
+    ],
+)
+def test_crashes_are_told_from_orderly_shutdowns_also_by_the_next_supply(
+    workshop: Workshop, steps: str, by_operator: list[bool]
+) -> None:
+    store = new_store()
+    supply = supply_with(workshop, store)
+
+    async def play() -> None:
+        for step in ("on", *steps.split()):
+            if step == "on":
+                await supply.on("a")
+            elif step == "die":
+                workshop.started[-1].died()
+            else:
+                await supply.off("a", by_operator=step == "crash")
+
+    asyncio.run(play())
+    assert [crash.by_operator for crash in supply.crashes()] == by_operator
+    if by_operator:
+        assert supply_with(workshop, store).crashes() == supply.crashes()
+
+
 def test_hosts_without_power_are_listed(supply: PowerSupply, workshop: Workshop) -> None:
     async def play() -> list[list[str]]:
         found = [supply.without_power]

@@ -139,7 +139,7 @@ TABLES: Mapping[str, Mapping[str, str]] = {
     },
     "generation": {"vrm": "generation"},
     "arbiter": {"term": "pair number holder alone"},
-    "power": {"incarnation": "host number", "wanted": "host"},
+    "power": {"incarnation": "host number", "wanted": "host", "crashed": "host"},
     "placement": {"placed": "name id address here"},
 }
 
