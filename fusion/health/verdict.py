@@ -124,10 +124,13 @@ class Health:
     problems: tuple[Problem, ...] = ()
 
 
-def assess(seen: Observations) -> Health:
-    """Return the health of a datacenter. It is ``OK`` only if nothing at all is wrong."""
+def assess(seen: Observations, *, count_alarms: bool = True) -> Health:
+    """Return the health of a datacenter. It is ``OK`` only if nothing at all is wrong.
+
+    A view that merges related alarms has its own count of them, and passes ``count_alarms=False``.
+    """
     found = [*_of_users(seen), *_of_platform(seen), *_of_programs(seen.programs)]
-    found += _of_alarms(seen)
+    found += _of_alarms(seen, count_alarms)
     starting = seen.vms.starting
     unknown = [name for name, state in seen.services.items() if state == "unknown"]
     if unknown and (seen.has_unmeasured or not starting):  # a service counts once it has answered
@@ -225,7 +228,7 @@ def _of_causes(seen: Observations) -> Iterator[Problem]:
             yield Problem(Level.DEGRADED, f"{_named(hosts, 'host')} {predicate}")
 
 
-def _of_alarms(seen: Observations) -> Iterator[Problem]:
+def _of_alarms(seen: Observations, count_alarms: bool) -> Iterator[Problem]:
     """Yield the most urgent alarm in its own words, so that new kinds need nothing here."""
     alarms = seen.alarms
     silent_hosts = {*seen.hosts_down, *seen.hosts_without_quorum}
@@ -247,16 +250,19 @@ def _of_alarms(seen: Observations) -> Iterator[Problem]:
         level = ALARM_LEVELS.index(alarm.level) if alarm.level in ALARM_LEVELS else 0
         return repeats_another(alarm), level, -alarm.raised_s
 
-    if alarms and all(map(repeats_another, alarms)):
-        yield Problem(
-            Level.DEGRADED, format_count(len(alarms), "active alarm"), Topic.REPEATED_ALARMS
-        )
-    elif alarms:
-        worst = min(alarms, key=rank)
-        several = f"{len(alarms):,} active alarms; the most urgent"
-        count = "1 active alarm" if len(alarms) == 1 else several
-        about = f" ({worst.about})" if worst.about else ""
-        yield Problem(Level.DEGRADED, f"{count}: {worst.meaning or worst.name}{about}")
+    if not alarms:
+        return
+    worst = min(alarms, key=rank)
+    topic = Topic.REPEATED_ALARMS if repeats_another(worst) else Topic.OTHER
+    meaning = (worst.meaning or worst.name) + (f" ({worst.about})" if worst.about else "")
+    count = format_count(len(alarms), "active alarm")
+    if not count_alarms:
+        text = f"Most urgent alarm: {meaning}"
+    elif topic is Topic.REPEATED_ALARMS:
+        text = count
+    else:
+        text = f"{count}: {meaning}" if len(alarms) == 1 else f"{count}; the most urgent: {meaning}"
+    yield Problem(Level.DEGRADED, text, topic)
 
 
 def _named(names: Sequence[str], noun: str) -> str:

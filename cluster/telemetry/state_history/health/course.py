@@ -178,12 +178,13 @@ def _observations(active: Sequence[Condition], counts: Counts) -> Observations:
 
 
 def _row(seen: Observations) -> Row:
-    health = assess(seen)
+    health = assess(seen, count_alarms=False)
+    news = [it for it in health.problems if it.topic is not Topic.REPEATED_ALARMS]
     return {
         "level": health.level.value,
         "summary": health.summary,
         "problems": [
-            [it.level.value, it.text, it.topic is Topic.ACCOUNTS] for it in health.problems
+            [it.level.value, it.text, it.topic is Topic.ACCOUNTS] for it in news or health.problems
         ],
         "unanswered": len(seen.unanswered),
         "lost_site": seen.lost_site,
