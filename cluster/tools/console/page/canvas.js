@@ -4,13 +4,15 @@ import { shorten, withoutDomain } from "./names.js";
 
 /** Steps of the scale of loads. */
 export const LEVELS = 24;
+/** Colours that tell the lines of a chart apart. */
+export const LINE_COLOURS = 8;
 const NAMES = /** @type {const} */ (["paper", "card", "rule", "ink", "quiet", "faint", "accent", "slot", "dead", "raised", "lost", "waits",
   "boots", "moves", "stopped"]);
 /** Colours of VMs by look; those that work have one by their load. */
 export const LOOK_COLOURS = /** @type {const} */ (["accent", "lost", "waits", "boots", "moves", "stopped", "faint", "quiet", "quiet", "accent", "lost", "lost", "faint", "lost"]);
 
 /**
- * @typedef {{ [name in typeof NAMES[number]]: string } & { theme: string, light: boolean, font: string, ramp: string[],
+ * @typedef {{ [name in typeof NAMES[number]]: string } & { theme: string, light: boolean, font: string, ramp: string[], lines: string[],
  *   pixels: number[], rampPixels: number[] }} Look `pixels` has the colours of VMs by look, for lights
  * @typedef {{ c: CanvasRenderingContext2D, width: number, height: number }} Prepared
  */
@@ -29,7 +31,7 @@ export function colours() {
     const x = (i / (LEVELS - 1)) * 2, k = Math.min(1, x | 0), part = x - k;
     return `rgb(${stops[k].map((c, j) => Math.round(c + (stops[k + 1][j] - c) * part))})`;
   });
-  return (known = { ...found, theme, light: theme === "light", font: get("sans"), ramp,
+  return (known = { ...found, theme, light: theme === "light", font: get("sans"), ramp, lines: Array.from({ length: LINE_COLOURS }, (_, n) => get(`line-${n}`)),
     pixels: LOOK_COLOURS.map((name) => pixel(found[name])), rampPixels: ramp.map(pixel) });
 }
 

@@ -1,7 +1,8 @@
 /**
  * Figures over time as lines, one for each host or port group. What is still to come is pale.
  * @typedef {{ courses: [at: number, value: number][][], ticks: { value: number, text: string, limit?: boolean }[],
- *   marks?: number[], names?: string[], time: number, from: number, to: number, starts: number | null }} Lines
+ *   marks?: number[], names?: string[], pens?: Pen[], time: number, from: number, to: number, starts: number | null }} Lines
+ * @typedef {{ colour: number, dashed?: boolean, faded?: boolean }} Pen how a course is drawn; `colour` is a number below `LINE_COLOURS`
  * `marks` are instants with a dashed line, `names` those of the courses, and a `limit` is a tick that should not be exceeded.
  */
 import { colours, prepare } from "../map.js";
@@ -10,7 +11,7 @@ import { drawNow, drawTimes } from "./axis.js";
 const LEFT = 4, RIGHT = 72, TOP = 8, BELOW = 20;
 
 /** @param {HTMLCanvasElement} canvas @param {Lines} lines */
-export function drawLines(canvas, { courses, ticks, marks = [], names = [], time, from, to, starts }) {
+export function drawLines(canvas, { courses, ticks, marks = [], names = [], pens, time, from, to, starts }) {
   const { c, width, height } = prepare(canvas), look = colours(), bottom = height - BELOW,
     most = Math.max(...ticks.map((tick) => tick.value), ...courses.map((course) => course.reduce((high, [, value]) => Math.max(high, value), 0))) || 1;
   const x = (/** @type {number} */ t) => LEFT + (t - from) / Math.max(1, to - from) * (width - LEFT - RIGHT),
@@ -38,10 +39,14 @@ export function drawLines(canvas, { courses, ticks, marks = [], names = [], time
     if (future) c.rect(x(time), 0, width, height);
     else c.rect(0, 0, x(time), height);
     c.clip();
-    c.strokeStyle = look.accent;
-    c.lineWidth = courses.length === 1 ? 2 : 1.3;
-    c.globalAlpha = future ? .25 : courses.length > 12 ? .6 : .9;
-    for (const course of courses) stroke(course.map(([at, value]) => [x(at), y(value)]));
+    c.lineWidth = courses.length === 1 || pens ? 2 : 1.3;
+    courses.forEach((course, i) => {
+      const pen = pens?.[i];
+      c.strokeStyle = pen ? look.lines[pen.colour] : look.accent;
+      c.setLineDash(pen?.dashed ? [6, 4] : []);
+      c.globalAlpha = pen?.faded ? .15 : future ? .25 : courses.length > 12 && !pen ? .6 : .9;
+      stroke(course.map(([at, value]) => [x(at), y(value)]));
+    });
     c.restore();
   }
   c.strokeStyle = look.quiet;
