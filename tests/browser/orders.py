@@ -12,12 +12,12 @@ from typing import Any, TypeVar
 
 import grpc
 
+from cluster.api.connection import Connection
 from cluster.api.operations.present_state import read
 from cluster.api.worlds.simulated_deployment import connect_to
 from cluster.live.timing.clock import LiveClock
 from cluster.roles.faults.service import FaultService
 from cluster.runtime.faults import StartedFault
-from cluster.runtime.parties import VRM
 from cluster.simulated.chaos.by_hand import SimulatedFaults
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.console.dispatcher import RequestDispatcher
@@ -48,11 +48,11 @@ def outside(work: Callable[[], T]) -> T:
 
 
 class WorldChannel(grpc.aio.Channel):
-    """Channel of an operator to the VRM. Time passes in the world until it has answered."""
+    """Channel of an operator to a party. Time passes in the world until it has answered."""
 
-    def __init__(self, world: SimulatedWorld) -> None:
+    def __init__(self, world: SimulatedWorld, *party: Any) -> None:
         self._world = world
-        self._channel = world.network("operator").channel(VRM)
+        self._channel = world.network("operator").channel(*party)
 
     def unary_unary(self, *method: Any, **options: Any) -> Any:
         send = self._channel.unary_unary(*method, **options)
@@ -115,13 +115,20 @@ async def _present(world: SimulatedWorld) -> Present:
     return present_with(running, outside(lambda: world.run(asked)), [])
 
 
+def connection_to(world: SimulatedWorld) -> Connection:
+    """Return the console's connection to the VRM and to power control."""
+    serve_power_control(world)
+    network = SimpleNamespace(channel=partial(WorldChannel, world))
+    connection = connect_to(world, network, LiveClock(0.0, 1.0), "console")
+    connection.faults = WorldFaults(world)
+    return connection
+
+
 def dispatcher_of(world: SimulatedWorld) -> tuple[RequestDispatcher, FaultRequests]:
     """Return what answers the page's orders in ``world``."""
     clock = SimpleNamespace(now=world.loop.time, sleep=asyncio.sleep)
     faults = FaultRequests(WorldFaults(world), clock, partial(_present, world))
-    network = SimpleNamespace(channel=lambda *_: WorldChannel(world))
-    connection = connect_to(world, network, LiveClock(0.0, 1.0), "console")
-    return RequestDispatcher(connection, faults, _party_requests(world)), faults
+    return RequestDispatcher(connection_to(world), faults, _party_requests(world)), faults
 
 
 def _party_requests(world: SimulatedWorld) -> Any:

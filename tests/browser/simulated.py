@@ -11,6 +11,7 @@ from contextlib import contextmanager
 from datetime import timedelta
 from typing import TypeVar
 
+from cluster.api.operations.crashes import crash_host
 from cluster.simulated.chaos import FaultRunner
 from cluster.simulated.runs.journal import silence
 from cluster.simulated.runs.present_gateway import PresentGateway
@@ -19,12 +20,13 @@ from cluster.simulated.runs.present_vrm import PresentVrm
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.telemetry.state_history.recorder import SECTIONS, Recorder, about, all_sections
 from cluster.tools.console.app import build
-from cluster.tools.console.live import LiveState
+from cluster.tools.console.crashes import CrashTable
+from cluster.tools.console.live import LiveState, in_turn
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import Parameters
 from fusion.chaos.faults.schedule import Fault
 from fusion.spec import Datacenter
-from tests.browser.orders import dispatcher_of
+from tests.browser.orders import connection_to, dispatcher_of
 from tests.browser.server import Server
 
 T = TypeVar("T")
@@ -49,7 +51,10 @@ class LiveDatacenter:
         )
         dispatcher, faults = dispatcher_of(self.world)
         facts = {**about(datacenter, "live"), "orders": True}
-        self.picture = LiveState(facts, recorder, self.world.loop.time, faults.read)
+        self._connection = connection_to(self.world)
+        crashes = CrashTable(self._connection, self.world.loop.time)
+        tables = in_turn(faults.read, crashes.read)
+        self.picture = LiveState(facts, recorder, self.world.loop.time, tables)
         orders = {"/orders": dispatcher.handle}
         self.server = Server(lambda access: build(self.picture, access, orders=orders))
         self._second = 0
@@ -102,6 +107,10 @@ class LiveDatacenter:
         fault = Fault(kind, self.world.loop.now_s + 0.01, lasts_s, targets, parameters)
         runner = FaultRunner(self.world, (fault,))
         self.simulate(lambda: self.world.spawn(runner.run()))
+
+    def crash(self, host: str) -> None:
+        """Do what ``fusion host crash`` does."""
+        self.server.run(crash_host(self._connection, host))
 
     def close(self) -> None:
         self.simulate(self.world.close)

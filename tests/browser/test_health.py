@@ -126,4 +126,4 @@ def test_nothing_looks_healthy_without_evidence(page: Page, tmp_path: Path) -> N
     page.shows("2 services answer all users again", "aside")
     page.show("alarms")
     page.shows("Hosts 2/3 1 dead VMs 4/4 Services 2/2", "header")
-    assert re.search(r"start on other hosts · \S+ · took \d\.\d s to 2\d s", page.text("aside"))
+    assert re.search(r"HA restart [^:]+ Completed \S+ \d\.\d s to 2\d s", page.text(".tasks"))

@@ -83,7 +83,7 @@ def test_somebody_takes_care_of_an_alarm(page: Page, live: LiveDatacenter) -> No
     page.shows("No active alarms.")
     live.fail(FaultKind.HOST_CRASH, "cna-03", "cna-04", lasts_s=30.0)
     live.wait(12)
-    page.shows("2 hosts are dead; their VMs need other hosts")
+    page.shows("2 hosts are dead")
     page.click("Acknowledge")
     page.shows("Done", ".orders")
     live.wait(2)

@@ -15,7 +15,7 @@ from cluster.frontends.http.bodies import read_body
 from cluster.runtime.log import Logger
 from cluster.tools.console.access import Visitor
 from cluster.tools.console.documents import Key, read_document, text, values_of
-from cluster.tools.console.offers import look_at_host, look_at_vm
+from cluster.tools.console.offers import look_at_host, look_at_vm, new_vm_defaults
 from cluster.tools.console.orders import ORDERS, Json
 from cluster.tools.console.page_connection import Away, PageConnection
 from fusion.errors import InvalidInput
@@ -43,6 +43,7 @@ class RequestDispatcher:
         self._connection = connection
         self._questions: Mapping[str, tuple[Right, Question]] = {
             "vm.look": (Right.VIEW, self._describe_vm),
+            "vm.defaults": (Right.VIEW, self._describe_new_vm),
             "host.look": (Right.VIEW, self._describe_host),
             "host.rolls": (Right.VIEW, self._list_rolls),
         }
@@ -82,6 +83,10 @@ class RequestDispatcher:
 
     async def _describe_vm(self, document: Json) -> Json:
         return await look_at_vm(PageConnection(self._connection), _named(document, "vm"))
+
+    async def _describe_new_vm(self, document: Json) -> Json:
+        values_of(document, {})
+        return new_vm_defaults()
 
     async def _describe_host(self, document: Json) -> Json:
         return await look_at_host(PageConnection(self._connection), _named(document, "host"))

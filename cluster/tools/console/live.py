@@ -35,6 +35,19 @@ MOST_BYTES = 64e6
 PERIOD_S = 1.0
 
 
+TableReader = Callable[[Patch], Awaitable[None]]
+
+
+def in_turn(*readers: TableReader) -> TableReader:
+    """Return a reader that adds the tables of all ``readers`` to a patch."""
+
+    async def read(patch: Patch) -> None:
+        for reader in readers:
+            await reader(patch)
+
+    return read
+
+
 class LiveState:
     """Keeps the recent state history of a datacenter, and sends each sample to all open pages."""
 
@@ -43,7 +56,7 @@ class LiveState:
         about: dict[str, Any],
         recorder: Recorder,
         now_s: Callable[[], float],
-        beside: Callable[[Patch], Awaitable[None]] | None = None,
+        beside: TableReader | None = None,
         without_power: Callable[[], Awaitable[Collection[str]]] | None = None,
         *,
         time_facts: Callable[[], dict[str, Any]] | None = None,

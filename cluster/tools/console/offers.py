@@ -7,8 +7,10 @@ from collections.abc import Iterator, Mapping
 from cluster.api.connection import Connection
 from cluster.api.operations.fault_tolerance import list_pairs
 from cluster.api.operations.hosts import host_state
+from cluster.api.operations.vm_settings import NewVmSettings
 from cluster.api.operations.vm_snapshots import list_snapshots
 from cluster.api.operations.vms import vm_state
+from cluster.api.values import size
 from cluster.tools.console.orders import Json, size_at_restart
 from fusion.errors import NotFound
 from fusion.hosts.states import TRANSITIONS as HOST_STEPS
@@ -69,6 +71,12 @@ def host_offers(state: HostState, *, standby: bool) -> Iterator[str]:
             yield name
     if state is HostState.MAINTENANCE:
         yield "host.remove"
+
+
+def new_vm_defaults() -> Json:
+    """Return the values with which the form of a new VM starts: those of ``fusion vm create``."""
+    usual = NewVmSettings()
+    return {"vcpus": usual.vcpus, "memory": size(usual.memory, "memory"), "percent": usual.percent}
 
 
 async def look_at_vm(connection: Connection, name: str) -> Json:

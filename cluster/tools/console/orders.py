@@ -17,6 +17,7 @@ from cluster.api.operations import (
     alarms,
     balancing,
     clones,
+    crashes,
     fault_tolerance,
     hosts,
     migrations,
@@ -43,6 +44,7 @@ from cluster.tools.console.documents import (
     whole,
 )
 from cluster.tools.console.page_connection import PageConnection
+from fusion.errors import FusionError
 
 Json = dict[str, Any]
 Operation = Callable[..., Awaitable[Any]]
@@ -128,6 +130,15 @@ async def _clone(page: Connection, vm: str, **settings: Any) -> Task:
     return await clones.clone_vm(page, vm, clones.clone_settings(**settings))
 
 
+async def _create(
+    page: Connection, name: str, port_group: str = "", start: bool = False, **settings: Any
+) -> Task:
+    spec = vm_settings.new_vm(name, vm_settings.NewVmSettings(**settings))
+    if port_group:
+        spec.vnics.add(port_group=port_group)
+    return await vms.create_vm(page, spec, start)
+
+
 async def _resize(page: Connection, vm: str, **size: Any) -> Json:
     """Resize a VM. The task also succeeds if the change has to wait, so the answer says that."""
     change = vm_settings.vm_change(vm_settings.ChangedVmSettings(**size))
@@ -173,6 +184,14 @@ def _rolling(operation: Operation, answer: Callable[[Any], Json] = _task) -> Con
     return ConsoleOrder(Right.MANAGE_HOSTS, send, keys, answer)
 
 
+async def _heal_host(page: Connection, host: str) -> Json:
+    """Power on a crashed host. Somebody else may have done so already."""
+    for healed in await crashes.heal_hosts(page, [host]):
+        if healed.failure:
+            raise FusionError(healed.failure)
+    return {"tasks": []}
+
+
 def _alarms(operation: Operation, *, repeatable: bool) -> ConsoleOrder:
     def send(page: PageConnection, serials: list[int]) -> Awaitable[Any]:
         return operation(page, serials, by=page.user)
@@ -196,6 +215,19 @@ ORDERS: Mapping[str, ConsoleOrder] = {
     "vm.delete": _vm(vms.delete_vm, Right.MANAGE_VMS),
     "vm.migrate": _migration(migrations.migrate_vm),
     "vm.plan-migration": _migration(migrations.plan_migration, dict),
+    "vm.create": ConsoleOrder(
+        Right.MANAGE_VMS,
+        _create,
+        {
+            "name": NAME,
+            "cluster": OPTION,
+            "vcpus": COUNT,
+            "memory": OPTION,
+            "percent": OPTION,
+            "port_group": OPTION,
+            "start": SWITCH,
+        },
+    ),
     "vm.clone": ConsoleOrder(
         Right.MANAGE_VMS,
         _clone,
@@ -215,6 +247,7 @@ ORDERS: Mapping[str, ConsoleOrder] = {
     "snapshot.restore": _snapshot(vm_snapshots.restore_snapshot, without_memory=SWITCH),
     "snapshot.delete": _snapshot(vm_snapshots.delete_snapshot),
     "host.power-on": ConsoleOrder(Right.MANAGE_HOSTS, hosts.power_on, {"host": NAME}),
+    "host.heal": ConsoleOrder(Right.MANAGE_HOSTS, _heal_host, {"host": NAME}, dict),
     "host.power-off": _emptying(hosts.power_off),
     "host.reboot": _emptying(partial(hosts.power_off, reboot=True)),
     "host.enter-maintenance": _emptying(
@@ -231,6 +264,12 @@ ORDERS: Mapping[str, ConsoleOrder] = {
         {"host": NAME, "name": NAME},
     ),
     "host.remove": ConsoleOrder(Right.MANAGE_HOSTS, hosts.remove, {"host": NAME}),
+    "drs.set": ConsoleOrder(
+        Right.MANAGE_HOSTS,
+        balancing.configure,
+        {"cluster": NAME, "automation": NAME},
+        lambda _: {"tasks": []},
+    ),
     "drs.run": ConsoleOrder(
         Right.MANAGE_HOSTS,
         balancing.run,

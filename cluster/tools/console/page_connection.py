@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Awaitable, Callable
+from functools import cached_property
 from typing import Any
 
 import grpc
@@ -11,6 +12,7 @@ import grpc
 from cluster.api.connection import Connection, Result
 from cluster.api.deployment import Deployment
 from cluster.rpc.errors import NO_ANSWER, error_of, management_refusal
+from cluster.runtime.faults import FaultControl
 from fusion.errors import FusionError
 
 #: Time for which an order waits for a VRM that does not answer. One that died is back by then.
@@ -49,6 +51,10 @@ class PageConnection(Connection):
     @property
     def deployment(self) -> Deployment:
         return self._of.deployment
+
+    @cached_property
+    def faults(self) -> FaultControl:
+        return self._of.faults
 
     def request_id(self) -> str:
         """Return the page's own mark, so that an order is carried out once if it comes again."""

@@ -15,6 +15,8 @@ from cluster.telemetry.state_history.sections.timeline import StateTimeline
 _UNDER_WAY = ("open", "applied")
 #: Criteria for which the page shows memory in place of processors.
 _BY_MEMORY = ("memory",)
+#: Kind of the event that reports new settings. The section of events is read before this one.
+_CONFIGURED = "drs.configured"
 
 
 class Balance:
@@ -42,6 +44,8 @@ class Balance:
         if self._plans.is_time((states.generation, states.task_changes)) or self._open:
             await self._read_plans(patch)
         self._remember_loads(states)
+        if any(kind == _CONFIGURED for _, _, kind, *_ in patch.logs.get("events", ())):
+            self._pace.hurry()
         if self._pace.is_time((states.generation, states.task_changes, states.names)):
             await self._read_clusters(states.now_s, patch)
 

@@ -8,7 +8,8 @@ import { ACTIONS, VMS_OF_HOST } from "./actions.js";
 import { Answers } from "./answers.js";
 import { select } from "./fields.js";
 import { bytes, clock, percent, plural, seconds } from "./format.js";
-import { may, order, withoutOptions } from "./orders.js";
+import { dismiss, may, order, withoutOptions } from "./orders.js";
+import { knownAt } from "./past.js";
 import { RollPlan } from "./rolls.js";
 import { h } from "./ui.js";
 
@@ -182,14 +183,62 @@ function Clone({ head, back, send, set, found }) {
       && h("button.button.main", { onclick: send({ name, count: Number(count), linked, start }, `Clone ${found.name} as ${name}`) }, "Clone"))];
 }
 
+/** Returns the memory of the draft, and what is wrong with its vCPUs or memory, if anything. */
+function draftSize() {
+  const mebibytes = Math.round(Number(draft.memory) * 1024);
+  return { mebibytes,
+    mistake: !isCount(draft.vcpus) ? "Write the number of vCPUs, such as 4." : !(mebibytes > 0) && "Write the memory as a number, such as 8 or 0.5." };
+}
+
+/** The form stays open until the VRM accepts the VM, so that you can correct what it refuses. @param {Page} page @param {() => void} close */
+export function NewVmForm(page, close) {
+  const { run, time, go } = page, head = Head("New VM", null, close);
+  if (!may("vm.create")) return [head, h("p", "You don't have the right to create VMs.")];
+  const { found: usual, refusal } = answers.get(page, { do: "vm.defaults" }, 3_600_000);
+  if (!usual) return [head, h("p", refusal ?? "Loading …")];
+  /** @type {{ name: string }[]} */
+  const portGroups = knownAt(/** @type {any[] | undefined} */ (run.about.networks), time)?.groups ?? [], { clusters } = run.about;
+  if (draft.of !== "vm.create")
+    draft = { of: "vm.create", name: "", cluster: clusters[0], vcpus: String(usual.vcpus), memory: String(usual.memory / 2 ** 30),
+      percent: String(usual.percent), port_group: "", start: true };
+  const own = draft, problem = draftSize().mistake || own.refusal;
+  const set = (/** @type {object} */ values) => {
+    Object.assign(own, { refusal: "" }, values);
+    go({});
+  };
+  const create = async (/** @type {Event} */ event) => {
+    event.preventDefault();
+    const name = own.name.trim(), { mebibytes, mistake } = draftSize(); // keys may have been pressed since the last drawing
+    if (mistake || own.isSent) return;
+    if (!name) return set({ refusal: "Enter a name for the VM." });
+    set({ isSent: true });
+    const sent = await order({ do: "vm.create", name, cluster: own.cluster, vcpus: Number(own.vcpus), memory: `${mebibytes}MiB`,
+      percent: own.percent.trim() || null, port_group: own.port_group || null, start: own.start }, `Create VM ${name}`);
+    if (draft !== own) return; // the form was closed meanwhile
+    if (sent.state !== "failed" || sent.away) return close();
+    dismiss(sent);
+    set({ isSent: false, refusal: sent.text });
+  };
+  const Choice = (/** @type {string} */ key, /** @type {string} */ label, /** @type {string[][]} */ options) =>
+    h("label.field", label, select(own[key], (value) => set({ [key]: value }), { name: key }, options.map(([value, text]) => h("option", { key: value, value }, text))));
+  return [head, h("form", { onsubmit: create },
+    Field(set, "name", "Name", { maxlength: 63, autocomplete: "off" }),
+    clusters.length > 1 && Choice("cluster", "Cluster", clusters.map((one) => [one, one])),
+    Field(set, "vcpus", "vCPUs", { inputmode: "numeric" }), Field(set, "memory", "Memory in GiB", { inputmode: "decimal" }),
+    Field(set, "percent", "Guest CPU load in %", { inputmode: "decimal" }),
+    portGroups.length > 0 && Choice("port_group", "Port group", [["", "Not specified"], ...portGroups.map((group) => [group.name, group.name])]),
+    Check(set, "start", "Start it on the best host"),
+    problem && h("p.bad", { role: "alert" }, problem),
+    h("div.acts", h("button.button.main", { type: "submit", disabled: own.isSent }, "Create")))];
+}
+
 /** @param {Form} form */
 function Resize({ head, back, send, set, found }) {
   const planned = { ...found.size, ...found.size_at_restart }, runs = found.state === "running",
     inWords = (/** @type {{ vcpus: number, memory: number }} */ size) => `${plural(size.vcpus, "vCPU")} and ${bytes(size.memory)}`,
     usual = { vcpus: String(planned.vcpus), memory: String(Number((planned.memory / 2 ** 30).toFixed(3))) };
   draft = { ...usual, usual, ...draft };
-  const mebibytes = Math.round(Number(draft.memory) * 1024),
-    mistake = !isCount(draft.vcpus) ? "Write the number of vCPUs, such as 4." : !(mebibytes > 0) && "Write the memory as a number, such as 8 or 0.5.";
+  const { mebibytes, mistake } = draftSize();
   // An unchanged field is not sent: its value is rounded, and somebody else may have changed it.
   const changes = { ...draft.vcpus !== draft.usual.vcpus && { vcpus: Number(draft.vcpus) }, ...draft.memory !== draft.usual.memory && { memory: `${mebibytes}MiB` } };
   return [head, h("p", `It has ${inWords(found.size)}.`, Object.keys(found.size_at_restart).length > 0 && ` After its next restart, it has ${inWords(planned)}.`),

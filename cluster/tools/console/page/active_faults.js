@@ -1,7 +1,8 @@
-/** Injected faults that go on. Every view shows them; phones fold several into one line. @import { Page } from "./types.js" */
+/** Active faults and crashed hosts. Every view shows them; phones fold several into one line. @import { Page } from "./types.js" */
 import { whom, wordsOf } from "./fault_words.js";
 import { plural, seconds } from "./format.js";
 import { isPresent, may, order } from "./orders.js";
+import { isOver } from "./past.js";
 import { h } from "./ui.js";
 
 const MOST = 3;
@@ -19,23 +20,27 @@ function endOf({ run, time }, fault) {
   return ends > run.last ? "until the end of the run" : `${seconds(ends - time)} left`;
 }
 
+/** Returns the faults at the second that is shown, each with the order that heals it. @param {Page} page */
+function activeFaults({ run: { tables }, time }) {
+  const injected = [...(tables.faults ?? [])].map(([fault, row]) => ({ key: fault, row, heal: { do: "fault.end", fault } }));
+  const crashes = [...(tables.crashes ?? [])].map(([key, { host, began, ended }]) =>
+    ({ key: `crash ${key}`, row: { kind: "host_crash", targets: [host], began, ended }, heal: { do: "host.heal", host } }));
+  return [...injected, ...crashes].filter(({ row }) => row.began <= time && !isOver(row.ended, time));
+}
+
 /** @param {Page} page */
 export function ActiveFaults(page) {
-  const { run, time, state, go } = page;
-  const active = [...(run.tables.faults ?? [])].filter(([, { began, ended }]) =>
-    began <= time && !(ended != null && ended <= time)
-  );
+  const { run, state, go } = page, active = activeFaults(page);
   if (!active.length) return null;
   const shown = state.faults ? active : active.slice(0, MOST), more = active.length - shown.length;
-  const ends = isPresent(page) && may("fault.end");
   return h("div.active", { role: "status", "aria-label": "Injected faults", class: active.length > 1 && (state.faults ? "several" : "several folded") },
     h("span.quiet", active.length === 1 ? "Injected fault" : "Injected faults"),
     active.length > 1 && h("button.link.fold", { "aria-expanded": String(Boolean(state.faults)), onclick: () => go({ faults: state.faults ? null : "all" }) },
       plural(active.length, "injected fault")),
-    shown.map(([fault, row]) => {
+    shown.map(({ key, row, heal }) => {
       const name = whom(row.targets, run.about), details = [row.with, endOf(page, row)];
-      return h("div.fault", { key: fault, title: row.targets.join(", ") },
+      return h("div.fault", { key, title: row.targets.join(", ") },
         h("span", h("b", name), ` ${wordsOf(row).state} `, h("small", details.filter(Boolean).join(" · "))),
-        ends && h("button.button", { onclick: () => order({ do: "fault.end", fault }, `Heal the fault of ${name}`) }, "Heal"));
+        isPresent(page) && may(heal.do) && h("button.button", { onclick: () => order(heal, `Heal the fault of ${name}`) }, "Heal"));
     }), more > 0 && h("button.button", { onclick: () => go({ faults: "all" }) }, `${more} more`));
 }

@@ -18,6 +18,7 @@ import { shownFrame } from "./reachability.js";
 import { lacking, Recorded } from "./recorded.js";
 import { indexAt } from "./run.js";
 import { Nav } from "./shell/nav.js";
+import { Tasks } from "./shell/tasks.js";
 import { Time } from "./shell/time.js";
 import { Top } from "./shell/top.js";
 import { VIEWS } from "./shell/views.js";
@@ -80,7 +81,7 @@ function drawNow() {
     h("div.shell", { class: `view-${state.view}` }, part(Nav, page), part(Top, page), h("div.notes", noteOf(page), part(ActiveFaults, page)),
       h("main", { key: state.view, class: isStale(page) && "stale" }, part(main, page)),
       h("aside", { key: state.view, "aria-label": "Details" }, side && part(side, page), part(WhatIf, page)), Time(page, playback),
-      part(Orders, page), part(Menu, page)));
+      part(Tasks, page), part(Orders, page), part(Menu, page)));
   document.documentElement.dataset.ready = "yes";
 }
 

@@ -61,7 +61,7 @@ export async function ask(wanted, waits = () => {}) {
 
 /** Refusals name options of the command line, for which the page has fields. @param {string} text */
 export const withoutOptions = (text) =>
-  text.replaceAll("add --at-restart", "choose “At the next restart”").replace(/^(--(vcpus|memory|count)|vcpus|memory_bytes): /, "");
+  text.replaceAll("add --at-restart", "choose “At the next restart”").replace(/^(--(vcpus|memory|count|percent)|(vm\.)?(name|vcpus|memory|memory_bytes)): /, "");
 
 /** @param {string} text */
 export const sentence = (text) => `${text.slice(0, 1).toUpperCase()}${text.slice(1)}${/[.!?]$/.test(text) ? "" : "."}`;
@@ -95,6 +95,12 @@ async function send(one) {
   one.ended = Date.now();
   redraw();
   return one;
+}
+
+/** Takes an order off the page. @param {Order} one */
+export function dismiss(one) {
+  orders = orders.filter((other) => other !== one);
+  redraw();
 }
 
 /** Whether the present user may do something. Unknown until the server has said it. @param {string} name */
@@ -148,10 +154,6 @@ export function Orders(page) {
   learn(page);
   for (const one of orders) follow(one, page);
   orders = orders.filter((one) => one.state !== "done" || Date.now() - one.ended < SHOWN);
-  const close = (/** @type {Order} */ one) => {
-    orders = orders.filter((other) => other !== one);
-    redraw();
-  };
   return h("div.orders", { role: "log", "aria-label": "Your requests" },
     orders.slice(-MOST).map((one) =>
       h("div.order", { key: one.key, class: one.state }, h("i"),
@@ -159,7 +161,7 @@ export function Orders(page) {
         one.away && h("button.button", { onclick: () => send(one) }, "Try again"),
         one.state === "goes" && may("task.cancel") && one.tasks.some((task) => task.cancellable)
           && h("button.button", { onclick: () => cancel(one) }, "Cancel"),
-        (one.state === "failed" || one.state === "warns") && h("button.close", { "aria-label": "Close", onclick: () => close(one) }, "×"))
+        (one.state === "failed" || one.state === "warns") && h("button.close", { "aria-label": "Close", onclick: () => dismiss(one) }, "×"))
     ));
 }
 

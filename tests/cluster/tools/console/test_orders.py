@@ -223,3 +223,36 @@ def test_the_cluster_of_a_host_is_planned_and_rolled(tmp_path) -> None:
         (task,) = operator.ask("host.roll-maintenance", host="cna-02", work="1m")["tasks"]
         (roll,) = operator.ask("host.rolls", viewer)["rolls"]
         assert (roll["task"], roll["remaining"]) == (task["id"], ["cna-01", "cna-02", "cna-03"])
+
+
+def test_a_vm_is_created_once_in_its_port_group(operator: Operator) -> None:
+    form = {"vcpus": 2, "memory": "512MiB", "percent": "30", "port_group": "data", "start": True}
+    for _ in range(2):
+        operator.ask("vm.create", name="fresh", request="create", **form)
+    operator.wait(20)
+    vm = operator.vm("fresh")
+    assert (vm["state"], vm["size"]) == ("running", {"vcpus": 2, "memory": 2**29})
+    (record,) = (it for it in operator.world.vrm_facts.vms() if it.spec.name == "fresh")
+    assert [card.port_group for card in record.spec.vnics] == ["data"]
+
+
+@pytest.mark.parametrize(
+    ("do", "document", "reason"),
+    [
+        ("vm.create", {"name": "db-01"}, "already"),
+        ("vm.create", {"name": "new", "port_group": "nowhere"}, "nowhere"),
+        ("vm.create", {"name": "new", "cluster": "nowhere"}, "nowhere"),
+        ("vm.create", {"name": "new", "memory": "lots"}, "lots"),
+        ("vm.create", {"name": "new", "percent": "101"}, "101"),
+        ("drs.set", {"cluster": "production", "automation": "sometimes"}, "sometimes"),
+    ],
+)
+def test_wrong_forms_are_refused(operator: Operator, do: str, document: dict, reason: str) -> None:
+    with pytest.raises(FusionError, match=reason):
+        operator.ask(do, **document)
+
+
+@pytest.mark.parametrize("do", ["vm.create", "drs.set", "host.heal"])
+def test_using_vms_is_not_enough_to_manage_them_or_hosts(operator: Operator, do: str) -> None:
+    with pytest.raises(FusionError, match="right"):
+        operator.ask(do, Visitor("bob", frozenset({Right.VIEW, Right.USE_VMS})))

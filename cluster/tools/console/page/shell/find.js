@@ -73,7 +73,7 @@ function others(page) {
   for (const { name, network } of settings?.subnets ?? []) add(network, `subnet ${name}`, { view: "network" });
   for (const { name, address } of about.host_specs ?? []) if (address !== name) add(address, `address of ${name}`, { view: "map", host: name, vm: null });
   for (const task of tasks.slice(-500).reverse())
-    add(`${task.about} ${task.kind.replace(/^\w+\./, "")}`, `task, ${clock(task.started, starts)}`, { view: "alarms" });
+    add(`${task.about} ${task.kind.replace(/^\w+\./, "")}`, `task, ${clock(task.started, starts)}`, { tasks: "open" });
   return found;
 }
 

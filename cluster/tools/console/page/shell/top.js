@@ -1,6 +1,7 @@
 /** @import { Page } from "../types.js" */
 import { number, plural } from "../format.js";
 import { healthAt } from "../health.js";
+import { NewVmButton } from "../menu.js";
 import { answers, servicesAt } from "../panels/services.js";
 import { ABANDONED, ABSENT, BOOTS, ELSEWHERE, FROZEN, HIBERNATED, isDown, isInUse, LOST, OFF, PAUSED, STORAGE_LESS, struck, troubleOf, WAITS, working } from "../run.js";
 import { isLight, switchTheme } from "../theme.js";
@@ -14,7 +15,7 @@ export function Top(page) {
   return h("header", h("h1", { title: about.datacenter }, about.datacenter),
     about.platform && h("span.platform", { title: `HA has the timers of ${about.platform}` }, about.platform), When(page), Pace(page),
     h("div.figures", Hosts(page), Vms(page), Services(page)),
-    Find(page),
+    Find(page), NewVmButton(page),
     run.live && h("button.theme", { "aria-label": "User and login", title: "User and login",
       onclick: () => location.assign(`login.html${location.hash}`) },
       h("svg", { viewBox: "0 0 24 24", "aria-hidden": "true" }, h("path", { d: "M12 4a4 4 0 1 0 0 8a4 4 0 1 0 0-8z" }),

@@ -4,7 +4,8 @@
  * @import { Page } from "../types.js"
  */
 import { bytes, clock, percent } from "../format.js";
-import { addressesOf, haOf, hostSpec, memoryUsed, vmSpec } from "../inventory.js";
+import { addressesOf, haOf, hostSpec, memoryUsed, presentAt, vmSpec } from "../inventory.js";
+import { NewVmButton } from "../menu.js";
 import { Host, Vm } from "../panels/host.js";
 import { ABSENT, byHost, GONE, HOST_STATES, isDown, reports, STATES } from "../run.js";
 import { Table } from "../table.js";
@@ -107,12 +108,24 @@ function events({ run: { about }, time, go }) {
 /** @type {{ [list: string]: [title: string, make: (page: Page) => List] }} */
 const LISTS = { vms: ["VMs", vms], hosts: ["Hosts", hosts], events: ["Events", events] };
 
+/** Says how to turn HA on, if the list has a cluster or a VM without it. @param {Page} page @param {string} list */
+function HaHint({ run, time }, list) {
+  const clusters = run.about.ha_off ?? [];
+  const hasVm = list === "vms" && run.live && presentAt(/** @type {import("../rows.js").VmSpec[] | undefined} */ (run.about.vm_specs), time).some((spec) => haOf(run, spec) === "off");
+  return [
+    clusters.length > 0 && h("p.hint", `HA is off in ${clusters.length > 1 ? "clusters" : "cluster"} ${clusters.join(", ")}. To turn it on, set this cluster key in the datacenter file and launch again:`, h("code", "ha: true")),
+    hasVm && h("p.hint", "To turn HA on for a VM that has it off:", h("code", "fusion vm set NAME --ha")),
+  ];
+}
+
 /** @param {Page} page */
 export function main(page) {
   const { run, state, go } = page, shown = Object.hasOwn(LISTS, state.list ?? "") ? state.list : "vms";
   return h("div.sheet.inventory",
-    Table(page, LISTS[shown][1](page), h("div.choice.wide", Object.entries(LISTS).map(([list, [title]]) =>
-      h("button", { class: list === shown && "on", "aria-pressed": String(list === shown), onclick: () => go({ list, sort: null, filter: null, page: null }) }, title)))),
+    Table(page, LISTS[shown][1](page), [h("div.choice.wide", Object.entries(LISTS).map(([list, [title]]) =>
+      h("button", { class: list === shown && "on", "aria-pressed": String(list === shown), onclick: () => go({ list, sort: null, filter: null, page: null }) }, title))),
+      NewVmButton(page)]),
+    shown !== "events" && HaHint(page, shown),
     shown !== "events" && !run.about.host_specs && !run.live && h("p.quiet", "This run was recorded without sizes and addresses."),
     shown === "vms" && run.about.vm_specs && !run.about.ha_off && h("p.quiet", "This run was recorded without the HA settings of clusters; the column has those of the VMs."));
 }
