@@ -28,8 +28,8 @@ def why_moved(state: ClusterState, plan: Plan, move: Move, cpu: Floats) -> str:
         case _ if partner is not None:
             cause = f"in exchange for VM {state.vms.names[partner.vm]}, which needs more"
         case _:
-            load, load_there = _percent(move.source_loads[0]), _percent(move.destination_loads[0])
-            cause = f"{source} is at {load}, {there} at {load_there}"
+            load, load_there = move.source_loads[0], move.destination_loads[0]
+            cause = f"{source} is at {_percent(load)}, {there} at {_percent(load_there)}"
     return f"VM {state.vms.names[move.vm]} from {source} to {there}: {cause}"
 
 
