@@ -14,11 +14,7 @@ import grpc
 from cluster.api.deployment import Deployment
 from cluster.api.errors import Unreachable
 from cluster.live.run.other_version import launched_by_other_version
-from cluster.rpc.errors import (
-    NO_ANSWER,
-    error_of,
-    management_refusal,
-)
+from cluster.rpc.errors import NO_ANSWER, error_of, management_refusal
 from cluster.rpc.streams import closing_call
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub

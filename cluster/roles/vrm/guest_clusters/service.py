@@ -7,11 +7,7 @@ import grpc
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.guest_clusters.watch import ClusterWatch, Condition
 from cluster.roles.vrm.tasks.events import Severity
-from cluster.rpc.errors import (
-    NO_ANSWER,
-    error_of,
-    unary,
-)
+from cluster.rpc.errors import NO_ANSWER, error_of, unary
 from cluster.rpc.v1 import guest_clusters_pb2 as pb
 from cluster.rpc.v1.guest_clusters_pb2_grpc import ClusterMembersStub, GuestClustersServicer
 from cluster.runtime.network import Stubs
