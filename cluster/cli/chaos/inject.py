@@ -216,11 +216,13 @@ def heal(
     """Heal one active fault or all of them, whichever command injected them.
 
     Without an ID, this also powers on crashed hosts, such as those of 'fusion host crash'. Hosts
-    that were powered off in order or are on standby stay off.
+    that were shut down or are on standby stay off.
     """
     from cluster.cli.chaos import by_hand
 
-    return by_hand.heal(datacenter, "" if every else name, json=json)
+    if name and every:
+        raise InvalidInput("--all: write either this or an ID")
+    return by_hand.heal(datacenter, name, json=json)
 
 
 @chaos_live.command()

@@ -48,3 +48,9 @@ def test_healing_one_fault_leaves_a_crashed_host_off(dc, fusion):
     assert by_host_name.code != 0
     assert "without an ID" in by_host_name.err
     assert fusion("chaos", "heal", "--all").out == "powered on a1, which had crashed\n"
+
+
+def test_heal_refuses_an_id_together_with_all(dc, fusion):
+    fault = fusion("chaos", "inject", "power_off", "b1", "--json").document["id"]
+    assert fusion("chaos", "heal", fault, "--all").code == 2
+    assert len(fusion("chaos", "status", "--json").document["faults"]) == 1
