@@ -15,7 +15,7 @@ from typing import Any
 from typer.main import get_group
 
 from cluster.api.operations.vm_settings import DISK_LOADS
-from cluster.cli.completion.candidates import TABLE
+from cluster.cli.command_table import TABLE
 from cluster.cli.main import whole_command
 from cluster.cli.subcommands import COMMANDS, imported_part
 from cluster.rpc.alarms import LEVELS as ALARM_LEVELS

@@ -12,7 +12,7 @@ from typing import Any
 
 import typer
 
-from cluster.cli.completion.candidates import Entry, command_entries
+from cluster.cli.command_table import Entry, command_entries
 
 #: A function, or a ``Typer`` for a group.
 Subcommand = Callable[..., Any]

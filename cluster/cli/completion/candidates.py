@@ -4,26 +4,13 @@ from __future__ import annotations
 
 import json
 from collections.abc import Mapping, Sequence
-from functools import cache
-from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
+from cluster.cli.command_table import TABLE, Entry
 from cluster.cli.completion.sources import names_of
 from fusion.base.valid_names import composed
 
-#: Commands with their parameters, and kinds of faults with their targets.
-TABLE = Path(__file__).with_name("commands.json")
-
-Entry = Mapping[str, Any]
-
 _DATACENTER = "--datacenter"
-
-
-@cache
-def command_entries() -> Mapping[str, Entry]:
-    """Return the entry of each command and group by its path, such as ``fusion vm list``."""
-    entries: Mapping[str, Entry] = json.loads(TABLE.read_bytes())["commands"]
-    return entries
 
 
 class Candidates(NamedTuple):

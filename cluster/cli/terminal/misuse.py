@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from difflib import SequenceMatcher
 from typing import Any
 
-from cluster.cli.completion.candidates import command_entries
+from cluster.cli.command_table import command_entries
 from cluster.cli.terminal.subjects import directions
 from fusion.base.names import closest
 

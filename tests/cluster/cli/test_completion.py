@@ -18,8 +18,8 @@ from typing import Any
 import pytest
 
 from cluster.api.worlds import quick_names
+from cluster.cli.command_table import TABLE
 from cluster.cli.completion.answer import answer
-from cluster.cli.completion.candidates import TABLE
 from cluster.cli.completion.sources import LOCAL
 from cluster.rpc.v1 import vrm_pb2 as vrm
 from scripts import write_completion_table
