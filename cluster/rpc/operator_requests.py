@@ -9,11 +9,7 @@ from typing import TypeVar
 
 import grpc
 
-from cluster.rpc.errors import (
-    NO_ANSWER,
-    management_refusal,
-    reason_of,
-)
+from cluster.rpc.errors import NO_ANSWER, management_refusal, reason_of
 from cluster.rpc.v1 import vrm_pb2
 from cluster.runtime.clock import Clock
 from fusion.base.reasons import with_obstacle
