@@ -38,7 +38,7 @@ class Refusal(Exception):
 
 
 class _Context:
-    async def abort(self, code: object, details: str) -> None:
+    async def abort(self, code: object, details: str, _metadata: object) -> None:
         raise Refusal(details)
 
 

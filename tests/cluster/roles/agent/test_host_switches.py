@@ -45,7 +45,8 @@ def test_the_answer_brings_hosts_up_to_date(hosts: Hosts) -> None:
     hosts.receive(0, WEB)
     assert hosts.admits(1, 0)
     hosts.note_revision(2)
-    assert hosts.begin_update() == pb.ReadChangesRequest(revision=0, vm_number=[1])
+    request = hosts.begin_update()
+    assert request == pb.ReadChangesRequest(revision=0, vm_number=[1], host=["cna-01"])
     hosts.apply(pb.NetworkChanges(revision=2, ports=[CLOSED]))
     assert (hosts.revision, hosts.admits(1, 0)) == (2, False)
 
@@ -55,7 +56,8 @@ def test_ports_that_arrive_during_a_request_are_requested_again(hosts: Hosts) ->
     hosts.begin_update()
     hosts.receive(1, WEB)  # from a host that lacks the last changes, too
     hosts.apply(pb.NetworkChanges(revision=3))
-    assert hosts.begin_update() == pb.ReadChangesRequest(revision=1, vm_number=[1])
+    request = hosts.begin_update()
+    assert request == pb.ReadChangesRequest(revision=1, vm_number=[1], host=["cna-01"])
     hosts.apply(pb.NetworkChanges(revision=3, ports=[CLOSED]))
     assert (hosts.revision, hosts.admits(1, 0)) == (3, False)
 

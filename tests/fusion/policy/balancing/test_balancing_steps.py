@@ -139,7 +139,12 @@ def test_no_host_is_relieved_for_an_agent_that_only_switches_while_balancing_is_
     [
         (8, {}, "1 move for balance"),
         (15, {}, "1 move off overloaded hosts"),
-        (8, OFF | POWERS, "no rule is violated"),
+        (
+            8,
+            OFF | POWERS,
+            "power management has nothing to do, and DRS is off; turn it on with "
+            "'fusion drs set --automation automatic'",
+        ),
         (3.2, {}, "the load of every host is within 10 points of the mean"),
     ],
 )

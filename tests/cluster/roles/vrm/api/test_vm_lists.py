@@ -167,7 +167,7 @@ PORT_CHANGES: dict[str, Callable[[Operator], object]] = {
     "group_title": _titled,
 }
 #: Fields of ports that only other lists have, and the switch, which port groups keep.
-_PORTS_APART = {"vm", "host", "switch"}
+_PORTS_APART = {"vm", "host", "state", "out_of_sync", "switch"}
 
 
 @pytest.mark.parametrize("field", _fields(vrm_pb2.Vm, _APART))
