@@ -52,7 +52,7 @@ def test_a_datacenter_is_launched(laptop):
     assert "REASON" in drs or "DRS hasn't run yet" in drs
     assert re.search("pay .* protected", pairs)
     assert "# TYPE fusion_vrm_" in metrics
-    assert "cna-03: power cut" in crash
+    assert "cna-04: power cut" in crash
 
 
 def test_an_experiment_finds_its_remedy(laptop):
