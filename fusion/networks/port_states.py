@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from fusion.networks.gateway import GATEWAY_PORT
 from fusion.networks.switching.config import NetworkConfig
 from fusion.networks.switching.network import Network
@@ -14,11 +16,16 @@ from fusion.networks.switching.trace import Reason
 class PortStates:
     """Asks the code that forwards frames, so that views can't disagree with the packets.
 
-    Only settings count. Failed links and security groups are not states of a port.
+    Settings and the host's own uplinks count. Other links and security groups don't.
     """
 
-    def __init__(self, config: NetworkConfig) -> None:
+    def __init__(
+        self, config: NetworkConfig, failed_uplinks: Iterable[tuple[str, str]] = ()
+    ) -> None:
+        """``failed_uplinks`` are given by host and NIC."""
         self._network = Network(config)
+        for host, nic in failed_uplinks:
+            self._network.set_uplink(host, nic, False)
         uplinks = (uplink for host in config.wiring.hosts for uplink in host.uplinks)
         limits = [link.vlans for link in uplinks] + [link.vlans for link in config.wiring.cables]
         self._links_limit_vlans = any(limits)

@@ -203,9 +203,12 @@ class Call:
         Clients give ``limit`` and ``offset`` in the query or in the body. Without a limit, or with
         0, all rows follow.
         """
+        return {"total": len(rows), name: [view(row) for row in self.page_of(rows)]}
+
+    def page_of(self, rows: Sequence[Row]) -> Sequence[Row]:
+        """Return the ``rows`` that are on the requested page."""
         limit, offset = self.page_bounds()
-        shown = rows[offset : offset + limit] if limit else rows[offset:]
-        return {"total": len(rows), name: [view(row) for row in shown]}
+        return rows[offset : offset + limit] if limit else rows[offset:]
 
     def page_bounds(self) -> tuple[int, int]:
         """Return the limit and the offset that the client gives; 0 is no limit."""

@@ -49,6 +49,6 @@ _WORDS = {
     PortState.MIRROR_ONLY: ("mirror only", "its port only receives mirrored traffic"),
     PortState.WRONG_VLAN: ("wrong VLAN", "its port is in the wrong VLAN"),
     PortState.VLAN_NOT_CARRIED: ("VLAN not carried", "a link to its host doesn't carry its VLAN"),
-    PortState.NO_UPLINK: ("no uplink", "its switch has no uplink on its host"),
+    PortState.NO_UPLINK: ("no uplink", "its host has no working uplink for its switch"),
     PortState.BLOCKS_CLIENTS: ("blocks clients", "a rule on its port blocks clients"),
 }

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
 from google.protobuf.field_mask_pb2 import FieldMask
 
@@ -137,8 +137,6 @@ async def _ports(call: Call, tags: list[Fields], *, paged: bool = True) -> Json:
     vlans = subnet_vlans(network.subnets)
     vms = await all_vms(call)
     rows = [row for row in vms.all_ports if row.port.group in groups]
-    listed = await call.ask(call.stub(NetworksStub).ListPorts, network_pb2.ListPortsRequest())
-    states = {each.port.name: PortState(each.state) for each in listed.ports}
 
     def vm_of(row: network_pb2.PortStatus) -> vrm_pb2.Vm:
         return vms.vms[row.port.vm_number].message
@@ -163,15 +161,26 @@ async def _ports(call: Call, tags: list[Fields], *, paged: bool = True) -> Json:
             if given.get((row.port.vm_number, row.port.vnic), row.port.name) in wanted
         ]
 
+    # With a limit of 0, clients send any offset.
+    page = call.page_of(rows) if paged and call.query.integer("limit") != 0 else rows
+    states = await _states(call, page)
+
     def view(row: network_pb2.PortStatus) -> Json:
         group = groups[row.port.group]
         shown = {"vmName": name_of(row), "hostName": vm_of(row).host}
         state = states.get(row.port.name, PortState.VM_OFF)
         return vsp_view(call.urns, row, group, vlan_of(group, vlans), state) | shown
 
-    if paged and call.query.integer("limit") != 0:  # with a limit of 0, clients send any offset
-        return call.page("vsps", rows, view)
-    return {"total": len(rows), "vsps": [view(row) for row in rows]}
+    return {"total": len(rows), "vsps": [view(row) for row in page]}
+
+
+async def _states(call: Call, rows: Sequence[network_pb2.PortStatus]) -> dict[str, PortState]:
+    """Return the states of these ports by name."""
+    if not rows:
+        return {}
+    request = network_pb2.ListPortsRequest(only=[row.port.name for row in rows])
+    listed = await call.ask(call.stub(NetworksStub).ListPorts, request)
+    return {each.port.name: PortState(each.state) for each in listed.ports}
 
 
 async def _by_mirrors(

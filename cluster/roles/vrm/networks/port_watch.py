@@ -20,6 +20,9 @@ _CACHED = 8
 #: Hosts fetch a change one after the other. Those within this time share one update of all waits.
 _TOGETHER_S = 0.2
 
+#: Uplinks by host and NIC.
+Uplinks = frozenset[tuple[str, str]]
+
 
 class PortWatch:
     """Tracks the VMs that have a blocked port, by the settings that their hosts have received."""
@@ -31,23 +34,25 @@ class PortWatch:
         #: Rises whenever a port is blocked or unblocked.
         self.changes = 0
         self._blocked: dict[int, tuple[PortState, ...]] = {}  # states of all ports, by VM
-        self._cache: dict[int, PortStates] = {}  # by id() of the configuration that each keeps
+        # By id() of the configuration that each keeps, and by the failed uplinks.
+        self._cache: dict[tuple[int, Uplinks], PortStates] = {}
         for vm in core.inventory.vms.values():
             if vm.host is not None:
                 self._update(vm)
         sync.vm_updated.follow(self._update)
         core.hooks.declare_waits.follow(self._declare_waits)
 
-    def state(self, vm: Vm, port: Port) -> PortState:
-        """Return the state of a port as views show it."""
-        return self._state(*self._sync.shown(vm, port))
+    def state(self, vm: Vm, port: Port, failed: Uplinks = frozenset()) -> PortState:
+        """Return the state of a port as views show it, while the uplinks ``failed`` are down."""
+        return self._state(*self._sync.shown(vm, port), failed)
 
-    def _state(self, config: NetworkConfig, port: Port) -> PortState:
-        if id(config) not in self._cache:
+    def _state(self, config: NetworkConfig, port: Port, failed: Uplinks = frozenset()) -> PortState:
+        key = id(config), failed
+        if key not in self._cache:
             if len(self._cache) == _CACHED:
                 self._cache.clear()
-            self._cache[id(config)] = PortStates(config)
-        return self._cache[id(config)].of(port)
+            self._cache[key] = PortStates(config, failed)
+        return self._cache[key].of(port)
 
     def _update(self, vm: Vm) -> None:
         config, ports = self._sync.received(vm)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 from cluster.roles.vrm.inventory.records import Vm
@@ -9,6 +10,7 @@ from cluster.roles.vrm.networks import tracing
 from cluster.roles.vrm.networks.distributed_switch import DistributedSwitch
 from cluster.roles.vrm.networks.firewalls import Firewalls, Rules
 from cluster.roles.vrm.networks.overview import Overview
+from cluster.roles.vrm.networks.port_watch import Uplinks
 from cluster.roles.vrm.networks.refusals import configured
 from cluster.roles.vrm.networks.requests import port_changes, whole
 from cluster.roles.vrm.networks.shown_ports import ShownPorts
@@ -59,18 +61,24 @@ class NetworksService(network_pb2_grpc.NetworksServicer):
         if request.vms:
             return pb.ListPortsResponse(ports=self._parts.shown_ports.messages(request.vms))
         found = ports.named(request.name) if request.name else ports.all()
-        return pb.ListPortsResponse(ports=[self._status(vm, port) for vm, port in found])
+        if only := set(request.only):
+            found = [(vm, port) for vm, port in found if port.name in only]
+        return pb.ListPortsResponse(ports=self._statuses(found))
 
     @unary
     async def SetPort(self, request: pb.SetPortRequest) -> pb.PortStatus:
-        return self._status(*self._switch.set_port(request.name, port_changes(request)))
+        return self._statuses([self._switch.set_port(request.name, port_changes(request))])[0]
 
     @unary
     async def TracePacket(self, request: pb.TracePacketRequest) -> pb.TracePacketResponse:
         failed = self._parts.overview.failed_uplinks()
         return tracing.trace(request, self._switch, failed)
 
-    def _status(self, vm: Vm, port: Port) -> pb.PortStatus:
+    def _statuses(self, ports: Iterable[tuple[Vm, Port]]) -> list[pb.PortStatus]:
+        failed = frozenset(self._parts.overview.failed_uplinks())
+        return [self._status(vm, port, failed) for vm, port in ports]
+
+    def _status(self, vm: Vm, port: Port, failed: Uplinks) -> pb.PortStatus:
         config = self._switch.configuration.config
         usual = tagging_of(config.port_groups[port.group], config)
         return pb.PortStatus(
@@ -79,7 +87,7 @@ class NetworksService(network_pb2_grpc.NetworksServicer):
             host=port.host,
             vlans=str(usual if port.vlan is None else Tagging(port.vlan)),
             switch=config.port_groups[port.group].switch,
-            state=self._switch.watch.state(vm, port),
+            state=self._switch.watch.state(vm, port, failed),
             out_of_sync=self._switch.sync.is_out_of_sync(vm.host),
         )
 

@@ -37,6 +37,18 @@ def test_lists_switches_and_port_groups_with_the_urns_of_network_cards():
     with_rest(FACTS, trial)
 
 
+def test_a_port_is_down_while_its_group_is():
+    async def trial(client: RestClient) -> None:
+        (web,) = (await client.get("/portgroups?portGroupName=web"))["portGroups"]
+        for status in (1, 0):
+            await client.call("PUT", web["uri"], {"adminStatus": status})
+            for offset in (0, 1):
+                (port,) = (await client.get(f"/vsps?limit=1&offset={offset}"))["vsps"]
+                assert port["status"] == (status if port["vmName"] == "web-1" else 0)
+
+    with_rest(FACTS, trial)
+
+
 def test_nova_makes_port_groups_and_finds_them_by_their_names():
     async def trial(client: RestClient) -> None:
         name = f"private#0d4b7a1e-1111-2222-3333-444455556666#{SWITCH}"
