@@ -59,14 +59,14 @@ class Networks:
         if self._exists is False:
             return
         self._take_out_of_sync(states, patch)
-        of_ports = states.generation, states.network_changes, self._out_of_sync
+        of_ports = states.generation, states.network_changes, self._out_of_sync, self._failed()
         changes = of_ports, states.names, states.events
         try:
             if self._settings.is_time(changes):
                 await self._read_settings(of_ports, states.now_s, patch)
             if self._loads.is_time(None):
                 await self._read_loads(states.now_s, patch)
-            failed = [index for index, uplink in enumerate(self._uplinks) if uplink[3]]
+            failed = self._failed()
             if self._ways.is_time((self._known, failed, states.task_changes)):
                 await self._ask(states.now_s, patch)
         except grpc.aio.AioRpcError as error:
@@ -74,6 +74,10 @@ class Networks:
                 raise
             if self._exists is None:
                 self._exists = patch.facts["switched"] = False
+
+    def _failed(self) -> list[int]:
+        """Return the indexes of the failed uplinks."""
+        return [index for index, uplink in enumerate(self._uplinks) if uplink[3]]
 
     def _take_out_of_sync(self, states: vrm_pb2.States, patch: Patch) -> None:
         before, self._out_of_sync = self._out_of_sync, list(states.out_of_sync_host)
