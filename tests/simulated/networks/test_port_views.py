@@ -50,6 +50,10 @@ def close_port(name: str) -> Step:
     return lambda dc: dc.net.ports[name].close()
 
 
+def open_port(name: str) -> Step:
+    return lambda dc: dc.net.ports[name].open()
+
+
 def cut_off_h1(dc: Datacenter) -> None:
     dc.fault("partition", "h1", planes=["management"])
 
@@ -84,7 +88,7 @@ class Case:
 GROUP = {"web-1": "group-down", "web-2": "group-down"}
 CASES = {
     "port": Case([close_port("web-1")], {"web-1": "down"}),
-    "port reopened": Case([close_port("web-1"), lambda dc: dc.net.ports["web-1"].open()], {}),
+    "port reopened": Case([close_port("web-1"), open_port("web-1")], {}),
     "first of two NICs": Case([close_port("db.0")], {"db": "down"}),
     "second of two NICs": Case([close_port("db.1")], {}),
     "group": Case([close_group], GROUP),
@@ -98,6 +102,10 @@ CASES = {
     ),
     "mirror": Case([lambda dc: dc.net.mirrors.add("db.0", to="web-1")], {"web-1": "mirror-only"}),
     "VLAN not carried": Case([move_to_uncarried_vlan], {"web-1": "vlan-not-carried"}),
+    "only uplink down": Case(
+        [lambda dc: dc.fault("uplink_down", "h2.eth0")], {"web-2": "no-uplink"}
+    ),
+    "uplink back": Case([lambda dc: dc.fault("uplink_down", "h2.eth0"), heal], {}),
     "closed_port": Case([lambda dc: dc.fault("closed_port", "web-1")], {"web-1": "down"}),
     "wrong_vlan": Case(
         [lambda dc: dc.fault("wrong_vlan", "web-1", vlan=20)], {"web-1": "wrong-vlan"}
@@ -114,7 +122,7 @@ CASES = {
     ),
     "host misses a closed port": Case([cut_off_h1, close_port("web-1")], {}, ("h1",)),
     "host misses a reopened port": Case(
-        [close_port("web-1"), cut_off_h1, lambda dc: dc.net.ports["web-1"].open()],
+        [close_port("web-1"), cut_off_h1, open_port("web-1")],
         {"web-1": "down"},
         ("h1",),
     ),
@@ -122,7 +130,7 @@ CASES = {
         [cut_off_h1, close_group, restart_vrm], {"web-2": "group-down"}, ("h1",)
     ),
     "host misses a reopened port, VRM restarts": Case(
-        [close_port("web-1"), cut_off_h1, lambda dc: dc.net.ports["web-1"].open(), restart_vrm],
+        [close_port("web-1"), cut_off_h1, open_port("web-1"), restart_vrm],
         {"web-1": "down"},
         ("h1",),
     ),
@@ -262,6 +270,63 @@ def test_a_trace_between_vms_agrees_with_their_requests(
         trace = dc.net.trace(sender, "db.0", port=5432)
         assert (dc.services["shop"].state == "up") == trace.reached == reached
         assert trace.out_of_sync_hosts == ["h1"]
+
+
+def deny_web_2(dc: Datacenter) -> None:
+    dc.net.ports["web-2"].set(security_group=[dc.net.security_groups.add("nobody")])
+
+
+def allow_web_2(dc: Datacenter) -> None:
+    dc.net.ports["web-2"].set(security_group=[])
+
+
+def move_web_2(dc: Datacenter) -> None:
+    dc.vms["web-2"].migrate("h3")
+
+
+REOPENED = [close_port("web-2"), cut_off_h1, open_port("web-2")]
+FAR_PORT_CHANGES = {
+    "closed": [cut_off_h1, close_port("web-2")],
+    "closed and reopened": [cut_off_h1, close_port("web-2"), open_port("web-2")],
+    "reopened": REOPENED,
+    "reopened, VRM restarts": [*REOPENED, restart_vrm],
+    "reopened during a lag, VRM restarts": [
+        *REOPENED[:2],
+        close_port("db.1"),
+        *REOPENED[2:],
+        restart_vrm,
+    ],
+    "reopened and moved": [*REOPENED, move_web_2],
+    "reopened, host catches up": [*REOPENED, heal],
+    "denied": [cut_off_h1, deny_web_2],
+    "allowed again": [deny_web_2, cut_off_h1, allow_web_2],
+}
+
+
+@pytest.mark.parametrize(("sender", "receiver"), [("web-1", "web-2"), ("web-2", "web-1")])
+@pytest.mark.parametrize("name", FAR_PORT_CHANGES)
+def test_a_trace_follows_what_a_host_knows_of_a_port_elsewhere(name, sender, receiver) -> None:
+    traffic = {"name": "sql", "from": sender, "to": receiver, "port": 5432, "every": "500ms"}
+    service = {"name": "shop", "needs": [{"any": receiver, "over": "sql"}]}
+    with Datacenter.simulate(FILE | {"traffic": [traffic], "services": [service]}, seed=1) as dc:
+        dc.run(5)
+        for step in FAR_PORT_CHANGES[name]:
+            step(dc)
+            dc.run(15)
+
+        trace = dc.net.trace(sender, receiver, port=5432)
+        assert trace.reached == (dc.services["shop"].state == "up")
+        if name == "closed":  # h1 never heard of that
+            assert trace.dropped == "Dropped at web-2: its port is closed."
+
+
+def test_a_broadcast_skips_ports_that_an_outdated_host_keeps_closed(dc: Datacenter) -> None:
+    dc.vms["db"].migrate("h3")
+    for step in (close_group, cut_off_h1, open_group):
+        step(dc)
+        dc.run(15)
+
+    assert dc.net.trace("web-2", "broadcast").ports == ["gateway", "db.1"]
 
 
 def test_a_closed_sender_is_the_cause_and_not_its_receiver() -> None:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from typing import NamedTuple
 
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.inventory.records import Host, Vm, name_of
 from cluster.roles.vrm.networks.configuration import NetworkConfiguration
 from cluster.roles.vrm.networks.ports import Ports
 from cluster.rpc import networks
@@ -51,6 +51,8 @@ class HostSync:
         self._assumed = replace(configuration.config, revision=self._settled)
         self._configs: dict[str, NetworkConfig] = {}  # by host
         self._sent_ports: dict[int, tuple[Port, ...]] = {}  # by VM
+        # By lagging host and VM: earlier ports of VMs on other hosts, which have changed since.
+        self._peer_ports: dict[str, dict[int, tuple[Port, ...]]] = {}
         self._behind: list[Host] = []  # at the last sweep, including hosts that are off
         self._swept_revision = self._settled
         self._lags: dict[str, int] = {}  # of hosts that may be forwarding
@@ -92,6 +94,17 @@ class HostSync:
             return self._configuration.config, replace(port, up=False)
         return config, old
 
+    def known_at(self, host: Host | None, vm: Vm, port: Port) -> Port:
+        """Return the version of ``port`` by which ``host`` judges traffic to ``vm``.
+
+        A host that is out of sync has also missed the changes of ports on other hosts.
+        """
+        if host is not None and self.is_out_of_sync(host):
+            for old in self._peer_ports.get(host.name, {}).get(vm.number, ()):
+                if old.name == port.name:
+                    return replace(old, host=port.host)
+        return self.shown(vm, port)[1]
+
     def _config_of(self, host: Host) -> NetworkConfig:
         return self._configs.get(host.name, self._assumed)
 
@@ -102,12 +115,20 @@ class HostSync:
 
     def note_fetch(self, names: Iterable[str]) -> None:
         """Record that these hosts have the latest configuration and ports."""
+        latest = self._configuration.config
         for host in filter(None, map(self._inventory.known_host, names)):
-            if self._is_behind(host):
-                self._configs[host.name] = self._configuration.config
-                self._end_lag(host)
-                for vm in self._inventory.vms_on(host):
-                    self._note_ports(vm)
+            if not self._is_behind(host):
+                continue
+            has_same_settings = replace(self._config_of(host), revision=latest.revision) == latest
+            self._configs[host.name] = latest
+            self._end_lag(host)
+            for vm in self._inventory.vms_on(host):
+                old, new = self._sent_ports.get(vm.number), self._ports.in_effect(vm)
+                self._sent_ports[vm.number] = new
+                if old is not None and old != new:
+                    self._keep_for_lagging_hosts(vm, old)
+                if old != new or not has_same_settings:
+                    self.vm_updated(vm)
 
     def note_report(self, names: Iterable[str], revision: int) -> None:
         """Take the ``revision`` that hosts report. They may have fetched it from an earlier VRM."""
@@ -117,20 +138,27 @@ class HostSync:
     def ports_for_start(self, vm: Vm) -> pb.VmPorts:
         """Return the ports of ``vm`` for the host that starts it."""
         message = self._ports.message(vm)
-        self._note_ports(vm)
+        self._sent_ports[vm.number] = self._ports.in_effect(vm)
+        self.vm_updated(vm)
         return message
 
     def note_placement(self, vm: Vm) -> None:
-        """Follow ``vm`` to its new host, or off its host."""
+        """Follow ``vm`` to its new host, which announces its ports, or off its host."""
+        for name, kept in self._peer_ports.items():
+            if kept.pop(vm.number, None) is not None and name in self._stored:
+                self._save(self._inventory.host(name))
         if vm.host is None:
             self._sent_ports.pop(vm.number, None)
         elif not self._is_behind(vm.host):
             self._sent_ports[vm.number] = self._ports.in_effect(vm)
         self.vm_updated(vm)
 
-    def _note_ports(self, vm: Vm) -> None:
-        self._sent_ports[vm.number] = self._ports.in_effect(vm)
-        self.vm_updated(vm)
+    def _keep_for_lagging_hosts(self, vm: Vm, old: tuple[Port, ...]) -> None:
+        for host in self._inventory.present_hosts:
+            if self._is_behind(host) and may_forward(host.state):
+                self._peer_ports.setdefault(host.name, {}).setdefault(vm.number, old)
+                if host.name in self._stored:
+                    self._save(host)
 
     # Lags
 
@@ -153,6 +181,7 @@ class HostSync:
 
     def _end_lag(self, host: Host) -> None:
         self._lags.pop(host.name, None)
+        self._peer_ports.pop(host.name, None)
         if host.name in self._stored:
             self._stored.remove(host.name)
             self._store.write(
@@ -165,11 +194,11 @@ class HostSync:
         """Store what ``host`` has, since it can't tell a restarted VRM while it is cut off."""
         message = networks.difference(self._configuration.initial, self._config_of(host))
         message.added_cards.extend(self._configuration.added_cards)
-        for vm in self._inventory.vms_on(host):
-            ports = self.received(vm).ports
-            message.ports.extend(networks.port_to_message(port, vm.number) for port in ports)
+        own = {vm.number: self.received(vm).ports for vm in self._inventory.vms_on(host)}
+        for number, ports in (self._peer_ports.get(host.name, {}) | own).items():
+            message.ports.extend(networks.port_to_message(port, number) for port in ports)
         row = (KIND, host.name, message.revision, message.SerializeToString())
-        self._store.write("INSERT INTO network_changes VALUES (?, ?, ?, ?)", row)
+        self._store.write("INSERT OR REPLACE INTO network_changes VALUES (?, ?, ?, ?)", row)
         self._stored.add(host.name)
 
     def _restore(self) -> None:
@@ -183,9 +212,10 @@ class HostSync:
             self._swept_revision = -1
             for each in message.ports:
                 if vm := vms.get(each.vm_number):
-                    earlier = self._sent_ports.get(vm.number, ())
-                    port = networks.port_from_message(each, vm.name)
-                    self._sent_ports[vm.number] = (*earlier, port)
+                    is_own = name_of(vm.host) == name
+                    ports = self._sent_ports if is_own else self._peer_ports.setdefault(name, {})
+                    port = networks.port_from_message(each, vm.name, name_of(vm.host))
+                    ports[vm.number] = (*ports.get(vm.number, ()), port)
         for vm in vms.values():
             if vm.host is not None:
                 self._sent_ports.setdefault(vm.number, self._ports.in_effect(vm))

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Sequence
-from typing import Any
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import replace
+from typing import Any, NamedTuple
 
 from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.networks.distributed_switch import DistributedSwitch
@@ -27,6 +28,21 @@ _PROTOCOLS = (*networks.PROTOCOLS, Protocol.ARP)
 _HIGHEST_PORT = 65535
 _MAC = re.compile(r"[0-9a-f]{2}(:[0-9a-f]{2}){5}", re.ASCII)
 
+_End = tuple[Vm, Port]
+
+
+class _Check(NamedTuple):
+    """The configuration and both ends of a packet, as one host knows them."""
+
+    config: NetworkConfig
+    source: Port
+    target: Port | None
+    only_on: str = ""  # that host, if the one at the other end knows them differently
+
+    @property
+    def has_all_groups(self) -> bool:
+        return all(map(self.config.has_groups_of, filter(None, (self.source, self.target))))
+
 
 def trace(
     request: pb.TracePacketRequest,
@@ -40,16 +56,11 @@ def trace(
     protocol, changes = _protocol(request), _changes(request)
     receiver = None if request.destination == TO_ALL else switch.ports.find(request.destination)
     sender = None if request.source == CLIENT else switch.ports.find(request.source)
-    ends = [end for end in (sender, receiver) if end is not None]
-    source = GATEWAY_PORT if sender is None else switch.sync.shown(*sender)[1]
-    target = None if receiver is None else switch.sync.shown(*receiver)[1]
-    if target is not None and source.name == target.name:
-        raise InvalidInput(f"port {source.name} is both source and destination; name two")
-    for config, only_on in _configs(switch, ends):
+    if sender is not None and receiver is not None and sender[1].name == receiver[1].name:
+        raise InvalidInput(f"port {sender[1].name} is both source and destination; name two")
+    for config, source, target, only_on in _checks(switch, sender, receiver):
         network = _network(config, failed_uplinks, source, target)
-        others = (switch.sync.shown(*each)[1] for each in switch.ports.all())
-        known = filter(config.has_groups_of, others)
-        connect_others(network, known, source, target, request.sender)
+        connect_others(network, _other_ports(switch, config), source, target, request.sender)
         legs = trace_packet(network, source, target, protocol, request.port, changes=changes)
         if isinstance(legs, str):
             response = pb.TracePacketResponse(reason=Reason.NO_ROUTE, sentence=legs)
@@ -64,27 +75,36 @@ def trace(
     return response
 
 
-def _configs(
-    switch: DistributedSwitch, ends: Sequence[tuple[Vm, Port]]
-) -> list[tuple[NetworkConfig, str]]:
-    """Return the configuration of the hosts at ``ends``; if they differ, each with its host.
+def _checks(switch: DistributedSwitch, sender: _End | None, receiver: _End | None) -> list[_Check]:
+    """Return the checks that a packet has to pass: one, or two if the hosts at its ends disagree.
 
-    One that lacks a group of the other end can't be traced, and is left out.
+    A configuration that lacks a group of the other end can't be traced, and is left out.
     """
-    shown = [switch.sync.shown(*end) for end in ends]
-    if len({config.revision for config, _ in shown}) < 2:
-        return [(shown[0][0] if shown else switch.configuration.config, "")]
-    complete = [
-        (config, own.host)
-        for config, own in shown
-        if all(config.has_groups_of(port) for _, port in shown)
-    ]
-    if not complete:
-        raise Refused(
-            "can't trace this packet: a host is out of sync, and each end uses a group that the "
-            "other end's host doesn't have; 'fusion net list' names the host"
-        )
-    return complete
+    sync, checks = switch.sync, []
+    source = GATEWAY_PORT if sender is None else sync.shown(*sender)[1]  # it comes with requests
+    for vm, port in filter(None, (sender, receiver)):
+        target = None if receiver is None else sync.known_at(vm.host, *receiver)
+        checks.append(_Check(sync.shown(vm, port)[0], source, target, port.host))
+    if not checks:  # a broadcast of the clients
+        return [_Check(switch.configuration.config, GATEWAY_PORT, None)]
+    if len({(each.config.revision, each.target) for each in checks}) == 1:
+        return [checks[0]._replace(only_on="")]
+    if complete := [each for each in checks if each.has_all_groups]:
+        return complete
+    raise Refused(
+        "can't trace this packet: a host is out of sync, and each end uses a group that the "
+        "other end's host doesn't have; 'fusion net list' names the host"
+    )
+
+
+def _other_ports(switch: DistributedSwitch, config: NetworkConfig) -> Iterator[Port]:
+    """Yield the ports for a trace under ``config``; closed if their hosts' own ones close them."""
+    for vm, latest in switch.ports.all():
+        own_config, port = switch.sync.shown(vm, latest)
+        if config.has_groups_of(port):
+            differs = own_config.revision != config.revision
+            is_closed = differs and switch.watch.state(vm, latest).is_closed
+            yield replace(port, up=False) if is_closed else port
 
 
 def _network(
