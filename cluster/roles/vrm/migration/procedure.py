@@ -101,10 +101,7 @@ class MigrationProcedure:
                 migration,
                 Severity.INFO,
                 "vm.migrate.began",
-                f"VM {vm.title} is migrating from {source.name} to {destination.name}; "
-                f"expected: {forecast.duration_s:.1f} s, "
-                f"with {forecast.downtime_s:.2f} s of downtime"
-                + _slowed(forecast.throttle_share, "will be"),
+                f"VM {vm.title} is migrating from {source.name} to {destination.name}",
             )
             forecasts.update_recent(migration)
         self.core.inventory.assignments.expect(vm, destination)
@@ -397,7 +394,8 @@ class MigrationProcedure:
     def _fail(self, migration: Migration, reason: str) -> None:
         self.core.migrations.end_stayed(migration, reason)
         message = f"VM {migration.vm.title} did not migrate to {migration.target.name}: {reason}"
-        message += _slowed(migration.progress.throttle_share, "was")
+        if share := migration.progress.throttle_share:
+            message += f"; the guest was slowed down by up to {100 * share:.0f} %"
         self._emit(migration, Severity.ERROR, "vm.migrate", message)
 
     def _emit(self, migration: Migration, severity: Severity, kind: str, message: str) -> None:
@@ -421,8 +419,3 @@ def _summary(migration: Migration) -> str:
         return f"{moved}, according to its array: {source} did not report the outcome"
     timing = timing_phrase(result.duration_s, result.downtime_s)
     return f"{moved} {timing}; {', '.join(transfer_phrases(result))}"
-
-
-def _slowed(share: float, verb: str) -> str:
-    """Return a clause on the throttle of a guest; empty without one."""
-    return f"; the guest {verb} slowed down by up to {100 * share:.0f} %" if share else ""
