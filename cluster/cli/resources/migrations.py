@@ -78,7 +78,7 @@ def _summary_lines(record: vrm.MigrationRecord) -> list[str]:
         return result_lines(record)
     if record.ended_s >= 0:
         outcome, _, reason = record.outcome.partition(": ")
-        return [f"{vm}: stayed on {source}: {reason or f'the migration was {outcome}'}"]
+        return [f"{vm}: didn't migrate from {source}: {reason or f'the migration was {outcome}'}"]
     if record.started_s < 0:
         return [f"{vm}: waiting for its turn to leave {source}"]
     migrating = f"{vm}: migrating from {source} to {record.destination}"

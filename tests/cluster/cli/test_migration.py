@@ -160,8 +160,11 @@ def test_show_names_what_it_cannot_find(served, fusion, wanted, sentence):
 @pytest.mark.parametrize(
     ("changes", "line"),
     [
-        ({"outcome": "stayed: cna-02 died"}, "web-01: stayed on cna-01: cna-02 died"),
-        ({"outcome": "cancelled"}, "web-01: stayed on cna-01: the migration was cancelled"),
+        ({"outcome": "stayed: cna-02 died"}, "web-01: didn't migrate from cna-01: cna-02 died"),
+        (
+            {"outcome": "cancelled"},
+            "web-01: didn't migrate from cna-01: the migration was cancelled",
+        ),
         ({"outcome": "under way", "ended_s": -1}, "web-01: migrating from cna-01 to cna-02"),
         (
             {"outcome": "waiting", "started_s": -1, "ended_s": -1},
