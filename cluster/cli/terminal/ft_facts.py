@@ -6,10 +6,10 @@ from cluster.api.operations.rows import Row
 from fusion.units import format_duration, format_percent, format_rate
 
 
-def vm_ft_facts(pair: Row | None) -> dict[str, str]:
+def vm_ft_facts(vm: str, pair: Row | None) -> dict[str, str]:
     """Return the lines of ``vm show`` for a VM with this ``pair``, or without one."""
     if pair is None:
-        return {"FT": "off"}
+        return {"FT": f"off; turn it on with 'fusion vm protect {vm}'"}
     facts = {
         "FT": _protection(pair),
         "FT checkpoints": _checkpoints(pair),

@@ -36,6 +36,7 @@ def vm_facts(vm: vrm.Vm, pair: Row | None) -> dict[str, str]:
     """Return the lines of ``vm show``; ``pair`` is the VM's fault tolerance, if it has that."""
     spec, cpu = vm.spec, vm.spec.cpu
     share = f", shared: {spec.gpu_percent:g} % of one under full load" if spec.gpu_shared else ""
+    ha_off = f"off; turn it on with 'fusion vm set {spec.name} --ha'"
     binding = "Belongs to host" if spec.belongs_to_host else "Pinned to"
     bound = {binding: spec.pinned_to, "GPU": spec.gpu and f"{spec.gpu}{share}"}
     return {
@@ -59,8 +60,8 @@ def vm_facts(vm: vrm.Vm, pair: Row | None) -> dict[str, str]:
         ),
         **({"NUMA": numa_text(numa_from_message(spec.numa))} if spec.HasField("numa") else {}),
         "Guest": _guest(vm),
-        "HA": "on, if its cluster has HA" if spec.ha else "off",
-        **vm_ft_facts(pair),
+        "HA": "on, if its cluster has HA" if spec.ha else ha_off,
+        **vm_ft_facts(spec.name, pair),
         "Autostart": _autostart(spec),
         **({"Start": f"given up without storage {vm.given_up_for}"} if vm.given_up_for else {}),
         **({"Boot needs": _needs(spec)} if spec.boot_needs else {}),

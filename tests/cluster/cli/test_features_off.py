@@ -70,3 +70,12 @@ def test_drs_set_changes_nothing_if_it_cannot_tell_which_cluster(serve, fusion):
     assert (said.code, said.err) == (2, "error: cluster: name one of lab, test\n")
     clusters = fusion("drs", "show", "--json").document["clusters"]
     assert [each["drs"]["automation"] for each in clusters] == ["off", "off"]
+
+
+@pytest.mark.parametrize("feature", ["FT", "HA"])
+def test_vm_show_gives_the_command_that_turns_a_feature_on(serve, fusion, feature):
+    serve({"name": "lab"})
+    assert fusion("vm", "create", "web", "--no-ha", "--start").code == 0
+    advice = re.search(rf"^{feature} +off; .*'fusion (.*)'", fusion("vm", "show", "web").out, re.M)
+    assert fusion(*shlex.split(advice[1])).code == 0
+    assert not re.search(rf"^{feature} +off", fusion("vm", "show", "web").out, re.M)
