@@ -29,6 +29,13 @@ def _fault_tolerance() -> str:
     )
 
 
+def _standby() -> str:
+    return (
+        "'fusion ft list' shows the standbys of FT VMs, and 'fusion drs set --power automatic' "
+        "puts unneeded hosts on standby"
+    )
+
+
 def _migration() -> str:
     return (
         "'fusion vm migrate VM' starts a live migration, and 'fusion migration show' lists its "
@@ -66,7 +73,8 @@ def _logs() -> str:
 _WORDS: Mapping[Callable[[], str], str] = {
     _actors: "actor agent ray grpc hypervisor cna",
     _switch: "switch dvs vds dvswitch vswitch distributed-switch vlan uplink packet",
-    _fault_tolerance: "fault-tolerance fault-tolerant standby heartbeat checkpoint takeover",
+    _fault_tolerance: "fault-tolerance fault-tolerant heartbeat checkpoint takeover",
+    _standby: "standby",
     _migration: "live-migration pre-copy precopy compression round",
     _metrics: "metric exporter scrape telemetry",
     _logs: "log",
