@@ -55,7 +55,8 @@ def _standby(pair: Row) -> str:
 def _checkpoints(pair: Row) -> str:
     # A guest without output needs no checkpoints, so the count can stand still.
     interval = format_duration(pair["interval_s"] or pair["settings"]["interval_s"])
-    return f"every {interval} while the guest has output; {pair['checkpoints'] or 0:,} sent"
+    sent = f"{pair['checkpoints']:,} sent" if pair["checkpoints"] else "none reported"
+    return f"every {interval} while the guest has output; {sent}"
 
 
 def _heartbeat(pair: Row) -> str:

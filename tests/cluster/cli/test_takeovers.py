@@ -46,8 +46,34 @@ def test_a_vm_shows_its_standby_checkpoints_and_heartbeat(dc, fusion):
     assert fusion("vm", "show", "pay", "--json").document["ft_pair"] == pair
     assert dc.vms["pay"].show().ft_pair.standby == "h3"
 
-    assert re.search(r"\nFT +off\n", fusion("vm", "show", "web").out)
+    assert re.search(
+        r"\nFT +off; turn it on with 'fusion vm protect web'", fusion("vm", "show", "web").out
+    )
     assert dc.vms["web"].show().ft_pair is None
+
+
+def test_an_isolated_primary_is_unprotected_once_its_standby_dies(dc):
+    cut = dc.fault("partition", "h1", planes=["management"])
+    dc.run(10)
+    dc.hosts["h3"].crash()
+    dc.run(20)
+    pair = dc.vms["pay"].show().ft_pair
+    assert (pair.state, pair.standby) == ("unprotected", None)
+    assert dc.hosts["h3"].details().ft_standbys == []
+    assert len(messages(dc, "vm.unprotected")) == 1
+    cut.heal()
+    dc.run(20)
+    assert dc.vms["pay"].show().ft_pair.standby == "h2"
+
+
+def test_a_restarted_vrm_learns_that_an_isolated_primary_is_protected(dc):
+    dc.fault("partition", "h1", planes=["management"])
+    dc.run(10)
+    with dc.fault("vrm_crash"):
+        dc.run(3)
+    dc.run(20)
+    pair = dc.vms["pay"].show().ft_pair
+    assert (pair.state, pair.standby) == ("protected", "h3")
 
 
 def test_an_unprotected_vm_shows_why(dc, fusion):

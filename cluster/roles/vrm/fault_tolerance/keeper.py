@@ -141,7 +141,8 @@ class PairKeeper:
         for pair in self.core.pairs.all():
             if (settings := pair.vm.spec.fault_tolerance) is not None:
                 conditions.intervals_s |= {settings.interval_s, settings.timeout_s}
-            if pair.phase != PROTECTED and (pair.under_way or pair.failed):
+            is_settled = pair.phase == PROTECTED or pair.is_alone
+            if not is_settled and (pair.under_way or pair.failed):
                 conditions.busy_with(f"VM {pair.vm.name} is getting a standby")
             starved_for_s = self.core.clock.now() - self._starved_since_s.get(pair, -math.inf)
             if starved_for_s <= 2 * self.lease_s:
@@ -355,7 +356,20 @@ class PairKeeper:
             is_decided = epoch is not None and await self._apply_outcome(pair, epoch, end_report)
             if not is_decided:
                 self._note_if_down(pair, primary)
+                if progress is None and primary.state is HostState.ISOLATED and not _is_down(pair):
+                    await self._infer_protection(pair, epoch)
                 await self._sleep_one_interval()
+
+    async def _infer_protection(self, pair: Pair, epoch: int | None) -> None:
+        """Keep the phase of a pair true while its primary can't report, by the array's epoch."""
+        primary, standby = _hosts_of(pair)
+        if epoch == pair.epochs.alone:
+            why = f"host {primary.name} lost its standby on {standby.name}, and is isolated"
+            self._report_unprotected(pair, why)
+        elif epoch == pair.epochs.paired and pair.phase in (WAITING, COPYING):
+            progress = await self._progress_at(pair, standby)
+            if progress is not None and progress.phase == PROTECTED:
+                self._set_protected(pair)
 
     async def _present_epoch(
         self, pair: Pair, standby: Host, end_report: agent_pb2.PairProgress | None
@@ -407,7 +421,6 @@ class PairKeeper:
     def _record_progress(self, pair: Pair, progress: agent_pb2.PairProgress) -> None:
         """Record the primary's report on a pair that goes on."""
         vm = pair.vm
-        was_protected = pair.phase == PROTECTED
         pair.figures = progress.figures
         if pair.primary is not None and not pair.primary.misses(vm.spec.arrays):
             self._starved_since_s.pop(pair, None)
@@ -417,13 +430,18 @@ class PairKeeper:
             self.core.pairs.set_down(pair, math.inf)
         if progress.epoch == pair.epochs.paired and vm.epoch < progress.epoch:
             self._record_owner(vm, pair.primary, progress.epoch)
-        self.core.pairs.set_phase(pair, progress.phase, self.core.clock.now())
-        if progress.phase == PROTECTED and not was_protected:
-            assert pair.standby is not None
-            pair.failed.clear()
-            pair.suspect = None
-            message = f"VM {vm.title} is protected by a standby on {pair.standby.name}"
-            self.core.events.emit_about(vm, Severity.INFO, "vm.protected", message)
+        if progress.phase == PROTECTED and pair.phase != PROTECTED:
+            self._set_protected(pair)
+        else:
+            self.core.pairs.set_phase(pair, progress.phase, self.core.clock.now())
+
+    def _set_protected(self, pair: Pair) -> None:
+        _, standby = _hosts_of(pair)
+        self.core.pairs.set_phase(pair, PROTECTED, self.core.clock.now())
+        pair.failed.clear()
+        pair.suspect = None
+        message = f"VM {pair.vm.title} is protected by a standby on {standby.name}"
+        self.core.events.emit_about(pair.vm, Severity.INFO, "vm.protected", message)
 
     # Outcomes
 

@@ -81,7 +81,7 @@ def _entry(pair: Pair) -> pb.Pair:
         vm=pair.vm.id,
         vm_name=pair.vm.name,
         primary=name_of(pair.vm.host),
-        standby=name_of(pair.standby),
+        standby="" if pair.is_alone else name_of(pair.standby),
         phase=pair.phase,
         reason=pair.reason,
         settings=convert.pair_to_message(pair.vm.spec.fault_tolerance),

@@ -91,6 +91,11 @@ class Pair:
         return f"p-{self.number}"
 
     @property
+    def is_alone(self) -> bool:
+        """Whether the primary has dropped its standby, and can't yet report the pair's end."""
+        return self.under_way and bool(self.reason)
+
+    @property
     def undecided(self) -> bool:
         """Return whether the primary has lost the VM, and its standby may continue it."""
         lost = self.primary is not None and self.primary.has_lost(self.primary_incarnation)
