@@ -39,7 +39,9 @@ def test_the_suggested_command_turns_drs_on(serve, fusion, drs, command):
     assert "hour" not in said
     advice = re.search(r"DRS is off.*'fusion (drs set .*?)'", said)[1]
     assert f"'fusion {advice}'" in fusion("cluster", "show", "lab").out
-    assert fusion(*shlex.split(advice)).code == 0
+    turned_on = fusion(*shlex.split(advice))
+    assert turned_on.code == 0
+    assert "DRS is off" not in turned_on.out
     assert "DRS is off" not in fusion("drs", "run").out
 
 

@@ -119,7 +119,7 @@ class BalancingService(balancing_pb2_grpc.BalancingServicer):
                 if migration.vm.spec.cluster == cluster.name
             ],
             rules=[pb.BlockingRule(rule=rule, why=why) for rule, why in current.plan.blocking],
-            result=current.plan.why,
+            result=self.balancer.last_result(cluster),
             planned_s=current.planned_s,
             next_s=current.next_s if current.next_s < float("inf") else -1.0,
         )
