@@ -39,7 +39,7 @@ def explain_drop(
         state = states.of(port)
         if last.reason is not None and state in _STATES.get(last.reason, ()):
             if only_on and only_on != port.host:
-                return f"Dropped at {only_on}: its configuration blocks {port.vm} ({state.clause})."
+                return f"Dropped at {only_on}, which sees port {port.name} as '{state.label}'."
             return f"Dropped at {port.vm}: {state.clause}."
     vm_of = {port.name: port.vm for port in ends}
     for step in last.steps:
