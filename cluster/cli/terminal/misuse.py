@@ -39,7 +39,8 @@ MEANT: Mapping[str, Sequence[str]] = {
     "hosts": ("host list",),
     "clusters": ("cluster list",),
     **dict.fromkeys(("network", "networks", "networking"), ("net",)),
-    **dict.fromkeys(("ports", "portgroup", "portgroups", "port-groups"), ("port", "net port")),
+    "ports": ("port", "net port"),
+    **dict.fromkeys(("portgroup", "portgroups", "port-groups"), ("port-group", "net port-group")),
     "create": ("add", "vm create"),
     "delete": ("remove", "vm delete"),
     "migrate": ("vm migrate",),
@@ -59,9 +60,10 @@ MEANT: Mapping[str, Sequence[str]] = {
     **dict.fromkeys(("affinity", "anti-affinity"), ("rule", "drs rule")),
     **dict.fromkeys(("dashboard", "dashboards", "grafana", "prometheus"), ("observe",)),
     **dict.fromkeys(("completion", "completions"), ("--install-completion",)),
-    **dict.fromkeys(("node", "nodes"), ("host",)),
+    **dict.fromkeys(("node", "nodes", "esxi"), ("host",)),
     **dict.fromkeys(("disk", "disks"), ("volume",)),
     "maintenance": ("host maintenance",),
+    "svmotion": ("volume migrate",),
     "ha": ("failover",),
     **dict.fromkeys(("balance", "balancing", "balancer", "load-balancing", "dpm"), ("drs",)),
     "tour": ("up tour",),
@@ -84,6 +86,10 @@ WAYS: Mapping[str, str] = {
     **dict.fromkeys(
         (f"fusion {group} {word}" for group in ("cluster", "array") for word in ("add", "create")),
         f"clusters and arrays cannot be added to a running datacenter; {_CHANGED_FILE}",
+    ),
+    **dict.fromkeys(
+        ("fusion vm ft", *(f"fusion ft {word}" for word in ("enable", "disable", "on", "off"))),
+        "'fusion vm protect VM' turns FT on for a VM, and 'fusion vm unprotect VM' turns it off",
     ),
 }
 

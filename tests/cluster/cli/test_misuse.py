@@ -72,6 +72,9 @@ def test_the_word_that_was_meant_is_named(fusion: Fusion, typed: str, meant: str
         ("fault-tolerance heartbeats standby", "fusion ft list"),
         ("pre-copy compression rounds", "fusion migration show"),
         ("metric metrics", "fusion docs metrics"),
+        ("portgroup port-groups", "fusion net port-group"),
+        ("ESXi", "fusion host"),
+        ("svmotion", "fusion volume migrate"),
     ],
 )
 def test_the_name_of_a_feature_leads_to_it(fusion: Fusion, words: str, command: str) -> None:
@@ -79,6 +82,11 @@ def test_the_name_of_a_feature_leads_to_it(fusion: Fusion, words: str, command: 
         said = fusion(word)
         assert said.code == 2
         assert f"'{command}'" in said.err, word
+
+
+@pytest.mark.parametrize("typed", ["ft enable pay", "vm ft pay"])
+def test_turning_on_ft_leads_to_vm_protect(fusion: Fusion, typed: str) -> None:
+    assert "'fusion vm protect VM'" in fusion(*typed.split()).err
 
 
 def test_a_word_that_only_resembles_a_command_leads_to_the_manual(fusion: Fusion) -> None:
