@@ -277,5 +277,7 @@ def _facts(host: vrm.Host) -> dict[str, str]:
 def _agent(host: vrm.Host) -> str:
     if not host.address:
         return "none"
+    if host_state(host) in ("faulty", "powered-off"):
+        return f"unreachable; last seen at {host.address}"
     process = f"in a Ray actor with PID {host.pid}" if host.pid else "simulated"
     return f"gRPC at {host.address}, {process}"
