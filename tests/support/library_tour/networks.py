@@ -33,6 +33,7 @@ def _groups(dc: Datacenter) -> list[object]:
     seen += [subnet.reserved, group.sent and group.sent.average_bps, group.priority]
     group.remove()
     subnet.remove()
+    assert net.out_of_sync_hosts == []
     return [*seen, net.revision > revision, sorted(net.to_dict()), len(net.uplinks)]
 
 
