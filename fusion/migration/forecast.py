@@ -10,6 +10,7 @@ from typing import NamedTuple, TypeAlias
 
 from fusion.hosts.memory.ram import GuestRam, PageBatch
 from fusion.hosts.memory.spec import GuestMemory
+from fusion.migration.page_cost import cost_of
 from fusion.migration.precopy import GiveUp, Precopy, PrecopyStep, RoundFacts, SendRound
 from fusion.migration.settings import HANDOVER_S, Compression, MigrationSettings
 from fusion.migration.wire import DEVICE_STATE_BYTES, Cost, Path
@@ -98,7 +99,7 @@ def path_of(settings: MigrationSettings, link_bytes_s: float, cores: float = mat
 @lru_cache(maxsize=1024)
 def once_cost(memory: GuestMemory, memory_bytes: int, compression: Compression) -> Cost:
     """Return the cost of sending every page of a guest once."""
-    return Cost.of(GuestRam(memory, memory_bytes).take_all(), compression)
+    return cost_of(GuestRam(memory, memory_bytes).take_all(), compression)
 
 
 def rest(
@@ -196,4 +197,4 @@ class _Rounds:
         return Sent(round_s, total), path
 
     def _cost(self, taken: PageBatch) -> Cost:
-        return Cost.of(taken, self.settings.compression)
+        return cost_of(taken, self.settings.compression)

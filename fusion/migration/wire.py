@@ -5,12 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-import numpy as np
-
-from fusion.hosts.memory.ram import PageBatch
-from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content
-from fusion.migration.packing import packed
-from fusion.migration.settings import Compression
+from fusion.hosts.memory.spec import PAGE_BYTES
 
 #: Header of every page: its address with flags in it (QEMU, migration/ram.c: ``save_page_header``).
 PAGE_HEADER_BYTES = 8
@@ -26,8 +21,6 @@ DEVICE_STATE_BYTES = 256 << 10
 #: a second at best.
 ZERO_BYTES_S = 10 << 30
 
-_ZERO = CONTENTS.index(Content.ZERO)
-
 
 @dataclass(frozen=True, slots=True)
 class Cost:
@@ -39,23 +32,6 @@ class Cost:
     wire_bytes: int = 0
     packing_s: float = 0.0
     zero_pages: int = 0
-
-    @staticmethod
-    def of(taken: PageBatch, compression: Compression) -> Cost:
-        counts = np.zeros(len(CONTENTS), dtype=np.int64)
-        np.add.at(counts, taken.content, taken.pages)
-        zero_pages = int(counts[_ZERO])
-        counts[_ZERO] = 0
-        pages = int(counts.sum())
-        payload = packed(counts, compression)
-        return Cost(
-            raw_bytes=(pages + zero_pages) * PAGE_BYTES,
-            wire_bytes=pages * PAGE_HEADER_BYTES
-            + round(payload.wire_payload_bytes)
-            + zero_pages * ZERO_PAGE_BYTES,
-            packing_s=payload.cpu_s,
-            zero_pages=zero_pages,
-        )
 
     @property
     def zero_bytes(self) -> int:

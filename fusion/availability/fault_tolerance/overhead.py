@@ -13,8 +13,9 @@ from dataclasses import dataclass
 
 from fusion.hosts.memory.ram import GuestRam
 from fusion.hosts.memory.spec import GuestMemory
+from fusion.migration.page_cost import cost_of
 from fusion.migration.settings import Compression
-from fusion.migration.wire import DEVICE_STATE_BYTES, Cost, Path
+from fusion.migration.wire import DEVICE_STATE_BYTES, Path
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,7 +78,7 @@ def overhead(
     for _ in range(_ITERATIONS):
         ram = GuestRam(memory, memory_bytes)
         ram.write(runs_s, pace)
-        cost = Cost.of(ram.left(), compression)
+        cost = cost_of(ram.left(), compression)
         pause_s = speed.pause_of(cost.raw_bytes)
         sent_s = path.seconds(cost) + DEVICE_STATE_BYTES / path.rate_bytes_s
         whole_s = max(interval_s, pause_s + sent_s + round_trip_s)

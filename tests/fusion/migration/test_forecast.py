@@ -15,6 +15,7 @@ from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content, GuestMemory,
 from fusion.migration.forecast import Sent, rest
 from fusion.migration.goodput import WIRE_EFFICIENCY, goodput_bytes_s
 from fusion.migration.packing import packed
+from fusion.migration.page_cost import cost_of
 from fusion.migration.precopy import LastRound, Precopy, RoundFacts, SendRound
 from fusion.migration.settings import (
     HANDOVER_S,
@@ -59,10 +60,10 @@ memories = st.builds(
 def test_the_cost_of_pages_is_headers_and_what_is_left_of_them() -> None:
     pages = np.array([1000, 100, 200, 300, 400])
     taken = PageBatch(np.arange(5), np.ones(5, dtype=np.int64), pages, np.arange(5, dtype=np.int8))
-    plain = Cost.of(taken, Compression.NONE)
+    plain = cost_of(taken, Compression.NONE)
     assert plain == Cost(2000 * PAGE_BYTES, 1000 * (8 + PAGE_BYTES) + 1000 * 9, 0.0, 1000)
     for compression in (Compression.LZ4, Compression.ZSTD):
-        cost = Cost.of(taken, compression)
+        cost = cost_of(taken, compression)
         figures = packed(
             np.where(np.arange(5) == CONTENTS.index(Content.ZERO), 0, pages), compression
         )
@@ -73,8 +74,8 @@ def test_the_cost_of_pages_is_headers_and_what_is_left_of_them() -> None:
 
 def test_a_cost_of_pieces_is_that_of_the_whole() -> None:
     whole = GuestRam(BUSY, 2 * GIB).take_all()
-    pieces = sum((Cost.of(one, Compression.ZSTD) for one in whole.split(1234)), Cost())
-    cost = Cost.of(whole, Compression.ZSTD)
+    pieces = sum((cost_of(one, Compression.ZSTD) for one in whole.split(1234)), Cost())
+    cost = cost_of(whole, Compression.ZSTD)
     assert pieces.raw_bytes == cost.raw_bytes == 2 * GIB
     assert pieces.wire_bytes == pytest.approx(cost.wire_bytes, rel=1e-5)
     assert pieces.packing_s == pytest.approx(cost.packing_s)
@@ -206,7 +207,7 @@ class TestRest:
                     whole.wire_bytes, rel=0.01
                 )
                 looked += 1
-                cost = Cost.of(
+                cost = cost_of(
                     ram.without_hot(piece) if chosen.skip_hot else piece, Compression.NONE
                 )
                 piece_s = self.path.seconds(cost, step.rate_bytes_s)
@@ -215,7 +216,7 @@ class TestRest:
                 due = due.after(piece.total_pages)
             behind_s += sent.duration_s
             behind_bytes += sent.cost.wire_bytes
-            left_s = self.path.seconds(Cost.of(ram.left(), Compression.NONE))
+            left_s = self.path.seconds(cost_of(ram.left(), Compression.NONE))
             step = precopy.next_step(
                 RoundFacts(
                     sent.duration_s, sent.cost.raw_bytes, ram.dirty_pages * PAGE_BYTES, left_s
@@ -244,7 +245,7 @@ class TestRest:
         ram.write(0.2, 1.0)
         due = ram.take()
         left = rest(ram, precopy, PLAIN, self.path, 1.0, step=LastRound(), due=due, sent=Sent())
-        cost = Cost.of(due, Compression.NONE)
+        cost = cost_of(due, Compression.NONE)
         assert left.rounds == 1
         assert left.wire_bytes == cost.wire_bytes + DEVICE_STATE_BYTES
         assert left.duration_s == left.downtime_s

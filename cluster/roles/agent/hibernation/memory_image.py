@@ -13,8 +13,9 @@ from fusion.errors import InvalidInput, Refused
 from fusion.hosts.memory.ram import PageBatch, ReceivedRam
 from fusion.hosts.memory.sharing import MemoryOrigin
 from fusion.hosts.memory.spec import PAGE_BYTES
+from fusion.migration.page_cost import cost_of
 from fusion.migration.settings import Compression
-from fusion.migration.wire import DEVICE_STATE_BYTES, Cost
+from fusion.migration.wire import DEVICE_STATE_BYTES
 from fusion.spec import VmSpec
 from fusion.vms.states import vm_id
 
@@ -32,7 +33,7 @@ def image_name(vm: int, image_epoch: int) -> str:
 
 def size_bytes(memory: PageBatch) -> int:
     """Return the size of the image of a guest with all pages in ``memory``."""
-    return Cost.of(memory, Compression.NONE).wire_bytes + DEVICE_STATE_BYTES
+    return cost_of(memory, Compression.NONE).wire_bytes + DEVICE_STATE_BYTES
 
 
 def next_bytes(part_bytes: int, took_s: float) -> int:

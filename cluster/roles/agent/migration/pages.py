@@ -18,6 +18,7 @@ from fusion.hosts.memory import content
 from fusion.hosts.memory.layout import layout
 from fusion.hosts.memory.ram import PageBatch, ReceivedRam
 from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content, GuestMemory
+from fusion.migration.page_cost import cost_of
 from fusion.migration.settings import Compression
 from fusion.migration.wire import Cost
 
@@ -58,7 +59,7 @@ class PageWriter:
 
         Data without compression is made when it is read.
         """
-        cost = Cost.of(part, self._compression)
+        cost = cost_of(part, self._compression)
         counts = sampled(part.pages, part.content, self._sample)
         message = pb.Pages(
             round=round_number,
@@ -80,7 +81,7 @@ class PageWriter:
     def _as_packed(self, part: PageBatch, counts: Ints, cost: Cost, packed_bytes: int) -> Cost:
         """Return ``cost`` with its payload scaled by the measured compression of the sample."""
         made = PageBatch(part.group, part.version, counts, part.content)
-        figured_bytes = Cost.of(made, self._compression).payload_bytes
+        figured_bytes = cost_of(made, self._compression).payload_bytes
         payload_bytes = cost.payload_bytes * packed_bytes / figured_bytes
         return replace(cost, wire_bytes=cost.framing_bytes + round(payload_bytes))
 

@@ -17,6 +17,7 @@ from cluster.rpc.v1.migration_pb2 import Pages
 from fusion.hosts.memory.ram import GuestRam, PageBatch
 from fusion.hosts.memory.spec import PAGE_BYTES
 from fusion.migration.forecast import Sent, path_of, rest, round_facts
+from fusion.migration.page_cost import cost_of
 from fusion.migration.precopy import Precopy, PrecopyStep, RoundFacts, SendRound
 from fusion.migration.wire import Cost, Path
 from fusion.storage.local_volumes import local_bytes
@@ -186,7 +187,7 @@ class PrecopyRounds:
         self._load.end()
 
     def _cost(self, pages: PageBatch) -> Cost:
-        return Cost.of(pages, self._request.settings.compression)
+        return cost_of(pages, self._request.settings.compression)
 
     def _prepare(self, whole: Cost) -> PagePreparation:
         self._waited_s, threads = 0.0, self._request.settings.compression_threads

@@ -26,8 +26,8 @@ from fusion.fleet.vm_counters import VmCounters
 from fusion.hosts.memory.profiles import PROFILES
 from fusion.hosts.memory.ram import GuestRam, PageBatch
 from fusion.hosts.memory.spec import CONTENTS, PAGE_BYTES, Content, GuestMemory, Mix, WriteSet
+from fusion.migration.page_cost import cost_of
 from fusion.migration.settings import Compression, MigrationSettings
-from fusion.migration.wire import Cost
 from fusion.spec import VmSpec
 from fusion.vms.states import VmState
 from tests.support.migration.agent_migration_world import (
@@ -228,7 +228,7 @@ def test_data_that_does_not_fit_its_pages_is_refused(data_pages: list[int], data
 def test_the_size_of_a_message_follows_the_compression_of_its_sample() -> None:
     part = all_pages()
     for compression in (Compression.LZ4, Compression.ZSTD):
-        figured = Cost.of(part, compression).wire_bytes
+        figured = cost_of(part, compression).wire_bytes
         _, data, whole = PageWriter(SEED, compression, 1.0).write(1, part)
         _, _, sampled_cost = PageWriter(SEED, compression, 0.2).write(1, part)
         assert whole.wire_bytes == pytest.approx(figured, rel=0.15)
@@ -243,7 +243,7 @@ def test_a_hundredth_of_a_guest_compresses_like_all_of_it(compression: Compressi
     writer = PageWriter(SEED, compression, 0.01)
     parts = taken.split(writer.pages_at_most(math.inf))
     packed_bytes = sum(writer.write(1, part)[-1].wire_bytes for part in parts)
-    assert packed_bytes == pytest.approx(Cost.of(taken, compression).wire_bytes, rel=0.03)
+    assert packed_bytes == pytest.approx(cost_of(taken, compression).wire_bytes, rel=0.03)
 
 
 @given(
