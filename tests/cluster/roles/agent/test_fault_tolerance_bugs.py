@@ -249,7 +249,7 @@ def forgets_earlier_writes() -> Bug:
 
 def keeps_a_vm_without_an_array() -> Bug:
     """A primary that misses an array does not request a takeover."""
-    return replaced(Primary, "switch", lambda _: lambda primary, reason: None)
+    return replaced(Primary, "switch", lambda _: lambda primary, reason, **_: None)
 
 
 def stops_without_its_standby() -> Bug:
