@@ -9,6 +9,7 @@ from cluster.rpc.v1 import common_pb2 as pb
 from fusion.errors import InvalidInput
 from fusion.hosts.devices.cards import VnicKind
 from fusion.hosts.states import HostState
+from fusion.migration.settings import Compression, NoConvergence
 from fusion.policy.hibernation_plan import WakeOnRequest
 from fusion.vms.guest_faults.faults import GuestFaultResponse
 from fusion.vms.states import VmState
@@ -66,3 +67,13 @@ VNIC_KINDS: dict[VnicKind, pb.VnicKind.ValueType] = {
 }
 
 VNIC_KIND_OF = Members("vnics.kind", {number: kind for kind, number in VNIC_KINDS.items()})
+
+COMPRESSIONS: dict[Compression, pb.Compression.ValueType] = {
+    one: pb.Compression.Value("COMPRESSION_" + one.name) for one in Compression
+}
+COMPRESSION_OF = {number: one for one, number in COMPRESSIONS.items()}
+
+NO_CONVERGENCES: dict[NoConvergence, pb.NoConvergence.ValueType] = {
+    one: pb.NoConvergence.Value("NO_CONVERGENCE_" + one.name) for one in NoConvergence
+}
+NO_CONVERGENCE_OF = {number: one for one, number in NO_CONVERGENCES.items()}

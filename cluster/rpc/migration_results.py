@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from cluster.rpc.convert import COMPRESSION_OF
+from cluster.rpc.enumerations import COMPRESSION_OF
 from cluster.rpc.pauses import has_ended, paused_s
 from cluster.rpc.v1 import agent_pb2, common_pb2
 from fusion.hosts.memory.spec import PAGE_BYTES

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 import grpc
 
 from cluster.files.datacenter import load
-from cluster.rpc.convert import COMPRESSIONS
+from cluster.rpc.enumerations import COMPRESSIONS
 from cluster.rpc.v1 import common_pb2, vrm_pb2
 from cluster.rpc.v1.vrm_pb2_grpc import VrmStub
 from cluster.runtime.parties import VRM

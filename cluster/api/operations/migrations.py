@@ -10,7 +10,12 @@ from cluster.api.connection import Connection
 from cluster.api.operations.rows import Row
 from cluster.api.operations.tasks import progress_row
 from cluster.api.values import Duration
-from cluster.rpc.convert import COMPRESSION_OF, COMPRESSIONS, NO_CONVERGENCE_OF, NO_CONVERGENCES
+from cluster.rpc.enumerations import (
+    COMPRESSION_OF,
+    COMPRESSIONS,
+    NO_CONVERGENCE_OF,
+    NO_CONVERGENCES,
+)
 from cluster.rpc.migration_results import result_of, rounds_of
 from cluster.rpc.v1 import common_pb2 as common
 from cluster.rpc.v1 import vrm_pb2 as vrm

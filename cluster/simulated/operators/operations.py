@@ -10,7 +10,8 @@ from dataclasses import replace
 import grpc
 import numpy as np
 
-from cluster.rpc.convert import COMPRESSION_OF, vm_to_message
+from cluster.rpc.convert import vm_to_message
+from cluster.rpc.enumerations import COMPRESSION_OF
 from cluster.rpc.errors import NO_ANSWER, management_refusal
 from cluster.rpc.v1 import common_pb2, network_pb2, network_pb2_grpc, vrm_pb2, vrm_pb2_grpc
 from cluster.rpc.v1.rolling_pb2_grpc import RollingMaintenanceStub

@@ -10,7 +10,7 @@ import numpy as np
 
 from cluster.roles.agent.migration import codec
 from cluster.roles.agent.migration.framing import Data, framed
-from cluster.rpc.convert import COMPRESSION_OF, COMPRESSIONS
+from cluster.rpc.enumerations import COMPRESSION_OF, COMPRESSIONS
 from cluster.rpc.v1 import migration_pb2 as pb
 from fusion.arrays import Codes, Ints
 from fusion.errors import InvalidInput, Refused

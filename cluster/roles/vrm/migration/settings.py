@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from cluster.rpc import convert
+from cluster.rpc.enumerations import COMPRESSION_OF, NO_CONVERGENCE_OF
 from cluster.rpc.v1 import common_pb2
 from fusion.errors import InvalidInput
 from fusion.migration.settings import MigrationSettings
@@ -19,8 +20,8 @@ def settings_of(
 
     Raises ``InvalidInput``, naming the setting, if one can never work.
     """
-    _check_choice("compression", message.compression, convert.COMPRESSION_OF)
-    _check_choice("no_convergence", message.no_convergence, convert.NO_CONVERGENCE_OF)
+    _check_choice("compression", message.compression, COMPRESSION_OF)
+    _check_choice("no_convergence", message.no_convergence, NO_CONVERGENCE_OF)
     for name in ("per_host", "per_cluster"):
         if message.HasField(name):
             raise InvalidInput(

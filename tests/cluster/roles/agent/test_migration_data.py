@@ -16,7 +16,8 @@ from cluster.roles.agent.migration import codec, pages
 from cluster.roles.agent.migration.framing import Data, framed, receive_over, unframed
 from cluster.roles.agent.migration.handover import GuestState
 from cluster.roles.agent.migration.pages import PageReader, PageWriter, sampled
-from cluster.rpc.convert import COMPRESSIONS, vm_to_message
+from cluster.rpc.convert import vm_to_message
+from cluster.rpc.enumerations import COMPRESSIONS
 from cluster.rpc.v1 import migration_pb2 as pb
 from cluster.runtime.network import Plane
 from cluster.simulated.network.network import SimulatedNetwork
