@@ -80,14 +80,15 @@ def test_a_migration_is_cancelled_in_its_overhead():
 
 
 @pytest.mark.parametrize(("profile", "share"), [("database", 0.0), ("memory-hog", 0.7)])
-def test_forecast_and_events_have_the_throttle(profile, share):
+def test_forecast_and_result_have_the_throttle(profile, share):
     vms = {"count": 1, "memory": "8GiB", "memory_profile": profile}
     with two_hosts(vms=vms, migration={"compression": "zstd"}) as dc:
         forecast = dc.vms["v1"].migrate(dry_run=True).forecast
         dc.vms["v1"].migrate()
         assert forecast.throttle_share == dc.migrations[0].progress.throttle_share == share
         assert forecast.used_bytes == pytest.approx(0.9 * forecast.memory_bytes)
-        assert sum("slowed down by up to" in it.message for it in dc.events) == 2 * bool(share)
+        naming_it = [it.kind for it in dc.events if "slowed down by up to" in it.message]
+        assert naming_it == (["vm.migrate"] if share else [])
 
 
 def test_a_forecast_knows_a_memory_hog_while_it_lasts():
