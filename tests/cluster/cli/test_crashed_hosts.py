@@ -30,14 +30,14 @@ def test_a_rack_has_its_present_hosts(dc, fusion):
 def test_status_lists_the_crashed_host_that_heal_powers_on(dc, fusion):
     dc.hosts["b2"].off()
     fusion("chaos", "inject", "power_off", "b1")
-    assert fusion("chaos", "status", "--json").document["crashed_hosts"] == []
+    assert "crashed_hosts" not in fusion("chaos", "status", "--json").document
     fusion("host", "crash", "a1")
     assert fusion("chaos", "status", "--json").document["crashed_hosts"] == [{"name": "a1"}]
     assert "a1 has crashed; 'fusion chaos heal' powers it on" in fusion("chaos", "status").out
     healed = fusion("chaos", "heal", "--json").document
     assert [fault["targets"] for fault in healed["healed"]] == [["b1"]]
     assert healed["crashed_hosts"] == [{"name": "a1", "failure": ""}]
-    assert fusion("chaos", "heal", "--json").document == {"healed": [], "crashed_hosts": []}
+    assert fusion("chaos", "heal", "--json").document == {"healed": []}
 
 
 def test_healing_one_fault_leaves_a_crashed_host_off(dc, fusion):
