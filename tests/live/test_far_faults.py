@@ -180,12 +180,13 @@ def test_a_hung_host_ends_when_it_loses_its_power(healthy):
     head, far = healthy[0], healthy[2]
     host = host_on(far)
     pid = pid_on(far, host)
-    done(head, "chaos", "inject", "host_hang", host)
+    hang = told(head, "chaos", "inject", "host_hang", host)
     done(head, "host", "crash", host)
     assert condition(far, pid) == "dead"
-    done(head, "chaos", "heal")
+    done(head, "chaos", "heal", hang["id"])
     becomes(lambda: told(head, "host", "show", host).get("state"), "faulty", PATIENCE_S)
-    done(head, "host", "on", host)
+    assert told(head, "chaos", "heal")["crashed_hosts"] == [{"name": host, "failure": ""}]
+    becomes(lambda: told(head, "host", "show", host).get("state"), "normal", PATIENCE_S)
 
 
 def test_any_machine_collects_and_repeats_all(healthy):
