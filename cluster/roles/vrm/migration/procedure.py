@@ -42,7 +42,7 @@ from cluster.rpc.v1 import agent_pb2
 from fusion.base.reasons import typed_reason, with_obstacle
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.migration.result import timing_phrase, transfer_phrases
-from fusion.units import format_size
+from fusion.units import format_percent, format_size
 from fusion.vms.states import VmAction, VmState
 
 #: Highest share of progress of a migration that is under way.
@@ -395,7 +395,7 @@ class MigrationProcedure:
         self.core.migrations.end_stayed(migration, reason)
         message = f"VM {migration.vm.title} did not migrate to {migration.target.name}: {reason}"
         if share := migration.progress.throttle_share:
-            message += f"; the guest was slowed down by up to {100 * share:.0f} %"
+            message += f"; the guest was slowed down by up to {format_percent(share)}"
         self._emit(migration, Severity.ERROR, "vm.migrate", message)
 
     def _emit(self, migration: Migration, severity: Severity, kind: str, message: str) -> None:
