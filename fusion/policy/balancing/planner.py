@@ -27,7 +27,7 @@ from fusion.policy.balancing.repair import repair
 from fusion.policy.balancing.room import make_room_for_waiting
 from fusion.policy.balancing.settings import Automation
 from fusion.policy.balancing.state import ClusterState, Plan, Reason
-from fusion.policy.balancing.switched_off import drs_off_phrase
+from fusion.policy.balancing.switched_off import drs_off_phrase, is_drs_off
 from fusion.policy.balancing.wake import wake_for_rules, wake_for_votes
 
 #: VMs that a plan names at most, each with the reason for which it cannot migrate.
@@ -56,7 +56,7 @@ def plan(
     An ``agent`` plans unless VMs wait for room or moves for violated rules are due. If it fails,
     the plan is made without it, and gives the reason.
     """
-    balances = not _drs_off_phrase(state)
+    balances = not is_drs_off(state.balancing.automation, state.level)
     powers = state.power.automation is not Automation.OFF and state.power_level > 0
     if not (balances or powers or state.waiting):
         return Plan(why=f"DRS is {_drs_off_phrase(state)}")
