@@ -42,10 +42,8 @@ GUESSES = {
     "guest_clusters.takeover": Guess(DEFAULT_TAKEOVER_S, 5.0, 60.0),
 }
 
-#: Keys of cold starts. Their defaults can hide an outage, and do not only time one.
+#: Key of cold starts. Its default can hide an outage, and does not only time one.
 ARRAY_BOOT_KEY = "storage.arrays.boot"
-RESTART_TIMEOUT_KEY = "clusters.restart_timeout"
-AUTOSTART_TIMEOUT_KEY = "clusters.autostart_timeout"
 
 #: Plausible times after which HA gives up. They are derived for Proxmox VE, and not measured.
 SHORTEST_RESTART_TIMEOUT_S = 30.0

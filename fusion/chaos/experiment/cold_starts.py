@@ -12,9 +12,7 @@ from dataclasses import dataclass
 
 from fusion.availability.assumed_values import (
     ARRAY_BOOT_KEY,
-    AUTOSTART_TIMEOUT_KEY,
     LONGEST_RESTART_TIMEOUT_S,
-    RESTART_TIMEOUT_KEY,
     SHORTEST_RESTART_TIMEOUT_S,
 )
 from fusion.availability.guest_record.entries import DownCause
@@ -23,10 +21,10 @@ from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import ObservedFault, Run
 from fusion.chaos.faults.kinds import Extent, spec_of
 from fusion.health.accounts.causes import Cause
-from fusion.health.accounts.left_off import wait_without_ha
 from fusion.health.accounts.outage_account import OutageAccount
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_span
+from fusion.policy.availability.restart_plan import RESTART_TIMEOUT_KEY, restart_plan
 from fusion.spec import ArraySpec, ClusterSpec, Datacenter, VmSpec
 from fusion.storage.load_boots import reads_to_boot
 
@@ -146,11 +144,12 @@ def _patient_starts(vms: Sequence[VmSpec], run: Run, site: Datacenter) -> Iterat
         waits_of.setdefault(wait.vm, []).append(wait)
     clusters = {cluster.name: cluster for cluster in site.clusters}
     late = []
-    for vm in (vm for vm in vms if vm.name in waits_of and not vm.belongs_to_host):
+    for vm in (vm for vm in vms if vm.name in waits_of):
         cluster = clusters[vm.cluster]
-        has_ha = wait_without_ha(vm, cluster) is None
-        key = RESTART_TIMEOUT_KEY if has_ha else AUTOSTART_TIMEOUT_KEY
-        least_s = SHORTEST_RESTART_TIMEOUT_S if has_ha else 2 * site.renewal_s
+        key = restart_plan(vm, cluster, site).timeout_key
+        if not key:
+            continue
+        least_s = SHORTEST_RESTART_TIMEOUT_S if key == RESTART_TIMEOUT_KEY else 2 * site.renewal_s
         waited_s = _waited_for_array_s(waits_of[vm.name], run, site)
         if waited_s > least_s and not _is_written(key, cluster.name, site):
             late.append((waited_s, vm.name, key))

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.waits import Wait
+from fusion.policy.availability.restart_plan import why_no_ha
 from fusion.spec import ClusterSpec, VmSpec
 
 _OWN_HOST = "the VM belongs to it"
@@ -15,13 +14,10 @@ def wait_without_ha(vm: VmSpec, cluster: ClusterSpec, from_s: float = 0.0) -> Wa
     """Return the wait of a lost VM that should run, if HA does not restart it."""
     if vm.belongs_to_host:
         return Wait(vm.name, Cause.HOST_DOWN, vm.pinned_to, from_s, detail=_OWN_HOST)
+    no_ha = why_no_ha(vm, cluster)
+    if no_ha is None:
+        return None
     # With autostart, it boots once its host is back.
     boot_s = vm.limited_boot_s if vm.autostart else 0.0
-    wait = Wait(vm.name, Cause.HA_OFF, vm.name, from_s, then_boot_s=boot_s)
-    if not cluster.ha:
-        return replace(wait, other_key="clusters.ha")
-    if not vm.ha:
-        return wait
-    if not vm.volumes:
-        return replace(wait, detail="it has no volumes")
-    return None
+    key = "" if no_ha.key == Cause.HA_OFF.spec.key else no_ha.key
+    return Wait(vm.name, Cause.HA_OFF, vm.name, from_s, then_boot_s=boot_s, other_key=key)

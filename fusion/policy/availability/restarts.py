@@ -32,9 +32,6 @@ from fusion.spec import RestartPriority, VmSpec
 FIRST_BACK_OFF_S = 2.0
 LONGEST_BACK_OFF_S = 60.0
 
-#: Longest time for which a restart in steps waits for the step before it, as in vSphere.
-STEP_TIMEOUT_S = 600.0
-
 _RANK = {
     RestartPriority.HIGH: 0,
     RestartPriority.MEDIUM: 1,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable
 
+from fusion.policy.availability.restart_plan import ha_restarts
 from fusion.spec import ClusterSpec, StorageFault, VmSpec
 
 
@@ -24,5 +25,5 @@ def restart_delay_s(
     """Return the time after which such a VM is taken from its host; None if it waits there."""
     if is_ended_by_vsan(vm, missed, pools_with_witness):
         return 0.0
-    restarts = cluster.storage_fault is StorageFault.RESTART and cluster.ha and vm.ha
+    restarts = cluster.storage_fault is StorageFault.RESTART and ha_restarts(vm, cluster)
     return cluster.storage_fault_delay_s if restarts and not vm.local_host else None

@@ -22,6 +22,7 @@ from cluster.runtime.network import Plane, Stubs
 from cluster.runtime.parties import BMC
 from cluster.runtime.quiet import SkipConditions
 from fusion.policy.availability.quorum import round_s
+from fusion.policy.availability.restart_plan import ha_restarts
 from fusion.spec import ClusterSpec
 
 log = Logger(__name__)
@@ -174,10 +175,10 @@ class QuorumWatch:
         return filter(self._has_ha, self._copies.active())
 
     def _has_ha(self, copy: VmCopy) -> bool:
-        if not self._cluster.ha or copy.host not in self._specs:
+        if copy.host not in self._specs:
             return False
         spec = self._core.host_group.spec_of(copy.host, copy.vm)
-        return spec is not None and spec.ha
+        return spec is not None and ha_restarts(spec, self._cluster)
 
     def _note_copies(self) -> None:
         """Arm a host with its first HA VM at once, since it may hang before the next round."""

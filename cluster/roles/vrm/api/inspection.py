@@ -261,7 +261,7 @@ class VrmInspection:
     def is_abandoned(self, number: int) -> bool:
         """Return whether VM ``number`` has to run, and nothing is under way that decides on it."""
         vm = self._inventory.vms.get(number)
-        if vm is None or not vm.spec.volumes or why_not_restarted(self._inventory, vm):
+        if vm is None or why_not_restarted(self._inventory, vm):
             return False
         if is_all_local(vm.spec) and vm.host is not None and vm.host.state is HostState.FAULTY:
             return False  # it may still run, and no other host could start it

@@ -11,7 +11,8 @@ from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.waits import Wait
-from fusion.policy.availability.restarts import STEP_TIMEOUT_S, rank
+from fusion.policy.availability.restart_plan import STEP_TIMEOUT_S
+from fusion.policy.availability.restarts import rank
 
 _KEY = "clusters.restart_in_steps"
 

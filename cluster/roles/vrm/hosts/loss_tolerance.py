@@ -11,11 +11,14 @@ from dataclasses import KW_ONLY, dataclass, replace
 
 import numpy as np
 
-from cluster.roles.vrm.availability.pending_losses import restarts_from_copy, wait_without_restart
+from cluster.roles.vrm.availability.pending_losses import (
+    restarts_from_copy,
+    why_not_restarted,
+)
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.hosts.failure_margins import FailureMargins
-from cluster.roles.vrm.inventory.records import Desired, Host, Vm
+from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.vms.configuration import VmConfiguration
 from cluster.roles.vrm.vms.deployment import KIND as DEPLOYMENT
 from fusion.hosts.states import HostState
@@ -109,8 +112,7 @@ class LossTolerance:
         found: dict[str, set[Vm]] = {}
         for vm in inventory.vms.values():
             is_in_use = vm.host is not None or vm.failing_over
-            should_run = is_in_use and vm.desired is Desired.RUNNING
-            if should_run and wait_without_restart(inventory, vm, 0.0) is None:
+            if is_in_use and not why_not_restarted(inventory, vm):
                 found.setdefault(vm.spec.cluster, set()).add(vm)
         return [(inventory.cluster(name), vms) for name, vms in found.items()]
 

@@ -25,7 +25,7 @@ from cluster.tools.survey.yearly.drawn_failures import (
     failures_a_year,
 )
 from fusion.errors import Refused
-from fusion.policy.availability.restarts import STEP_TIMEOUT_S
+from fusion.policy.availability.restart_plan import STEP_TIMEOUT_S
 from fusion.spec import Datacenter
 from fusion.units import format_duration
 from fusion.vms.guest_faults.faults import GuestFault

@@ -1,0 +1,169 @@
+"""How a VM comes back: who starts it after it was lost or stopped, and in which timed steps.
+
+The VRM follows ``restart_plan``, and status, forecasts, surveys, studies and experiments read the
+same plan. Code that only asks whether HA restarts a VM calls ``ha_restarts``, its first rule.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from enum import Enum, IntEnum, auto
+from typing import NamedTuple
+
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.steps import Step
+from fusion.spec import ClusterSpec, Datacenter, HostSpec, RestartPriority, VmSpec
+
+RESTART_TIMEOUT_KEY = "clusters.restart_timeout"
+AUTOSTART_TIMEOUT_KEY = "clusters.autostart_timeout"
+
+#: Longest time for which a restart in steps waits for the step before it, as in vSphere.
+STEP_TIMEOUT_S = 600.0
+
+
+class Starter(Enum):
+    """Party that starts a VM again."""
+
+    HA = auto()  # on any suitable host
+    HOST = auto()  # its own host, once that is back
+    OPERATOR = auto()
+
+
+class Stop(IntEnum):
+    """Event that has stopped a VM. The VRM stores these numbers."""
+
+    FAILURE = 1  # of its host
+    POWER_CUT = 2  # hosts and arrays have to boot too
+
+
+class NoHa(NamedTuple):
+    """Reason why HA leaves a VM off, and the key of the file that has this effect."""
+
+    reason: str
+    key: str
+
+
+@dataclass(frozen=True, slots=True)
+class RestartPlan:
+    """The return of one VM. Each step has its longest time, given a host with room."""
+
+    starter: Starter
+    #: Steps until a start is safe and possible: fencing, and the boots of hosts and arrays.
+    preparation: tuple[Step, ...] = ()
+    #: Plain timers that follow. The VRM waits them out, one after another.
+    delays: tuple[Step, ...] = ()
+    #: Steps from the request for a host until the guest works.
+    start: tuple[Step, ...] = ()
+    #: Time for which the start waits for a silent array, and its key. The VM then stays off.
+    timeout_s: float = math.inf
+    timeout_key: str = ""
+
+    @property
+    def steps(self) -> tuple[Step, ...]:
+        return *self.preparation, *self.delays, *self.start
+
+    @property
+    def delay_s(self) -> float:
+        return sum((step.lasts_s for step in self.delays), 0.0)
+
+    def lasts_s(self, *without: Cause) -> float:
+        """Return the time of all steps, except for those with the causes ``without``."""
+        return sum((step.lasts_s for step in self.steps if step.cause not in without), 0.0)
+
+
+def restart_plan(
+    vm: VmSpec,
+    cluster: ClusterSpec,
+    datacenter: Datacenter,
+    stop: Stop = Stop.FAILURE,
+    host: HostSpec | None = None,
+) -> RestartPlan:
+    """Return how ``vm`` comes back after ``stop``. Without its ``host``, that boots in no time."""
+    host_boot = Step(Cause.HOST_BOOT, host.name if host else "", host.boot_s if host else 0.0)
+    fencing = Step(Cause.FENCING, host_boot.subject, datacenter.lease_s)
+    guest_boot = Step(Cause.GUEST_BOOT, vm.name, vm.limited_boot_s)
+    cold_start: tuple[Step, ...] = ()
+    if stop is Stop.POWER_CUT:
+        # An array that has booted knows no leases, so it fences each VM for a whole one.
+        cold_start = (host_boot, *_array_boot(vm, datacenter), fencing)
+
+    if ha_restarts(vm, cluster):
+        return RestartPlan(
+            Starter.HA,
+            preparation=cold_start or (fencing,),
+            start=(_queue(vm, cluster), guest_boot),
+            timeout_s=_limit_s(cluster.restart_timeout_s),
+            timeout_key=RESTART_TIMEOUT_KEY,
+        )
+    if not (vm.belongs_to_host or vm.autostart or vm.name in datacenter.manager.vms):
+        return RestartPlan(Starter.OPERATOR)
+    delay = Step(Cause.START_DELAY, vm.name, vm.autostart_delay_s)
+    plan = RestartPlan(
+        Starter.HOST,
+        preparation=cold_start or (host_boot,),
+        delays=(delay,) if delay.lasts_s else (),
+        start=(guest_boot,),
+    )
+    if vm.belongs_to_host:  # it may provide the storage, so it never gives up
+        return plan
+    timeout_s = _limit_s(cluster.autostart_timeout_s)
+    return replace(plan, timeout_s=timeout_s, timeout_key=AUTOSTART_TIMEOUT_KEY)
+
+
+def why_no_ha(vm: VmSpec, cluster: ClusterSpec) -> NoHa | None:
+    """Return why HA does not restart ``vm`` after a failure; None if it does."""
+    if not cluster.ha:
+        return NoHa(f"HA is off for cluster {cluster.name}", "clusters.ha")
+    if not vm.ha:
+        return NoHa("HA is off for this VM", "vms.ha")
+    if not vm.volumes:  # nothing could fence it
+        return NoHa("it has no volumes", "vms.volumes")
+    return None
+
+
+def ha_restarts(vm: VmSpec, cluster: ClusterSpec) -> bool:
+    """Return whether HA restarts ``vm`` after a failure."""
+    return why_no_ha(vm, cluster) is None
+
+
+def vms_with_ha(datacenter: Datacenter) -> frozenset[str]:
+    """Return the names of the VMs that HA restarts after a failure."""
+    clusters = {cluster.name: cluster for cluster in datacenter.clusters}
+    specs = (vm.spec for vm in datacenter.vms)
+    return frozenset(vm.name for vm in specs if ha_restarts(vm, clusters[vm.cluster]))
+
+
+def restart_plans(
+    datacenter: Datacenter, stop: Stop = Stop.FAILURE, placement: Mapping[str, str] | None = None
+) -> dict[str, RestartPlan]:
+    """Return the plan of each VM by its name.
+
+    A VM without a host in ``placement`` gets the host of its cluster that boots longest.
+    """
+    clusters = {cluster.name: cluster for cluster in datacenter.clusters}
+    hosts = {host.name: host for host in datacenter.hosts}
+    slowest = {host.cluster: host for host in sorted(hosts.values(), key=lambda it: it.boot_s)}
+    plans = {}
+    for vm in (planned.spec for planned in datacenter.vms):
+        host = hosts.get((placement or {}).get(vm.name, ""), slowest.get(vm.cluster))
+        plans[vm.name] = restart_plan(vm, clusters[vm.cluster], datacenter, stop, host)
+    return plans
+
+
+def _array_boot(vm: VmSpec, datacenter: Datacenter) -> tuple[Step, ...]:
+    """Return the boot of the VM's slowest array, if any takes time."""
+    arrays = (array for array in datacenter.arrays if array.boot_s and array.name in vm.arrays)
+    slowest = max(arrays, key=lambda array: array.boot_s, default=None)
+    return () if slowest is None else (Step(Cause.ARRAY_BOOT, slowest.name, slowest.boot_s),)
+
+
+def _queue(vm: VmSpec, cluster: ClusterSpec) -> Step:
+    """Return the wait for higher priorities. Only the VRM knows how many other VMs are waiting."""
+    waits_for_others = cluster.restart_in_steps and vm.restart_priority is not RestartPriority.HIGH
+    return Step(Cause.QUEUE, vm.name, STEP_TIMEOUT_S if waits_for_others else 0.0)
+
+
+def _limit_s(timeout_s: float | None) -> float:
+    return math.inf if timeout_s is None else timeout_s
