@@ -16,6 +16,7 @@ from fusion.hosts.states import HostState
 from fusion.networks.card_functions import functions_of
 from fusion.policy.amounts import AMOUNTS
 from fusion.policy.availability.overfilling import restart_memory
+from fusion.policy.availability.restart_plan import vms_with_ha
 from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.bounds import Bounds, spares
 from fusion.policy.host_vms import own_vms_of
@@ -400,11 +401,11 @@ def requests_from_copies(datacenter: Datacenter) -> dict[str, PlacementRequest]:
     if not replicas:
         return {}
     hosts, request_of = empty_hosts(datacenter)
-    with_ha = {cluster.name for cluster in datacenter.clusters if cluster.ha}
+    with_ha = vms_with_ha(datacenter)
     requests = {}
     for vm in (planned.spec for planned in datacenter.vms):
         others = replicas.other_hosts(vm)
-        if others and vm.ha and vm.cluster in with_ha and not vm.pinned_to:
+        if others and vm.name in with_ha and not vm.pinned_to:
             request = request_of(unbound(vm))
             allowed = np.isin(hosts.names, [vm.local_host, *others])
             if request.allowed is not None:

@@ -162,7 +162,7 @@ class RollForecast:
             self._waiting[row] = [
                 Waiting.of(vm.facts.number, vm.facts.spec, vm.request)
                 for vm in self._vms_on(row)
-                if needs_room(vm.facts.spec) and not vm.standby
+                if needs_room(vm.facts.spec, self._cluster) and not vm.standby
             ]
             self._needs[row] = needs_of(self._waiting[row])
         self._changed_rows.clear()

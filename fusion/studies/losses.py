@@ -21,10 +21,10 @@ from fusion.arrays import Floats, Ints, places
 from fusion.base.reasons import is_lack_of_room
 from fusion.base.shared_reasons import grouped
 from fusion.health.accounts.causes import Cause
-from fusion.health.accounts.left_off import wait_without_ha
-from fusion.health.vm_fates.words import reason_for, reason_of
+from fusion.health.vm_fates.words import reason_for
 from fusion.policy.availability.failover_room import all_turns, without_hosts
 from fusion.policy.availability.lost_votes import more_votes, without_quorum
+from fusion.policy.availability.restart_plan import why_no_ha
 from fusion.policy.availability.restarts import Waiting, rank
 from fusion.policy.balancing.estimates import automations_of
 from fusion.policy.balancing.settings import Automation
@@ -215,8 +215,8 @@ class Losses:
     @cached_property
     def _left_off(self) -> dict[str, str]:
         """VMs that HA does not restart, with the reasons."""
-        waits = (wait_without_ha(vm, self._clusters[vm.cluster]) for vm in self._running)
-        return {wait.vm: reason_of(wait) for wait in waits if wait is not None}
+        found = {vm.name: why_no_ha(vm, self._clusters[vm.cluster]) for vm in self._running}
+        return {vm: reason_for(Cause.HA_OFF, key=why.key) for vm, why in found.items() if why}
 
     def _without_ha(self, vms: Collection[str]) -> dict[str, str]:
         return {vm: self._left_off[vm] for vm in sorted(vms) if vm in self._left_off}

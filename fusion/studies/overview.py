@@ -10,9 +10,11 @@ import numpy as np
 from fusion.arrays import Ints
 from fusion.policy.availability.lost_votes import QUORUM
 from fusion.policy.availability.quorum import spare_votes
+from fusion.policy.availability.restart_plan import ha_restarts
 from fusion.policy.launch import OFF
 from fusion.policy.placement import PlacementPolicy
 from fusion.policy.snapshot import NORMAL
+from fusion.spec import ClusterSpec
 from fusion.studies.assumed_power import hosts_with_assumed_power
 from fusion.studies.capacity.table import Table, Vm, table
 from fusion.studies.capacity.units import NOWHERE
@@ -116,8 +118,8 @@ class _Launch:
 
     def placed(self, cluster: int) -> tuple[Table, Ints]:
         """Return the VMs of a cluster as units, and the host of each as its place in the table."""
-        vms = {row: self._vm(row) for row in self.members(cluster).tolist()}
         spec = self.estate.clusters[cluster]
+        vms = {row: self._vm(row, spec) for row in self.members(cluster).tolist()}
         known = table(list(vms.values()), self.empty, spec, policy=self._policies.get(spec.name))
         place = {row: place for place, row in enumerate(known.rows.tolist())}
         host = {id(vm): place.get(int(self.vm_host[row]), NOWHERE) for row, vm in vms.items()}
@@ -129,9 +131,9 @@ class _Launch:
         ]
         return known, np.array(hosts, dtype=np.int64)
 
-    def _vm(self, row: int) -> Vm:
+    def _vm(self, row: int, cluster: ClusterSpec) -> Vm:
         spec = self.estate.vm_groups[self.estate.vm_group[row]]
-        vm = Vm.of(spec, row, self._inputs.request_of(row), self._demand_mhz[row])
+        vm = Vm.of(spec, cluster, row, self._inputs.request_of(row), self._demand_mhz[row])
         lacks_standby = vm.protected and vm.request.vm not in self._standbys
         return replace(vm, protected=False) if lacks_standby else vm
 
@@ -164,7 +166,7 @@ def _overview(launch: _Launch, cluster: int) -> ClusterOverview:
     survives = fatal is None and loss.share <= 1 and not (lacks_votes or lacks_manager)
     own = {launch.empty.names[row] for row in known.rows.tolist()}
     assumed = estate.vm_load_assumed
-    lacks_ha = np.array([not (vm.ha and spec.ha) for vm in estate.vm_groups], dtype=np.bool_)
+    lacks_ha = np.array([not ha_restarts(vm, spec) for vm in estate.vm_groups], dtype=np.bool_)
     return ClusterOverview(
         name=estate.clusters[cluster].name,
         hosts=len(known.rows),

@@ -11,7 +11,7 @@ from fnmatch import fnmatchcase
 from typing import NamedTuple
 
 from fusion.base.names import format_names
-from fusion.spec import ClusterSpec, Manager, VmSpec
+from fusion.spec import Manager, VmSpec
 
 #: Limit of the needs of one VM.
 MOST_NEEDS = 64
@@ -40,19 +40,21 @@ def vms_of_need(need: str, names: Collection[str]) -> list[str]:
 
 
 def boot_cycles(
-    vms: Sequence[VmSpec], manager: Manager, clusters: Iterable[ClusterSpec]
+    vms: Sequence[VmSpec], manager: Manager, with_ha: Collection[str]
 ) -> list[BootCycle]:
-    """Return the cycles that strike if all ``vms`` have to start anew, as after a power cut."""
+    """Return the cycles that strike if all ``vms`` have to start anew, as after a power cut.
+
+    HA restarts the VMs ``with_ha``.
+    """
     waits = _waits_of(vms, {vm.name: None for vm in vms})
     if not waits:
         return []
     cycles = [BootCycle(names) for names in _cycles(waits)]
     if not (manager.needed_for_ha and manager.vms):
         return cycles
-    with_ha = {cluster.name for cluster in clusters if cluster.ha}
     of_vrm = frozenset(manager.vms)
     for vm in vms:
-        if vm.ha and vm.cluster in with_ha and vm.name not in manager.vms:
+        if vm.name in with_ha and vm.name not in manager.vms:
             waits.setdefault(vm.name, []).append(of_vrm)
     further = (names for names in _cycles(waits) if BootCycle(names) not in cycles)
     return [*cycles, *(BootCycle(names, through_ha=True) for names in further)]

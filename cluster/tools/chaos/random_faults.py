@@ -15,6 +15,7 @@ from fusion.chaos.experiment.spec import PlannedFault, Selector
 from fusion.chaos.faults.kinds import PLANNED_KINDS, FaultKind, PartyRole
 from fusion.chaos.faults.parameters import Parameters
 from fusion.health.host_vms import unwatched_vms
+from fusion.policy.availability.restart_plan import vms_with_ha
 from fusion.spec import Datacenter
 from fusion.storage.pool_spec import LOCAL_ROLE
 
@@ -56,10 +57,8 @@ def experiment_file_of(wish: RandomExperiment, datacenter: Datacenter) -> dict[s
     """Return an experiment file with random faults in ``datacenter``, as a tree for YAML."""
     started = replace(datacenter, vms=tuple(vm for vm in datacenter.vms if vm.at_launch))
     faults = draw_faults(wish, Parties.of(started))
-    protected = {cluster.name for cluster in datacenter.clusters if cluster.ha}
-    unwatched = unwatched_vms(datacenter)
-    judged = (vm.spec for vm in datacenter.vms if vm.spec.name not in unwatched)
-    come_back = all(vm.ha and vm.cluster in protected for vm in judged)
+    judged = {vm.spec.name for vm in datacenter.vms} - unwatched_vms(datacenter)
+    come_back = judged <= vms_with_ha(datacenter)
     all_run = {"name": "all VMs run", "that": "vms_running_share >= 100%"}
     expectations = ["violations == 0"]
     if datacenter.clients:

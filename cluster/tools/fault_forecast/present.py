@@ -25,6 +25,7 @@ from fusion.chaos.splits.lanes import MANAGEMENT
 from fusion.chaos.splits.reachability import Reachability
 from fusion.hosts.states import HostState
 from fusion.policy.availability.quorum import least_hosts
+from fusion.policy.availability.restart_plan import ha_restarts
 from fusion.spec import ClusterSpec, Datacenter, PlannedVm, PresentDatacenter
 from fusion.vms.guest_faults.faults import HANG_DETECTED_S, GuestFault
 from fusion.vms.states import VmState
@@ -335,10 +336,10 @@ def _after_restarts(
     vms: Sequence[PlannedVm], down: AbstractSet[str], clusters: Sequence[ClusterSpec]
 ) -> Iterator[PlannedVm]:
     """Yield ``vms`` as they are once HA has dealt with those on the hosts that are ``down``."""
-    with_ha = {cluster.name for cluster in clusters if cluster.ha}
+    cluster_of = {cluster.name: cluster for cluster in clusters}
     for vm in vms:
         if vm.initial_host in down and not vm.spec.belongs_to_host:
-            is_restarted = vm.start and vm.spec.ha and vm.spec.cluster in with_ha
+            is_restarted = vm.start and ha_restarts(vm.spec, cluster_of[vm.spec.cluster])
             yield replace(vm, initial_host="", start=is_restarted, paused=False)
         else:
             yield vm

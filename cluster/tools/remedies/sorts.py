@@ -10,6 +10,7 @@ from fusion.chaos.faults.kinds import FaultKind, FaultMechanism, PartyRole
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.guest_waits import STUN_KEY
 from fusion.health.accounts.waits import Wait
+from fusion.policy.availability.restart_plan import ha_restarts, vms_with_ha
 from fusion.spec import ClusterSpec, Datacenter, IsolationResponse, StorageFault, VmSpec
 from fusion.storage.local_copies import Replicas
 from fusion.vms.boot_needs import all_needed, boot_cycles, format_cycle
@@ -131,7 +132,7 @@ def _of_needs(wait: Wait, datacenter: Datacenter) -> Reason:
     specs = {vm.spec.name: vm.spec for vm in datacenter.vms}
     own = [wait.vm] if wait.vm in specs else []
     awaited = all_needed(own, lambda vm: specs[vm].boot_needs, specs)
-    for cycle in boot_cycles([*specs.values()], datacenter.manager, datacenter.clusters):
+    for cycle in boot_cycles([*specs.values()], datacenter.manager, vms_with_ha(datacenter)):
         if wait.is_open and not awaited.isdisjoint(cycle.vms):
             return Reason(Sort.CYCLE, cycle.vms[0], format_cycle(cycle))
     return Reason(Sort.NEED, wait.subject)
@@ -154,7 +155,7 @@ def _by_settings(
     wait: Wait, vm: VmSpec, cluster: ClusterSpec, datacenter: Datacenter
 ) -> Reason | None:
     """Return the reason if it depends on the file."""
-    needs_ha = not (vm.ha and cluster.ha)
+    needs_ha = not ha_restarts(vm, cluster)
     has_one_copy = bool(vm.local_host) and not Replicas(datacenter).other_hosts(vm)
     match wait.cause:
         case cause if cause in _WITHOUT_HOST and has_one_copy:

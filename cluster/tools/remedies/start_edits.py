@@ -9,7 +9,8 @@ from cluster.tools.remedies.changes import FileChange
 from cluster.tools.remedies.edits import Edit, Weakness, in_clusters, in_vms
 from cluster.tools.remedies.written_file import WrittenDatacenter
 from fusion.health.accounts.words import format_span
-from fusion.spec import RestartPriority, VmSpec
+from fusion.policy.availability.restart_plan import vms_with_ha
+from fusion.spec import RestartPriority
 from fusion.vms.boot_needs import all_needed
 
 #: Times are multiples of this, with at least half of it to spare, so that other seeds pass too.
@@ -21,7 +22,8 @@ _PRIORITIES = (RestartPriority.HIGH, RestartPriority.MEDIUM, RestartPriority.LOW
 def start_after_storage(weakness: Weakness, file: WrittenDatacenter) -> Iterator[Edit]:
     if math.isinf(weakness.late_s):
         return
-    with_ha = {vm.cluster for vm in weakness.vms if _has_ha(vm, weakness)}
+    restarted = vms_with_ha(weakness.datacenter)
+    with_ha = {vm.cluster for vm in weakness.vms if vm.name in restarted}
     changes = _later_autostarts(weakness, file)
     for cluster in weakness.clusters:
         if cluster.name in with_ha and cluster.restart_timeout_s is not None:
@@ -42,7 +44,7 @@ def restart_needs_first(weakness: Weakness, file: WrittenDatacenter) -> Iterator
     def needed_by(vms: Iterable[str]) -> set[str]:
         return all_needed(vms, lambda vm: specs[vm].boot_needs, specs)
 
-    waiting = {vm.name for vm in weakness.vms if _has_ha(vm, weakness)}
+    waiting = {vm.name for vm in weakness.vms} & vms_with_ha(weakness.datacenter)
     needed = needed_by(waiting)
     first = {vm for vm in needed if not specs[vm].boot_needs}
     steps = [step for step in (first, needed - first, waiting - needed) if step]
@@ -57,14 +59,11 @@ def restart_needs_first(weakness: Weakness, file: WrittenDatacenter) -> Iterator
 
 
 def _later_autostarts(weakness: Weakness, file: WrittenDatacenter) -> list[FileChange]:
-    vms = [vm for vm in weakness.vms if vm.autostart and not _has_ha(vm, weakness)]
+    with_ha = vms_with_ha(weakness.datacenter)
+    vms = [vm for vm in weakness.vms if vm.autostart and vm.name not in with_ha]
     longest_s = max((vm.autostart_delay_s for vm in vms), default=0.0)
     return in_vms(file, vms, "autostart_delay", _with_reserve(longest_s + weakness.late_s))
 
 
 def _with_reserve(seconds: float) -> str:
     return format_span((round(seconds / _STEP_S) + 1) * _STEP_S)
-
-
-def _has_ha(vm: VmSpec, weakness: Weakness) -> bool:
-    return vm.ha and any(it.ha for it in weakness.clusters if it.name == vm.cluster)

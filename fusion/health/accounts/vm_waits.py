@@ -21,6 +21,7 @@ from fusion.health.accounts.network_faults import NetworkFaults
 from fusion.health.accounts.timeline import Stretch, timeline, without_slivers
 from fusion.health.accounts.waits import Wait
 from fusion.health.faults import InjectedFault
+from fusion.policy.availability.restart_plan import vms_with_ha
 from fusion.vms.guest_faults.faults import GuestFaultResponse
 
 #: Waits after which the guest of a lost host is not restarted by HA.
@@ -67,7 +68,7 @@ class VmWaits:
         self._facts = facts
         self._specs = {vm.spec.name: vm.spec for vm in facts.datacenter.vms}
         self._lasting = {vm.spec.name for vm in facts.datacenter.vms if vm.lasting}
-        self._clusters_with_ha = {it.name for it in facts.datacenter.clusters if it.ha}
+        self._with_ha = vms_with_ha(facts.datacenter)
         self._recorded: dict[str, list[Wait]] = {}
         for wait in facts.waits:
             self._recorded.setdefault(wait.vm, []).append(_without_overdue_boot(wait, facts))
@@ -143,8 +144,7 @@ class VmWaits:
         return [*earlier, last]
 
     def _has_ha(self, vm: str) -> bool:
-        spec = self._specs.get(vm)
-        return spec is None or (spec.ha and spec.cluster in self._clusters_with_ha)
+        return vm in self._with_ha or vm not in self._specs
 
     def _of_many_vms(
         self, silence: Silence, own: Sequence[Wait], of_guest: Sequence[Wait]

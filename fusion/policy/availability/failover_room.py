@@ -13,6 +13,7 @@ import numpy as np
 
 from fusion.hosts.states import HostState
 from fusion.policy.availability.ample_room import RestartNeeds, doubtful_rows
+from fusion.policy.availability.restart_plan import ha_restarts
 from fusion.policy.availability.restarts import Turn, Waiting, next_turns
 from fusion.policy.availability.scarce_room import fit_anyhow, with_expected_load
 from fusion.policy.placement import FilterAndWeigh, PlacementPolicy
@@ -22,9 +23,9 @@ from fusion.spec import ClusterSpec, VmSpec
 _FAULTY = HOST_STATES.index(HostState.FAULTY)
 
 
-def needs_room(vm: VmSpec) -> bool:
+def needs_room(vm: VmSpec, cluster: ClusterSpec) -> bool:
     """Return whether ``vm`` is restarted on another host if it loses its own."""
-    return vm.ha and not vm.only_host
+    return ha_restarts(vm, cluster) and not vm.only_host
 
 
 def needs_of(vms: Sequence[Waiting]) -> RestartNeeds:

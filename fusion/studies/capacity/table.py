@@ -9,6 +9,7 @@ import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints
 from fusion.policy.amounts import AMOUNTS
+from fusion.policy.availability.restart_plan import ha_restarts
 from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.costs import ROUNDING_MHZ
 from fusion.policy.placement import POLICIES, PlacementPolicy
@@ -42,10 +43,16 @@ class Vm:
     boot_s: float = 0.0
 
     @staticmethod
-    def of(spec: VmSpec, number: int, request: PlacementRequest, demand_mhz: Floats) -> Vm:
+    def of(
+        spec: VmSpec,
+        cluster: ClusterSpec,
+        number: int,
+        request: PlacementRequest,
+        demand_mhz: Floats,
+    ) -> Vm:
         """Return the VM that is at the place ``number`` in its file."""
         protected = spec.fault_tolerance is not None
-        priority = spec.restart_priority if spec.ha else None
+        priority = spec.restart_priority if ha_restarts(spec, cluster) else None
         return Vm(request, demand_mhz, protected, priority, number, spec.limited_boot_s)
 
 

@@ -46,10 +46,12 @@ def arrive(
     ]
     requests = {vm.name: request_of(vm) for vm in started}
     requests |= _beside_others(requests.values(), hosts, launch.row_of)
+    cluster_of = {cluster.name: cluster for cluster in datacenter.clusters}
     vms: dict[str, list[Vm]] = {name: [] for name in clusters}
     for number, vm in enumerate(started):
         if vm.cluster in vms:
-            vms[vm.cluster].append(Vm.of(vm, number, requests[vm.name], site.demand_mhz[vm.name]))
+            cluster, demand_mhz = cluster_of[vm.cluster], site.demand_mhz[vm.name]
+            vms[vm.cluster].append(Vm.of(vm, cluster, number, requests[vm.name], demand_mhz))
     row_of, of_hosts, arrivals = dict(launch.row_of), limits.of(datacenter.hosts), []
     launch = replace(launch, hosts=hosts, empty=hosts)
     managers = vrm_hosts(needed_vms(datacenter.manager), launch.row_of, launch.standbys.row_of)

@@ -32,12 +32,9 @@ def test_cycles(needs, sentences):
 
 def test_a_cycle_of_guests_hides_none_through_management():
     needs = {"a": ["b"], "b": ["a"], "vrm": ["dns"], "dns": []}
-    vms = [
-        SimpleNamespace(name=name, boot_needs=own, ha=True, cluster="main")
-        for name, own in needs.items()
-    ]
+    vms = [SimpleNamespace(name=name, boot_needs=own) for name, own in needs.items()]
     manager = SimpleNamespace(needed_for_ha=True, vms=("vrm",))
-    found = boot_cycles(vms, manager, [SimpleNamespace(name="main", ha=True)])
+    found = boot_cycles(vms, manager, with_ha=needs)
     assert [format_cycle(cycle) for cycle in found] == [
         "a and b wait for each other",
         "dns and vrm wait for each other, since HA needs management",

@@ -10,6 +10,7 @@ from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.files.datacenter.schema.vm_schema import VmGroup
 from fusion.base.names import some_of
+from fusion.policy.availability.restart_plan import vms_with_ha
 from fusion.programs.data import NotWithProgram
 from fusion.spec import Datacenter
 from fusion.vms.boot_needs import boot_cycles, format_cycle, vms_of_need
@@ -48,9 +49,9 @@ def _idle_keys(group: VmGroup) -> Iterator[tuple[str, str]]:
 def boot_warnings(datacenter: Datacenter) -> Iterator[str]:
     """Yield a warning for each cycle of needs, and for delays that HA ignores."""
     vms = [vm.spec for vm in datacenter.vms]
-    for cycle in boot_cycles(vms, datacenter.manager, datacenter.clusters):
+    with_ha = vms_with_ha(datacenter)
+    for cycle in boot_cycles(vms, datacenter.manager, with_ha):
         yield f"after a power cut, {format_cycle(cycle)} (vms.boot_needs)"
-    with_ha = {cluster.name for cluster in datacenter.clusters if cluster.ha}
-    delayed = [vm.name for vm in vms if vm.autostart_delay_s and vm.ha and vm.cluster in with_ha]
+    delayed = [vm.name for vm in vms if vm.autostart_delay_s and vm.name in with_ha]
     if delayed:
         yield f"HA restarts {some_of(delayed)}, and ignores autostart_delay"

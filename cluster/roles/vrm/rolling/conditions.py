@@ -134,7 +134,7 @@ class RollConditions:
 
     def _has_room_for_a_failure(self, cluster: ClusterSpec) -> bool:
         def restart_of(vm: Vm) -> Waiting | None:
-            if not needs_room(vm.spec):
+            if not needs_room(vm.spec, cluster):
                 return None
             return Waiting.of(vm.number, vm.spec, self.placer.request_of(vm.spec))
 

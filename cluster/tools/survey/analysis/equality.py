@@ -12,8 +12,8 @@ from cluster.tools.survey.analysis.failures import DISKS, Failure, Part
 from cluster.tools.survey.analysis.outlook import Outlook, Room
 from cluster.tools.survey.analysis.side_effects import armed_hosts, standby_hosts
 from cluster.tools.survey.analysis.vm_signs import VmSigns, digest
-from fusion.health.accounts.left_off import wait_without_ha
 from fusion.hosts.chassis import chassis_of
+from fusion.policy.availability.restart_plan import vms_with_ha
 from fusion.spec import Datacenter
 
 #: Signs of the VMs that a part has of each service, by the name of the service.
@@ -198,9 +198,8 @@ class Equality:
 
 def _not_restarted(outlook: Outlook) -> set[str]:
     """Return the VMs that HA starts on no other host, whatever room there is."""
-    clusters = {cluster.name: cluster for cluster in outlook.datacenter.clusters}
-    specs = outlook.specs.values()
-    return {vm.name for vm in specs if vm.only_host or wait_without_ha(vm, clusters[vm.cluster])}
+    with_ha = vms_with_ha(outlook.datacenter)
+    return {vm.name for vm in outlook.specs.values() if vm.only_host or vm.name not in with_ha}
 
 
 def _duties(datacenter: Datacenter, placement: Mapping[str, str]) -> dict[str, str]:

@@ -10,6 +10,7 @@ from numpy.typing import NDArray
 
 from cluster.tools.survey.analysis.restarts import Restarts
 from cluster.tools.survey.analysis.side_effects import stranded
+from fusion.policy.availability.restart_plan import vms_with_ha
 from fusion.policy.balancing.balance import TOLERANCES
 from fusion.policy.balancing.settings import Automation
 from fusion.policy.placement import possible
@@ -35,11 +36,8 @@ class Hosts:
             and (tolerance := TOLERANCES.get(each.balancing.levels[0]))
             and each.name in self._now.clusters
         ]
-        ha = {each.name for each in datacenter.clusters if each.ha}
         #: VMs that are not restarted elsewhere.
-        self._bound = {
-            vm.spec.name for vm in datacenter.vms if not vm.spec.ha or vm.spec.cluster not in ha
-        }
+        self._bound = {vm.spec.name for vm in datacenter.vms} - vms_with_ha(datacenter)
         self._row = self._restarts.rows
         self._host_of: dict[str, str] = {}
         #: VMs of each host. Each has the number of its arrival, which orders their restarts.

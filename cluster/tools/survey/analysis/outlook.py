@@ -15,6 +15,7 @@ from cluster.tools.survey.analysis.restarts import Restarts
 from cluster.tools.survey.analysis.side_effects import stranded
 from fusion.arrays import some
 from fusion.availability.services.spec import Dependencies, in_order
+from fusion.policy.availability.restart_plan import Starter, restart_plans
 from fusion.policy.snapshot import NORMAL, Mask, suitable
 from fusion.spec import Datacenter
 from fusion.vms.boot_needs import vms_of_need
@@ -107,6 +108,11 @@ class Outlook:
                 for name in group.vms or [group.service]:
                     self._needing.setdefault(name, set()).update(above)
         self.restarts = Restarts(datacenter)
+
+    @cached_property
+    def starters(self) -> dict[str, Starter]:
+        """Who starts each VM after a host failure."""
+        return {vm: plan.starter for vm, plan in restart_plans(self.datacenter).items()}
 
     @cached_property
     def allowed(self) -> dict[str, Mask]:

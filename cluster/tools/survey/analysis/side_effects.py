@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from cluster.tools.survey.analysis.failures import DISKS, NETWORK, Failure
 from fusion.hosts.chassis import chassis_of
 from fusion.policy.availability.lost_votes import without_quorum
+from fusion.policy.availability.restart_plan import ha_restarts
 from fusion.spec import Datacenter, VmSpec
 
 
@@ -48,9 +49,9 @@ def standby_hosts(datacenter: Datacenter, placement: Mapping[str, str]) -> set[s
 
 
 def _guarded_vms(datacenter: Datacenter, placement: Mapping[str, str]) -> list[VmSpec]:
-    guarded = {each.name for each in datacenter.clusters if each.quorum and each.ha}
+    guarded = {each.name: each for each in datacenter.clusters if each.quorum}
     specs = (vm.spec for vm in datacenter.vms if guarded and vm.spec.name in placement)
-    return [vm for vm in specs if vm.ha and vm.cluster in guarded]
+    return [vm for vm in specs if vm.cluster in guarded and ha_restarts(vm, guarded[vm.cluster])]
 
 
 def stranded(

@@ -95,7 +95,8 @@ class VmSigns:
         if not (is_whole_service and stays) or self._is_unique(service.name):
             return self[name]
         [group] = service.groups
-        guest = vm.limited_boot_s, vm.on_guest_fault, vm.guest_system, vm.ha, vm.fault_tolerance
+        starter = self._outlook.starters[name].name
+        guest = vm.limited_boot_s, vm.on_guest_fault, vm.guest_system, starter, vm.fault_tolerance
         asked = bool(service.needs), group.takeover_s, group.over, service.objective
         return digest((guest, vm.cluster, _cards(vm), asked))
 

@@ -19,6 +19,7 @@ from fusion.health.accounts.outage_account import OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_causes, format_span, format_wait, main_phase
 from fusion.policy.availability.lost_votes import without_quorum
+from fusion.policy.availability.restart_plan import Starter
 from fusion.spec import Datacenter, RestartPriority, VmSpec
 
 #: Length from which a wait that not every restart has decides the sort of an outage.
@@ -125,7 +126,7 @@ class Reasons:
         return list(without_quorum(self._datacenter, lost))
 
     def _has_ha(self, vm: str) -> bool:
-        return self._specs[vm].ha and self._clusters[self._specs[vm].cluster].ha
+        return self._outlook.starters[vm] is Starter.HA
 
     def _has_no_management(self, result: TrialResult) -> bool:
         """Return whether the VRM is in VMs, none of which runs before the repair."""
@@ -233,7 +234,7 @@ class Reasons:
         booted = self._dead(result) | result.quorum.reset
         specs = [self._specs[vm] for vm in group.vms if self._placement.get(vm) in booted]
         specs = [each for each in specs if not self._has_ha(each.name)]
-        if specs and all(each.autostart for each in specs):
+        if specs and all(self._outlook.starters[each.name] is Starter.HOST for each in specs):
             names = format_names([each.name for each in specs], _NAMED)
             return replace(reason, text=f"{reason.text}; autostart then finds no room for {names}")
         return replace(reason, autostart=bool(specs))

@@ -54,6 +54,7 @@ from fusion.chaos.experiment.evidence import Measurement, Run
 from fusion.chaos.experiment.recovery import CALM_LOOKS, all_answered
 from fusion.chaos.experiment.shortcut_errors import PROMPT
 from fusion.health.vm_fates.fates import Until, VmFate
+from fusion.policy.availability.restart_plan import Starter, restart_plans
 from fusion.policy.recorded_hosts import NEAR_S, ChosenHost
 from fusion.spec import Datacenter
 from fusion.storage.pool_spec import Condition
@@ -377,7 +378,8 @@ def _fates(
         return fates_before_repair(record, record.lasted_s, still_to_start=())
     # A run ends as soon as its services answer, perhaps before hosts have started their other VMs.
     has_ended_early = not outages_last
-    autostarts = {vm.spec.name for vm in datacenter.vms if vm.spec.autostart}
+    plans = restart_plans(datacenter)
+    autostarts = {vm for vm, plan in plans.items() if plan.starter is Starter.HOST}
     return fates_before_repair(
         record, case.stuck_s, still_to_start=autostarts if has_ended_early else ()
     )

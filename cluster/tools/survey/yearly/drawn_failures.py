@@ -20,6 +20,7 @@ from fusion.chaos.experiment.selection import Parties, candidates
 from fusion.chaos.faults.kinds import ENDS, FaultKind
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
+from fusion.policy.availability.restart_plan import vms_with_ha
 from fusion.spec import Datacenter
 from fusion.vms.guest_faults.faults import GuestFaultResponse
 
@@ -88,9 +89,8 @@ def changes_of(
     its repair, and those without high availability ``OPERATOR_S`` after all others have restarted.
     """
     parties, specs = Parties.of(datacenter), {vm.spec.name: vm.spec for vm in datacenter.vms}
-    with_ha = {cluster.name for cluster in datacenter.clusters if cluster.ha}
-    served = (specs[vm] for vm in vms_of(datacenter.services))
-    unprotected = [vm.name for vm in served if not (vm.ha and vm.cluster in with_ha)]
+    with_ha = vms_with_ha(datacenter)
+    unprotected = [vm for vm in vms_of(datacenter.services) if vm not in with_ha]
     changes: list[RunChange] = []
 
     def order(at_s: float, method: str, vm: str) -> None:

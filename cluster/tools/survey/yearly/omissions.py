@@ -18,6 +18,7 @@ from cluster.tools.survey.survey import Survey
 from fusion.availability.services.spec import Dependencies
 from fusion.base.names import format_names
 from fusion.policy.availability.quorum import surplus_hosts
+from fusion.policy.availability.restart_plan import Starter
 from fusion.policy.balancing.settings import Automation
 from fusion.policy.balancing.standbys import with_hosts_for_pairs
 from fusion.spec import ClusterSpec, Datacenter
@@ -42,11 +43,8 @@ def staying_down(survey: Survey) -> dict[str, str]:
         text = ", then ".join(map(str, measured.failures))
         for name in (name for name, harm in measured.harms.items() if harm.needs_operator):
             found.setdefault(name, f"after '{text}' it stays down until an operator intervenes")
-    with_ha = {cluster.name for cluster in survey.run.datacenter.clusters if cluster.ha}
-    specs = survey.outlook.specs
-    unprotected = {vm for vm, spec in specs.items() if not (spec.ha and spec.cluster in with_ha)}
-    off = {vm for vm in unprotected if not specs[vm].autostart}
-    without_room = _without_room_for_autostart(survey, unprotected)
+    off = {vm for vm, starter in survey.outlook.starters.items() if starter is Starter.OPERATOR}
+    without_room = _without_room_for_autostart(survey)
 
     def names(service: str, among: Set[str]) -> str:
         needed = survey.outlook.dependencies.vms_of(service)
@@ -70,8 +68,8 @@ def staying_down(survey: Survey) -> dict[str, str]:
     return found
 
 
-def _without_room_for_autostart(survey: Survey, unprotected: Set[str]) -> set[str]:
-    """Return the ``unprotected`` VMs whose autostart can fail because failovers fill their host.
+def _without_room_for_autostart(survey: Survey) -> set[str]:
+    """Return the VMs whose autostart can fail because failovers fill their host.
 
     VMs with HA that fit nowhere else take the first host that returns, before its own VMs start.
     Each host is checked for the loss of its rack, and for its death together with the fullest other
@@ -79,11 +77,13 @@ def _without_room_for_autostart(survey: Survey, unprotected: Set[str]) -> set[st
     """
     outlook, found = survey.outlook, set[str]()
     room, specs, hosts = survey.equality.room, outlook.specs, outlook.datacenter.hosts
+    starters = outlook.starters
+    unprotected = {vm for vm, starter in starters.items() if starter is not Starter.HA}
     deaths = [each for each in survey.failures if each.deadly and outlook.hosts_of(each)]
     restarted = {each: set(room.vms_on(outlook.hosts_of(each))) - unprotected for each in deaths}
     deaths.sort(key=lambda each: -sum(specs[vm].counted_bytes for vm in restarted[each]))
     for row, host in enumerate(hosts):
-        own = [vm for vm in room.vms_on([host.name]) if vm in unprotected and specs[vm].autostart]
+        own = [vm for vm in room.vms_on([host.name]) if starters[vm] is Starter.HOST]
         own = [vm for vm in own if not specs[vm].belongs_to_host]  # their room is kept
         if not own:
             continue
