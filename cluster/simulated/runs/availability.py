@@ -20,7 +20,7 @@ from cluster.simulated.runs.followed_failovers import FollowedFailovers
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.availability.services.clients import own_clients
 from fusion.base.request_counts import RequestCounts
-from fusion.policy.availability.failover_times import failover_bound
+from fusion.policy.availability.failover_times import failover_bound, ha_delay_s
 from fusion.spec import Datacenter
 from fusion.storage.attached_volumes import id_of
 from fusion.storage.pool_spec import Condition
@@ -135,7 +135,7 @@ def bound_s(datacenter: Datacenter) -> float:
                 boot_s=max(vm.limited_boot_s for vm in vms),
             )
             longest_s = max(longest_s, bound.total_s)
-    return longest_s
+    return longest_s and longest_s + ha_delay_s(datacenter)
 
 
 async def read_back(world: SimulatedWorld, but: Collection[str] = ()) -> ReadBack:

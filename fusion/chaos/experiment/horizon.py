@@ -7,6 +7,7 @@ shows by itself.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from fnmatch import fnmatchcase
 
@@ -16,7 +17,9 @@ from fusion.chaos.experiment.downtime_figure import is_of_vms
 from fusion.chaos.experiment.figures import FIGURES, FigureScope
 from fusion.chaos.experiment.missing_requests import is_of_requests
 from fusion.chaos.experiment.spec import Condition, Experiment
+from fusion.health.accounts.causes import Cause
 from fusion.policy.availability import failover_times
+from fusion.policy.availability.restart_plan import Stop, restart_plans
 from fusion.programs.measured import with_probes
 from fusion.spec import Datacenter, Durability
 from fusion.vms.guest_faults.faults import HANG_DETECTED_S
@@ -82,24 +85,17 @@ def _slow_waits_s(condition: Condition, site: Datacenter) -> Iterator[float]:
 
 def _start_timeouts_s(site: Datacenter) -> Iterator[float]:
     """Yield the times after which starts are given up, with all that can come before them."""
-    delay_s = max((vm.spec.autostart_delay_s for vm in site.vms), default=0.0)
-    for cluster in site.clusters:
-        if cluster.restart_timeout_s is not None:
-            yield _hosts_return_s(site) + cluster.restart_timeout_s
-        if cluster.autostart_timeout_s is not None:
-            yield _hosts_return_s(site) + delay_s + cluster.autostart_timeout_s
+    for plan in restart_plans(site, Stop.POWER_CUT).values():
+        if plan.timeout_s < math.inf:
+            first_attempt_s = plan.lasts_s(without=(Cause.ARRAY_BOOT, Cause.GUEST_BOOT))
+            yield first_attempt_s + plan.timeout_s
 
 
 def _missed_needs_s(site: Datacenter) -> Iterator[float]:
     """Yield the times after which guests give up waiting for their needs."""
-    arrays_s = max((array.boot_s for array in site.arrays), default=0.0)
+    plans = restart_plans(site, Stop.POWER_CUT)
     for vm in (planned.spec for planned in site.vms if planned.spec.boot_needs_timeout_s):
-        started_s = _hosts_return_s(site) + arrays_s + vm.autostart_delay_s
-        yield started_s + vm.limited_boot_s + vm.boot_needs_timeout_s
-
-
-def _hosts_return_s(site: Datacenter) -> float:
-    return site.lease_s + max((host.boot_s for host in site.hosts), default=0.0)
+        yield plans[vm.name].lasts_s() + vm.boot_needs_timeout_s
 
 
 def _limits_alarms(condition: Condition, kinds: str) -> bool:

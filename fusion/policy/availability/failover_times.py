@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from fusion.health.accounts.causes import Cause
 from fusion.policy.availability.detector import LEAST_DEVIATION
+from fusion.policy.availability.restart_plan import Starter, restart_plans
 from fusion.policy.normal_tail import quantile_of
 from fusion.spec import Datacenter, DetectorKind, DetectorSpec, IsolationResponse, StorageFault
 from fusion.storage.silence import silent_after_s
@@ -97,8 +99,15 @@ def reset_s(datacenter: Datacenter) -> float:
 
 
 def autostart_s(datacenter: Datacenter) -> float:
-    """Return the longest boot of a VM with ``autostart``."""
-    return max((vm.spec.limited_boot_s for vm in datacenter.vms if vm.spec.autostart), default=0.0)
+    """Return the longest time from the return of a host until the VMs work that it starts."""
+    plans = (it for it in restart_plans(datacenter).values() if it.starter is Starter.HOST)
+    return max((plan.lasts_s(without=[Cause.HOST_BOOT]) for plan in plans), default=0.0)
+
+
+def ha_delay_s(datacenter: Datacenter) -> float:
+    """Return the longest time for which HA waits between the fencing of a VM and its restart."""
+    plans = (it for it in restart_plans(datacenter).values() if it.starter is Starter.HA)
+    return max((plan.delay_s for plan in plans), default=0.0)
 
 
 def counting_s(datacenter: Datacenter) -> float:

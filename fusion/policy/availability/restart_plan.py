@@ -7,7 +7,7 @@ same plan. Code that only asks whether HA restarts a VM calls ``ha_restarts``, i
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 from enum import Enum, IntEnum, auto
 from typing import NamedTuple
@@ -45,17 +45,17 @@ class NoHa(NamedTuple):
     key: str
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, kw_only=True)
 class RestartPlan:
     """The return of one VM. Each step has its longest time, given a host with room."""
 
     starter: Starter
     #: Steps until a start is safe and possible: fencing, and the boots of hosts and arrays.
-    preparation: tuple[Step, ...] = ()
+    preparation: tuple[Step, ...]
     #: Plain timers that follow. The VRM waits them out, one after another.
     delays: tuple[Step, ...] = ()
-    #: Steps from the request for a host until the guest works.
-    start: tuple[Step, ...] = ()
+    #: Steps from the request for a host until the guest works. The last is its boot.
+    start: tuple[Step, ...]
     #: Time for which the start waits for a silent array, and its key. The VM then stays off.
     timeout_s: float = math.inf
     timeout_key: str = ""
@@ -68,7 +68,11 @@ class RestartPlan:
     def delay_s(self) -> float:
         return sum((step.lasts_s for step in self.delays), 0.0)
 
-    def lasts_s(self, *without: Cause) -> float:
+    @property
+    def boot_s(self) -> float:
+        return self.start[-1].lasts_s
+
+    def lasts_s(self, *, without: Collection[Cause] = ()) -> float:
         """Return the time of all steps, except for those with the causes ``without``."""
         return sum((step.lasts_s for step in self.steps if step.cause not in without), 0.0)
 
@@ -91,17 +95,17 @@ def restart_plan(
 
     if ha_restarts(vm, cluster):
         return RestartPlan(
-            Starter.HA,
+            starter=Starter.HA,
             preparation=cold_start or (fencing,),
             start=(_queue(vm, cluster), guest_boot),
             timeout_s=_limit_s(cluster.restart_timeout_s),
             timeout_key=RESTART_TIMEOUT_KEY,
         )
     if not (vm.belongs_to_host or vm.autostart or vm.name in datacenter.manager.vms):
-        return RestartPlan(Starter.OPERATOR)
+        return RestartPlan(starter=Starter.OPERATOR, preparation=cold_start, start=(guest_boot,))
     delay = Step(Cause.START_DELAY, vm.name, vm.autostart_delay_s)
     plan = RestartPlan(
-        Starter.HOST,
+        starter=Starter.HOST,
         preparation=cold_start or (host_boot,),
         delays=(delay,) if delay.lasts_s else (),
         start=(guest_boot,),

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 
 from fusion.policy.availability.failover_times import (
     failover_bound,
+    ha_delay_s,
     isolation_delay_s,
     reset_s,
     stall_s,
@@ -60,4 +61,5 @@ def longest_restart_s(datacenter: Datacenter, placement: Mapping[str, str]) -> f
     returns_s = max((host.boot_s for host in datacenter.hosts), default=0.0)
     waits_s = max(returns_s, isolation_delay_s(datacenter), storage_delay_s(datacenter))
     # Pools stall once more for hosts that are reset, and when their quorum returns.
-    return max(longest_s + waits_s, reset_s(datacenter)) + stall_s(datacenter) + MARGIN_S
+    restarted_s = longest_s + waits_s + ha_delay_s(datacenter)
+    return max(restarted_s, reset_s(datacenter)) + stall_s(datacenter) + MARGIN_S

@@ -5,6 +5,7 @@ from __future__ import annotations
 from cluster.tools.survey.analysis.failures import Failure
 from cluster.tools.survey.analysis.harm import OPERATOR_S
 from cluster.tools.survey.analysis.outlook import Outlook, Room
+from fusion.policy.availability.restart_plan import Starter, restart_plans
 
 
 class Absences:
@@ -15,7 +16,7 @@ class Absences:
         #: Time after a repair until an operator has started a VM that nothing else starts.
         self._operator_s = restart_s + OPERATOR_S
         self._boots_s = {host.name: host.boot_s for host in outlook.datacenter.hosts}
-        self._with_ha = {each.name for each in outlook.datacenter.clusters if each.ha}
+        self._plans = restart_plans(outlook.datacenter, placement=room.placement)
         #: Cache of ``_returns_s``.
         self._known: dict[Failure, dict[str, float]] = {}
 
@@ -38,11 +39,11 @@ class Absences:
         hosts, found = self._outlook.hosts_of(death), {}
         homeless = self._room.homeless(hosts)
         for vm in self._room.vms_on(hosts):
-            spec = self._outlook.specs[vm]
-            has_ha = spec.ha and spec.cluster in self._with_ha
-            if not (has_ha or spec.autostart):
+            plan = self._plans[vm]
+            if plan.starter is Starter.OPERATOR:
                 found[vm] = self._operator_s
-            elif vm in homeless or not has_ha:
-                delay_s = 0.0 if has_ha else spec.autostart_delay_s
-                found[vm] = self._boots_s[self._room.placement[vm]] + delay_s + spec.limited_boot_s
+            elif plan.starter is Starter.HOST:
+                found[vm] = plan.lasts_s()
+            elif vm in homeless:  # it was fenced long ago, and only lacks a host
+                found[vm] = self._boots_s[self._room.placement[vm]] + plan.boot_s
         return found

@@ -25,7 +25,8 @@ from cluster.tools.survey.yearly.drawn_failures import (
     failures_a_year,
 )
 from fusion.errors import Refused
-from fusion.policy.availability.restart_plan import STEP_TIMEOUT_S
+from fusion.health.accounts.causes import Cause
+from fusion.policy.availability.restart_plan import Stop, restart_plans
 from fusion.spec import Datacenter
 from fusion.units import format_duration
 from fusion.vms.guest_faults.faults import GuestFault
@@ -196,10 +197,10 @@ def _call_operator(running: OpenRun, drawn: Sequence[DrawnFailure], restart_s: f
 
 
 def _longest_cold_wait_s(datacenter: Datacenter) -> float:
-    boot_s = max((array.boot_s for array in datacenter.arrays), default=0.0)
-    delay_s = max((vm.spec.autostart_delay_s for vm in datacenter.vms), default=0.0)
-    has_steps = any(cluster.restart_in_steps for cluster in datacenter.clusters)
-    return boot_s + delay_s + has_steps * STEP_TIMEOUT_S
+    """Return the time that a cold start can add to the restarts after other failures."""
+    plans = restart_plans(datacenter, Stop.POWER_CUT).values()
+    of_any_restart = Cause.HOST_BOOT, Cause.FENCING, Cause.GUEST_BOOT
+    return max((plan.lasts_s(without=of_any_restart) for plan in plans), default=0.0)
 
 
 def _needed_orders(world: SimulatedWorld) -> Iterator[tuple[str, str]]:
