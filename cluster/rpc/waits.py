@@ -12,12 +12,14 @@ from cluster.rpc.v1 import waits_pb2 as pb
 from cluster.rpc.v1.vrm_pb2 import States
 from cluster.rpc.v1.waits_pb2_grpc import WaitsStub
 from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.released_steps import ReleasedSteps
 from fusion.health.accounts.waits import Wait
 
 _CAUSES = {cause.value: cause for cause in Cause}
 
 
 def wait_to_message(number: int, wait: Wait) -> pb.Wait:
+    released = ReleasedSteps.of(wait)
     return pb.Wait(
         number=number,
         vm=wait.vm,
@@ -28,15 +30,18 @@ def wait_to_message(number: int, wait: Wait) -> pb.Wait:
         due_s=wait.due_s if wait.has_timer else None,
         other_key=wait.other_key,
         detail=wait.detail,
-        then_fencing_s=wait.then_fencing_s,
-        then_queue_s=wait.then_queue_s,
-        then_boot_s=wait.then_boot_s,
-        then_needs=wait_to_message(0, wait.then_needs) if wait.then_needs else None,
+        then_fencing_s=released.then_fencing_s,
+        then_queue_s=released.then_queue_s,
+        then_boot_s=released.then_boot_s,
+        then_needs=wait_to_message(0, released.then_needs) if released.then_needs else None,
     )
 
 
 def wait_from_message(message: pb.Wait) -> Wait:
-    has_needs = message.HasField("then_needs")
+    needs = wait_from_message(message.then_needs) if message.HasField("then_needs") else None
+    released = ReleasedSteps(
+        message.then_fencing_s, message.then_queue_s, message.then_boot_s, needs
+    )
     return Wait(
         vm=message.vm,
         cause=_CAUSES.get(message.cause, Cause.NO_ANSWER),  # a newer VRM may have more
@@ -46,10 +51,7 @@ def wait_from_message(message: pb.Wait) -> Wait:
         due_s=message.due_s if message.HasField("due_s") else math.inf,
         other_key=message.other_key,
         detail=message.detail,
-        then_fencing_s=message.then_fencing_s,
-        then_queue_s=message.then_queue_s,
-        then_boot_s=message.then_boot_s,
-        then_needs=wait_from_message(message.then_needs) if has_needs else None,
+        then=released.steps(message.vm),
     )
 
 

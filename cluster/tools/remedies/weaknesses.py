@@ -22,6 +22,7 @@ from fusion.chaos.experiment.spec import Hypothesis
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
+from fusion.health.accounts.steps import time_of
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import CauseRow, cause_rows
 from fusion.spec import Datacenter
@@ -200,5 +201,5 @@ def _allowed_s(finding: Finding, account: OutageAccount, row: CauseRow, run: Run
         limit_s = (1.0 - condition.bound) * run.lasted_s
     else:
         return row.seconds / 2
-    coming_s = max((wait.then_boot_s for wait in account.awaited), default=0.0)
+    coming_s = max((time_of(Cause.GUEST_BOOT, wait.then) for wait in account.awaited), default=0.0)
     return limit_s - (account.lost_s - row.seconds) - coming_s

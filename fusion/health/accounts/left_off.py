@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
 from fusion.policy.availability.restart_plan import why_no_ha
 from fusion.spec import ClusterSpec, VmSpec
@@ -18,6 +19,6 @@ def wait_without_ha(vm: VmSpec, cluster: ClusterSpec, from_s: float = 0.0) -> Wa
     if no_ha is None:
         return None
     # With autostart, it boots once its host is back.
-    boot_s = vm.limited_boot_s if vm.autostart else 0.0
+    then = (Step(Cause.GUEST_BOOT, vm.name, vm.limited_boot_s),) if vm.autostart else ()
     key = "" if no_ha.key == Cause.HA_OFF.spec.key else no_ha.key
-    return Wait(vm.name, Cause.HA_OFF, vm.name, from_s, then_boot_s=boot_s, other_key=key)
+    return Wait(vm.name, Cause.HA_OFF, vm.name, from_s, then=then, other_key=key)

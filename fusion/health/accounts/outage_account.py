@@ -95,7 +95,4 @@ class OutageAccount:
 
 def expected_return_s(awaited: Sequence[Wait]) -> float:
     """Return the instant at which a VM with these open waits should work again."""
-    due_s = max((wait.due_s + wait.then_fencing_s for wait in awaited), default=math.inf)
-    start_s = max((wait.then_queue_s + wait.then_boot_s for wait in awaited), default=0.0)
-    needs_met_s = (wait.then_needs.due_s for wait in awaited if wait.then_needs)
-    return max([due_s + start_s, *needs_met_s])
+    return max((wait.returns_s for wait in awaited), default=math.inf)

@@ -18,10 +18,16 @@ from fusion.health.accounts.causes import OF_RESTARTS, SHUTDOWN_KEY, Cause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.guest_waits import STUN_KEY, guest_waits
 from fusion.health.accounts.network_faults import NetworkFaults
+from fusion.health.accounts.steps import time_of
 from fusion.health.accounts.timeline import Stretch, timeline, without_slivers
 from fusion.health.accounts.waits import Wait
 from fusion.health.faults import InjectedFault
-from fusion.policy.availability.restart_plan import vms_with_ha
+from fusion.policy.availability.restart_plan import (
+    RestartPlan,
+    Starter,
+    guest_boot,
+    restart_plan,
+)
 from fusion.vms.guest_faults.faults import GuestFaultResponse
 
 #: Waits after which the guest of a lost host is not restarted by HA.
@@ -68,7 +74,7 @@ class VmWaits:
         self._facts = facts
         self._specs = {vm.spec.name: vm.spec for vm in facts.datacenter.vms}
         self._lasting = {vm.spec.name for vm in facts.datacenter.vms if vm.lasting}
-        self._with_ha = vms_with_ha(facts.datacenter)
+        self._clusters = {cluster.name: cluster for cluster in facts.datacenter.clusters}
         self._recorded: dict[str, list[Wait]] = {}
         for wait in facts.waits:
             self._recorded.setdefault(wait.vm, []).append(_without_overdue_boot(wait, facts))
@@ -140,11 +146,15 @@ class VmWaits:
         spec = self._specs.get(last.vm)
         if spec is not None and last.is_open and last.key == SHUTDOWN_KEY:
             stopped_s = last.from_s + spec.shutdown_s
-            last = replace(last, due_s=stopped_s, then_boot_s=spec.limited_boot_s)
+            last = replace(last, due_s=stopped_s, then=(guest_boot(spec),))
         return [*earlier, last]
 
-    def _has_ha(self, vm: str) -> bool:
-        return vm in self._with_ha or vm not in self._specs
+    def _ha_plan(self, vm: str) -> RestartPlan | None:
+        """Return the plan by which HA restarts a VM of the file; None if it does not."""
+        if (spec := self._specs.get(vm)) is None:
+            return None
+        plan = restart_plan(spec, self._clusters[spec.cluster], self._facts.datacenter)
+        return plan if plan.starter is Starter.HA else None
 
     def _of_many_vms(
         self, silence: Silence, own: Sequence[Wait], of_guest: Sequence[Wait]
@@ -158,7 +168,7 @@ class VmWaits:
             if wait.cause is Cause.VRM_DOWN:
                 end_s = min(wait.to_s, self._facts.now_s)
                 lost = [it for it in losses if it.from_s - slack_s <= end_s <= it.to_s + slack_s]
-                if lost and self._has_ha(silence.vm):
+                if lost and (spec is None or self._ha_plan(silence.vm)):
                     # The VRM dates its absence from its last record, which can be much earlier.
                     from_s = max(wait.from_s, min(it.from_s for it in lost))
                     found.append(replace(wait, vm=silence.vm, from_s=min(from_s, end_s)))
@@ -175,22 +185,18 @@ class VmWaits:
             return []
         is_noticed = any(wait.is_open and wait.cause is not Cause.GUEST_BOOT for wait in decided)
         spec = self._specs.get(loss.vm)
-        if is_noticed or spec is None or spec.local_host or not self._has_ha(loss.vm):
+        plan = self._ha_plan(loss.vm)
+        if is_noticed or spec is None or spec.only_host or plan is None:
             return []
         if spec.fault_tolerance is not None:
             due_s = max(loss.from_s + spec.fault_tolerance.timeout_s, facts.now_s)
             return [Wait(loss.vm, Cause.STANDBY_TAKEOVER, loss.vm, loss.from_s, due_s=due_s)]
-        due_s = loss.from_s + facts.datacenter.lease_s
+        due_s = loss.from_s + time_of(Cause.FENCING, plan.preparation)
+        then = *plan.delays, *plan.start
         if returns_s and due_s < facts.now_s:
             wait = Wait(loss.vm, Cause.DETECTION, loss.subject, max(returns_s))
-            return [
-                replace(wait, due_s=facts.now_s + facts.slack_s, then_boot_s=spec.limited_boot_s)
-            ]
-        return [
-            replace(
-                loss, cause=Cause.FENCING, detail="", due_s=due_s, then_boot_s=spec.limited_boot_s
-            )
-        ]
+            return [replace(wait, due_s=facts.now_s + facts.slack_s, then=then)]
+        return [replace(loss, cause=Cause.FENCING, detail="", due_s=due_s, then=then)]
 
     def _in_effect(
         self, silence: Silence, waits: Sequence[Wait], outages: Sequence[GuestOutage]
@@ -279,8 +285,8 @@ class VmWaits:
             return (replace(last, due_s=self._facts.now_s),)
         spec = self._specs.get(last.vm)
         fails_over = spec is not None and spec.on_guest_fault is GuestFaultResponse.FAILOVER
-        if last.cause is Cause.GUEST_FAULT and fails_over and self._has_ha(last.vm):
-            last = replace(last, then_fencing_s=self._facts.datacenter.lease_s)
+        if last.cause is Cause.GUEST_FAULT and fails_over and (plan := self._ha_plan(last.vm)):
+            last = replace(last, then=plan.steps)
         others = {it.cause: it for it in decided if it.is_open and it.cause is not last.cause}
         return (last, *others.values())
 
@@ -302,13 +308,15 @@ def _with_coming_needs(awaited: tuple[Wait, ...], recorded: Sequence[Wait]) -> t
 
     The decisive wait may be from the record of guests, which knows nothing of other VMs.
     """
-    coming = next((it.then_needs for it in recorded if it.is_open and it.then_needs), None)
-    if coming is None or not awaited:
+    expected = (step for wait in recorded if wait.is_open for step in wait.then)
+    needs = next((step for step in expected if step.cause is Cause.BOOT_NEEDS), None)
+    if needs is None or not awaited or needs in awaited[0].then:
         return awaited
     decisive, *others = awaited
     if decisive.cause is Cause.BOOT_NEEDS:  # it has begun, and the VRM has no report of that yet
-        return (replace(coming, from_s=decisive.from_s), *others)
-    return (replace(decisive, then_needs=coming), *others)
+        due_s = needs.ends_s(decisive.from_s)
+        return (replace(decisive, subject=needs.subject, due_s=due_s, detail=needs.detail), *others)
+    return (decisive.followed_by(needs), *others)
 
 
 def _is_mistaken(wait: Wait, of_guest: Sequence[Wait]) -> bool:

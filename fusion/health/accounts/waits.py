@@ -6,6 +6,7 @@ import math
 from dataclasses import dataclass, replace
 
 from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.steps import Step
 
 
 @dataclass(frozen=True, slots=True)
@@ -23,14 +24,10 @@ class Wait:
     due_s: float = math.inf
     #: Clause for people. No code reads it.
     detail: str = ""
-    #: If a restart has to follow: expected times of fencing, of other restarts, and of the boot.
-    then_fencing_s: float = 0.0
-    then_queue_s: float = 0.0
-    then_boot_s: float = 0.0
     #: Key of the file that governs it, where that is not the usual one of its cause.
     other_key: str = ""
-    #: Wait for other VMs that is expected after the boot of its VM.
-    then_needs: Wait | None = None
+    #: Steps that have to follow before its VM works again.
+    then: tuple[Step, ...] = ()
 
     @property
     def key(self) -> str:
@@ -46,12 +43,35 @@ class Wait:
 
     @property
     def leads_to_boot(self) -> bool:
-        return self.cause is Cause.GUEST_BOOT or bool(self.then_boot_s)
+        return Cause.GUEST_BOOT in (self.cause, *(step.cause for step in self.then))
 
     @property
     def needs_operator(self) -> bool:
         """Whether neither a timer nor a repair leads to a start of its VM."""
-        return self.cause.spec.needs_operator and not (self.has_timer or self.then_boot_s)
+        if any(step.cause.spec.needs_operator for step in self.then):
+            return True
+        return self.cause.spec.needs_operator and not (self.has_timer or self.leads_to_boot)
+
+    @property
+    def returns_s(self) -> float:
+        """Expected end of its last step; infinite unless timers end it and all its steps."""
+        return self.expected()[-1].due_s
+
+    def expected(self) -> list[Wait]:
+        """Return it and the waits that will follow, each with its expected beginning and end."""
+        waits = [self]
+        for step in self.then:
+            from_s = waits[-1].due_s
+            wait = Wait(self.vm, step.cause, step.subject, from_s, due_s=step.ends_s(from_s))
+            waits.append(replace(wait, detail=step.detail))
+        return waits
+
+    def as_step(self) -> Step:
+        """Return it as a step of another wait, with the same end."""
+        return Step(self.cause, self.subject, until_s=self.due_s, detail=self.detail)
+
+    def followed_by(self, *steps: Step) -> Wait:
+        return replace(self, then=(*self.then, *steps))
 
     def ended(self, at_s: float) -> Wait:
         """Return it as ended by ``at_s``."""
@@ -72,5 +92,5 @@ class Wait:
             from_s=self.from_s - zero_s,
             to_s=self.to_s - zero_s,
             due_s=self.due_s - zero_s,
-            then_needs=self.then_needs.since(zero_s) if self.then_needs else None,
+            then=tuple(replace(step, until_s=step.until_s - zero_s) for step in self.then),
         )

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import math
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 from fusion.availability.services.spec import format_group
@@ -17,6 +18,9 @@ NO_KNOWN_END = "no timer is known to end this"
 
 #: Names that a sentence lists; more are counted.
 MOST_NAMES = 3
+
+#: Words for the steps that most restarts have.
+_SHORT_STEPS = {Cause.FENCING: "fencing", Cause.QUEUE: "other restarts"}
 
 
 class CauseRow(NamedTuple):
@@ -138,17 +142,23 @@ def outlook(account: OutageAccount, now_s: float) -> Outlook:
         return Outlook(tuple(map(format_wait, endless)), end, has_timer=False)
     wait = awaited[0]
     end = f"about {format_span(max(wait.due_s - now_s, 1.0))} more"
-    steps = [f"fencing, {format_span(wait.then_fencing_s)}"] if wait.then_fencing_s else []
-    if (queue_s := max(each.then_queue_s for each in awaited)) >= 1.0:
-        steps.append(f"other restarts, {format_span(queue_s)}")
-    if boot_s := max(each.then_boot_s for each in awaited):
-        keeps_host = wait.cause in (Cause.GUEST_FAULT, Cause.ORDER)
-        condition = "" if keeps_host else ", if a host has room"
-        steps.append(f"boot of {wait.vm}, {format_span(boot_s)}{condition}")
-    needs = wait.then_needs
-    if needs and not needs.has_timer:
-        steps.append(format_wait(needs))
-        return Outlook((format_wait(wait),), NO_TIMER, has_timer=False, then="; ".join(steps))
-    if needs and (needs_s := needs.due_s - needs.from_s) >= 1.0:
-        steps.append(f"{format_wait(needs)}, {format_span(needs_s)}")
-    return Outlook((format_wait(wait),), end, has_timer=True, then="; ".join(steps))
+    then = "; ".join(_format_steps(wait))
+    if wait.returns_s == math.inf:
+        return Outlook((format_wait(wait),), NO_TIMER, has_timer=False, then=then)
+    return Outlook((format_wait(wait),), end, has_timer=True, then=then)
+
+
+def _format_steps(wait: Wait) -> Iterator[str]:
+    """Yield the steps that follow ``wait`` and take time, up to the first without a timer."""
+    present, *steps = wait.expected()
+    needs_host = any(it.cause is Cause.QUEUE for it in (present, *steps))
+    for step in steps:
+        if not step.has_timer:
+            yield format_wait(step)
+            return
+        span = format_span(step.due_s - step.from_s)
+        if step.cause is Cause.GUEST_BOOT:
+            condition = ", if a host has room" if needs_host else ""
+            yield f"{format_wait(step, with_key=False)}, {span}{condition}"
+        elif step.due_s - step.from_s >= 1.0:
+            yield f"{_SHORT_STEPS.get(step.cause) or format_wait(step)}, {span}"

@@ -87,7 +87,6 @@ def restart_plan(
     """Return how ``vm`` comes back after ``stop``. Without its ``host``, that boots in no time."""
     host_boot = Step(Cause.HOST_BOOT, host.name if host else "", host.boot_s if host else 0.0)
     fencing = Step(Cause.FENCING, host_boot.subject, datacenter.lease_s)
-    guest_boot = Step(Cause.GUEST_BOOT, vm.name, vm.limited_boot_s)
     cold_start: tuple[Step, ...] = ()
     if stop is Stop.POWER_CUT:
         # An array that has booted knows no leases, so it fences each VM for a whole one.
@@ -97,18 +96,20 @@ def restart_plan(
         return RestartPlan(
             starter=Starter.HA,
             preparation=cold_start or (fencing,),
-            start=(_queue(vm, cluster), guest_boot),
+            start=(_queue(vm, cluster), guest_boot(vm)),
             timeout_s=_limit_s(cluster.restart_timeout_s),
             timeout_key=RESTART_TIMEOUT_KEY,
         )
     if not (vm.belongs_to_host or vm.autostart or vm.name in datacenter.manager.vms):
-        return RestartPlan(starter=Starter.OPERATOR, preparation=cold_start, start=(guest_boot,))
+        return RestartPlan(
+            starter=Starter.OPERATOR, preparation=cold_start, start=(guest_boot(vm),)
+        )
     delay = Step(Cause.START_DELAY, vm.name, vm.autostart_delay_s)
     plan = RestartPlan(
         starter=Starter.HOST,
         preparation=cold_start or (host_boot,),
         delays=(delay,) if delay.lasts_s else (),
-        start=(guest_boot,),
+        start=(guest_boot(vm),),
     )
     if vm.belongs_to_host:  # it may provide the storage, so it never gives up
         return plan
@@ -154,6 +155,11 @@ def restart_plans(
         host = hosts.get((placement or {}).get(vm.name, ""), slowest.get(vm.cluster))
         plans[vm.name] = restart_plan(vm, clusters[vm.cluster], datacenter, stop, host)
     return plans
+
+
+def guest_boot(vm: VmSpec) -> Step:
+    """Return the last step of every plan, which is also all of a reboot in place."""
+    return Step(Cause.GUEST_BOOT, vm.name, vm.limited_boot_s)
 
 
 def _array_boot(vm: VmSpec, datacenter: Datacenter) -> tuple[Step, ...]:

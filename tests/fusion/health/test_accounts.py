@@ -19,6 +19,7 @@ from fusion.health.accounts.accounting import all_accounts
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.open_outages import open_outages
+from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import cause_rows, format_causes, format_need
 from fusion.health.faults import InjectedFault
@@ -130,7 +131,9 @@ def test_a_need_waits_for_the_vm_whose_return_meets_it():
 
 
 def test_an_open_outage_has_an_end_unless_any_wait_lacks_a_timer():
-    fencing = wait("fencing", 150, due_s=275, then_boot_s=60)
+    fencing = wait(
+        "fencing", 150, due_s=275, then=(Step(Cause.QUEUE, "db"), Step(Cause.GUEST_BOOT, "db", 60))
+    )
 
     def lines(*waits):
         [outage] = open_outages(all_accounts(facts_of({"db": [(150, math.inf)]}, *waits)))

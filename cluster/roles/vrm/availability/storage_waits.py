@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cache
 
 from cluster.roles.vrm.availability.failure_detection import FailureDetection
@@ -125,4 +125,5 @@ class StorageWaits:
         due_s = from_s + delay_s
         wait = Wait(vm.name, Cause.STORAGE_DELAY, host.name, from_s, due_s=due_s)
         has_other_leases = len(missed) < len(vm.spec.arrays)
-        return replace(wait, then_fencing_s=lease_s) if has_other_leases else wait
+        fencing = self.core.inventory.restart_plan(vm).preparation
+        return wait.followed_by(*fencing) if has_other_leases else wait

@@ -109,17 +109,13 @@ def _is_another_timer(old: Wait, new: Wait) -> bool:
 
 
 def _differ(old: Wait, new: Wait) -> bool:
-    times_s = (
-        (old.from_s, new.from_s),
-        (old.due_s, new.due_s),
-        (old.then_fencing_s, new.then_fencing_s),
-        (old.then_queue_s, new.then_queue_s),
-        (old.then_boot_s, new.then_boot_s),
-    )
-    has_same_times = all(math.isclose(*pair, abs_tol=_SAME_S / 2) for pair in times_s)
-    has_same_words = (old.subject, old.detail, old.key) == (new.subject, new.detail, new.key)
-    if old.then_needs and new.then_needs:
-        has_same_needs = not _differ(old.then_needs, new.then_needs)
-    else:
-        has_same_needs = old.then_needs == new.then_needs
-    return not (has_same_times and has_same_words and has_same_needs)
+    if (old.key, _words(old)) != (new.key, _words(new)):
+        return True
+    times_s = [(old.from_s, new.from_s), (old.due_s, new.due_s)]
+    for before, now in zip(old.then, new.then, strict=True):
+        times_s += (before.lasts_s, now.lasts_s), (before.until_s, now.until_s)
+    return not all(math.isclose(*pair, abs_tol=_SAME_S / 2) for pair in times_s)
+
+
+def _words(wait: Wait) -> list[tuple[Cause, str, str]]:
+    return [(it.cause, it.subject, it.detail) for it in (wait.as_step(), *wait.then)]

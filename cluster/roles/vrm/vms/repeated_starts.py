@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import KW_ONLY, dataclass, replace
+from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.availability.array_probes import ArrayProbes
 from cluster.roles.vrm.availability.given_up_starts import GivenUpStarts
@@ -19,6 +19,7 @@ from cluster.runtime.quiet import SkipConditions
 from fusion.errors import FusionError
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.waits import Wait
+from fusion.policy.availability.restart_plan import guest_boot
 from fusion.policy.availability.restarts import back_off_s
 from fusion.vms.states import VmState
 
@@ -171,7 +172,7 @@ class RepeatedStarts:
 
     def _set_wait(self, start: PendingStart, wait: Wait | None) -> None:
         if wait is not None:
-            wait = replace(wait, then_boot_s=start.vm.spec.limited_boot_s)
+            wait = wait.followed_by(guest_boot(start.vm.spec))
         if wait != start.wait:
             start.wait = wait
             self.core.hooks.waits_changed()

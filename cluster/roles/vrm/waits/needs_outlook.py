@@ -30,7 +30,7 @@ def with_needs(waits: Sequence[Wait], inventory: Inventory, now_s: float) -> lis
         if wait.cause is Cause.BOOT_NEEDS:
             return replace(wait, due_s=max(expected.due_s, now_s))
         is_coming = wait.leads_to_boot and bool(expected.subject)
-        return replace(wait, then_needs=expected) if is_coming else wait
+        return wait.followed_by(expected.as_step()) if is_coming else wait
 
     return [completed(wait) for wait in waits]
 
