@@ -13,6 +13,7 @@ from cluster.rpc.v1.vrm_pb2 import States
 from cluster.rpc.v1.waits_pb2_grpc import WaitsStub
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.released_steps import ReleasedSteps
+from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
 
 _CAUSES = {cause.value: cause for cause in Cause}
@@ -30,6 +31,7 @@ def wait_to_message(number: int, wait: Wait) -> pb.Wait:
         due_s=wait.due_s if wait.has_timer else None,
         other_key=wait.other_key,
         detail=wait.detail,
+        then=map(_step_to_message, wait.then),
         then_fencing_s=released.then_fencing_s,
         then_queue_s=released.then_queue_s,
         then_boot_s=released.then_boot_s,
@@ -38,10 +40,6 @@ def wait_to_message(number: int, wait: Wait) -> pb.Wait:
 
 
 def wait_from_message(message: pb.Wait) -> Wait:
-    needs = wait_from_message(message.then_needs) if message.HasField("then_needs") else None
-    released = ReleasedSteps(
-        message.then_fencing_s, message.then_queue_s, message.then_boot_s, needs
-    )
     return Wait(
         vm=message.vm,
         cause=_CAUSES.get(message.cause, Cause.NO_ANSWER),  # a newer VRM may have more
@@ -51,8 +49,34 @@ def wait_from_message(message: pb.Wait) -> Wait:
         due_s=message.due_s if message.HasField("due_s") else math.inf,
         other_key=message.other_key,
         detail=message.detail,
-        then=released.steps(message.vm),
+        then=tuple(map(_step_from_message, message.then)) or _steps_of_older_vrm(message),
     )
+
+
+def _step_to_message(step: Step) -> pb.WaitStep:
+    return pb.WaitStep(
+        cause=step.cause,
+        subject=step.subject,
+        lasts_s=step.lasts_s,
+        until_s=step.until_s if step.until_s > -math.inf else None,
+        detail=step.detail,
+    )
+
+
+def _step_from_message(message: pb.WaitStep) -> Step:
+    return Step(
+        cause=_CAUSES.get(message.cause, Cause.NO_ANSWER),
+        subject=message.subject,
+        lasts_s=message.lasts_s,
+        until_s=message.until_s if message.HasField("until_s") else -math.inf,
+        detail=message.detail,
+    )
+
+
+def _steps_of_older_vrm(message: pb.Wait) -> tuple[Step, ...]:
+    needs = wait_from_message(message.then_needs) if message.HasField("then_needs") else None
+    times_s = message.then_fencing_s, message.then_queue_s, message.then_boot_s
+    return ReleasedSteps(*times_s, needs).steps(message.vm)
 
 
 def waits_from_response(response: pb.ListWaitsResponse) -> list[Wait]:

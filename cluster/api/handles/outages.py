@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from cluster.api.handles.records import Fields, Record, Records
 
-__all__ = ["OutageAccount", "OutageFault", "OutagePhase", "OutageWait"]
+__all__ = ["OutageAccount", "OutageFault", "OutagePhase", "OutageStep", "OutageWait"]
 
 
 class WaitFields(Fields):
@@ -24,8 +24,18 @@ class WaitFields(Fields):
     due_s: float | None
 
 
+class OutageStep(WaitFields, Record):
+    """A wait that is expected after another one."""
+
+    #: Expected beginning; None if a wait before it has no timer.
+    from_s: float | None  # type: ignore[assignment]
+
+
 class OutageWait(WaitFields, Record):
     """Something that has to end before a service or a VM returns."""
+
+    #: The steps that have to follow, in their order.
+    then: Records[OutageStep]
 
 
 class OutageFault(Record):

@@ -19,7 +19,7 @@ def account_to_json(account: OutageAccount) -> dict[str, Any]:
         "is_open": account.is_open,
         "returns_s": _instant(account.returns_s),
         "phases": [_phase_to_json(phase) for phase in account.phases],
-        "awaited": [wait_to_json(wait) for wait in account.awaited],
+        "awaited": [_awaited_to_json(wait) for wait in account.awaited],
     }
 
 
@@ -30,10 +30,14 @@ def wait_to_json(wait: Wait) -> dict[str, Any]:
         "vm": wait.vm or None,
         "key": wait.key or None,
         "text": format_wait(wait, with_key=False),
-        "from_s": wait.from_s,
+        "from_s": _instant(wait.from_s),
         "to_s": _instant(wait.to_s),
         "due_s": _instant(wait.due_s),
     }
+
+
+def _awaited_to_json(wait: Wait) -> dict[str, Any]:
+    return {**wait_to_json(wait), "then": [wait_to_json(step) for step in wait.expected()[1:]]}
 
 
 def _phase_to_json(phase: Phase) -> dict[str, Any]:
