@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.steps import Step
-from fusion.spec import ClusterSpec, Datacenter, HostSpec, RestartPriority, VmSpec
+from fusion.spec import ClusterSpec, Datacenter, HostSpec, Manager, RestartPriority, VmSpec
 
 RESTART_TIMEOUT_KEY = "clusters.restart_timeout"
 AUTOSTART_TIMEOUT_KEY = "clusters.autostart_timeout"
@@ -36,6 +36,10 @@ class Stop(IntEnum):
 
     FAILURE = 1  # of its host
     POWER_CUT = 2  # hosts and arrays have to boot too
+    HOST_REBOOT = 3  # this and the next two: an orderly shutdown with its host
+    HOST_POWER_OFF = 4
+    MAINTENANCE = 5
+    ORDER = 6  # an operator has stopped the VM itself
 
 
 class NoHa(NamedTuple):
@@ -92,29 +96,36 @@ def restart_plan(
         # An array that has booted knows no leases, so it fences each VM for a whole one.
         cold_start = (host_boot, *_array_boot(vm, datacenter), fencing)
 
-    if ha_restarts(vm, cluster):
+    starter = _starter(vm, cluster, datacenter.manager, stop)
+    if starter is Starter.HA:
         return RestartPlan(
-            starter=Starter.HA,
+            starter=starter,
             preparation=cold_start or (fencing,),
             start=(_queue(vm, cluster), guest_boot(vm)),
             timeout_s=_limit_s(cluster.restart_timeout_s),
             timeout_key=RESTART_TIMEOUT_KEY,
         )
-    if not (vm.belongs_to_host or vm.autostart or vm.name in datacenter.manager.vms):
-        return RestartPlan(
-            starter=Starter.OPERATOR, preparation=cold_start, start=(guest_boot(vm),)
-        )
-    delay = Step(Cause.START_DELAY, vm.name, vm.autostart_delay_s)
     plan = RestartPlan(
-        starter=Starter.HOST,
-        preparation=cold_start or (host_boot,),
-        delays=(delay,) if delay.lasts_s else (),
-        start=(guest_boot(vm),),
+        starter=starter, preparation=cold_start or (host_boot,), start=(guest_boot(vm),)
     )
-    if vm.belongs_to_host:  # it may provide the storage, so it never gives up
+    if starter is Starter.OPERATOR or vm.belongs_to_host:  # which may provide the storage
         return plan
-    timeout_s = _limit_s(cluster.autostart_timeout_s)
-    return replace(plan, timeout_s=timeout_s, timeout_key=AUTOSTART_TIMEOUT_KEY)
+    delay = Step(Cause.START_DELAY, vm.name, vm.autostart_delay_s)
+    return replace(
+        plan,
+        delays=(delay,) if delay.lasts_s else (),
+        timeout_s=_limit_s(cluster.autostart_timeout_s),
+        timeout_key=AUTOSTART_TIMEOUT_KEY,
+    )
+
+
+def _starter(vm: VmSpec, cluster: ClusterSpec, manager: Manager, stop: Stop) -> Starter:
+    if stop is Stop.ORDER:
+        return Starter.OPERATOR
+    if stop in (Stop.FAILURE, Stop.POWER_CUT) and ha_restarts(vm, cluster):
+        return Starter.HA
+    returns_with_host = vm.autostart or vm.belongs_to_host or vm.name in manager.vms
+    return Starter.HOST if returns_with_host else Starter.OPERATOR
 
 
 def why_no_ha(vm: VmSpec, cluster: ClusterSpec) -> NoHa | None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from cluster.roles.vrm.availability.pending_losses import why_given_up
+from cluster.roles.vrm.availability.restart_plans import plan_of
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Desired, Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
@@ -51,7 +52,7 @@ class GivenUpStarts:
     def _declare_waits(self, waits: list[Wait]) -> None:
         self._vms = {vm: None for vm in self._vms if vm.given_up_for and not vm.deleted}
         for vm in self._vms:
-            key = self._core.inventory.restart_plan(vm).timeout_key
+            key = plan_of(self._core, vm).timeout_key
             waits.append(
                 Wait(vm.name, Cause.START_TIMEOUT, vm.given_up_for, FIRST_SEEN, other_key=key)
             )

@@ -12,6 +12,7 @@ from cluster.roles.vrm.availability.pending_losses import (
     overdue_before_s,
     why_not_restarted,
 )
+from cluster.roles.vrm.availability.restart_plans import plan_of
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
@@ -125,5 +126,5 @@ class StorageWaits:
         due_s = from_s + delay_s
         wait = Wait(vm.name, Cause.STORAGE_DELAY, host.name, from_s, due_s=due_s)
         has_other_leases = len(missed) < len(vm.spec.arrays)
-        fencing = self.core.inventory.restart_plan(vm).preparation
+        fencing = plan_of(self.core, vm).preparation
         return wait.followed_by(*fencing) if has_other_leases else wait

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from enum import StrEnum
 
+from cluster.roles.vrm.tasks.tasks import Task
+from fusion.policy.availability.restart_plan import Stop
+
 
 class HostAction(StrEnum):
     """Operations on a host; the values are kinds of tasks."""
@@ -29,3 +32,9 @@ class VmsOfHost(StrEnum):
     @property
     def migrates(self) -> bool:
         return self in (VmsOfHost.MIGRATE, VmsOfHost.MIGRATE_WITH_DISKS)
+
+
+def stop_by(task: Task) -> Stop:
+    """Return the kind of stop for the VMs that the ``task`` of a host shuts down."""
+    stops = {HostAction.REBOOT: Stop.HOST_REBOOT, HostAction.POWER_OFF: Stop.HOST_POWER_OFF}
+    return stops.get(HostAction(task.kind), Stop.MAINTENANCE)

@@ -103,7 +103,8 @@ class HostVms:
         await self.lifecycle.resync.wait()
         await core.hooks.wait_until_resumed(vm)
         host = core.inventory.host(vm.spec.pinned_to)
-        refusal = await self.starts.carry_out(PendingStart(vm, host, partial(self._is_due, vm)))
+        start = PendingStart(vm, host, partial(self._is_due, vm), core.clock.now())
+        refusal = await self.starts.carry_out(start)
         self._starting.discard(vm)
         if refusal and self._is_due(vm):
             text = f"VM {vm.title} belongs to host {vm.spec.pinned_to}, but stays off: {refusal}"

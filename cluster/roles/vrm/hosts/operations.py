@@ -7,10 +7,11 @@ from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.availability.host_power import HostPower
+from cluster.roles.vrm.availability.restart_plans import note_shutdown_with_host
 from cluster.roles.vrm.availability.restart_queue import RestartQueue
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.fault_tolerance.clearing import HostClearing
-from cluster.roles.vrm.hosts.actions import HostAction, VmsOfHost
+from cluster.roles.vrm.hosts.actions import HostAction, VmsOfHost, stop_by
 from cluster.roles.vrm.hosts.cancellation import GroupCancellation, GroupCancelled
 from cluster.roles.vrm.hosts.checks import HostChecks
 from cluster.roles.vrm.hosts.evacuation import Evacuation
@@ -160,6 +161,7 @@ class HostOperations:
         if task.mode == VmsOfHost.SHUT_DOWN:
             for vm in self.core.inventory.workloads_on(host):
                 if vm.awaits_resume:
+                    note_shutdown_with_host(self.core, vm, stop_by(task))
                     self.core.inventory.vm_states.set_desired(vm, Desired.STOPPED)
         cuts_power = action in (HostAction.POWER_OFF, HostAction.REBOOT)
         if cuts_power and task.mode == CANCELLING and _is_off(host):  # with the whole datacenter

@@ -7,13 +7,14 @@ from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.availability.host_power import HostPower
+from cluster.roles.vrm.availability.restart_plans import note_shutdown_with_host
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.hosts.actions import stop_by
 from cluster.roles.vrm.hosts.cancellation import GroupAborted, GroupCancellation, GroupCancelled
 from cluster.roles.vrm.hosts.evacuation import Evacuation
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.pools.departures import PoolDepartures
 from cluster.roles.vrm.tasks.tasks import Task
-from cluster.roles.vrm.vms.autostart import note_shutdown_with_host
 from cluster.roles.vrm.vms.lifecycle import VmLifecycle
 from cluster.rpc.v1 import common_pb2
 from fusion.errors import FusionError, Refused
@@ -69,7 +70,7 @@ class VmShutdown:
         while held := self.core.inventory.workloads_on(host) or self.evacuation.incoming(host):
             check()
             for vm in held if host.reachable else ():
-                if vm.host is host and (stop := self._stop(vm, limits)):
+                if vm.host is host and (stop := self._stop(vm, task, limits)):
                     asked[vm] = stop
             self._note_force(task, asked)
             most = max(most, len(held))
@@ -81,13 +82,13 @@ class VmShutdown:
         forced = (stop.forced_stops for stop in asked.values() if stop.forced_stops)
         self.core.tasks.note_forced_stops(task, forced)
 
-    def _stop(self, vm: Vm, limits: ShutdownLimits) -> Task | None:
+    def _stop(self, vm: Vm, task: Task, limits: ShutdownLimits) -> Task | None:
         """Stop ``vm``, unless it is stopping or another operation has to end first."""
         is_overdue = limits.overdue_s(vm.spec, vm.state, self.core.clock.now()) >= 0.0
         is_halting = vm.operation is not None and vm.operation.action is VmAction.FORCE_STOP
         if is_halting or vm.recovering:
             return None
-        note_shutdown_with_host(self.core, vm)
+        note_shutdown_with_host(self.core, vm, stop_by(task))
         with suppress(Refused):  # not possible in its present state; the caller retries
             if vm.state is VmState.PAUSED:
                 condition = "frozen" if vm.held else "paused"

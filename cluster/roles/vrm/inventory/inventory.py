@@ -24,7 +24,6 @@ from cluster.rpc import convert
 from fusion.base.names import suggestion
 from fusion.errors import InvalidInput, NotFound
 from fusion.hosts.changes import HostChange, changes_of, with_changes
-from fusion.policy.availability.restart_plan import RestartPlan, Stop, restart_plan
 from fusion.spec import (
     ClusterSpec,
     Datacenter,
@@ -202,12 +201,6 @@ class Inventory:
 
     def hosts_of(self, cluster: str) -> list[Host]:
         return [host for host in self.present_hosts if host.spec.cluster == cluster]
-
-    def restart_plan(self, vm: Vm, stop: Stop = Stop.FAILURE) -> RestartPlan:
-        """Return how ``vm`` comes back after ``stop``, with the present settings."""
-        host = vm.host or self.known_host(vm.last_host)
-        cluster = self.cluster(vm.spec.cluster)
-        return restart_plan(vm.spec, cluster, self.datacenter, stop, host.spec if host else None)
 
     def workloads_on(self, host: Host) -> list[Vm]:
         """Return the VMs that ``host`` holds, without those that belong to it."""

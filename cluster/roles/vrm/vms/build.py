@@ -80,7 +80,9 @@ def build(
         kept=kept,
         check_cards=check_cards,
     )
-    repeated_starts = RepeatedStarts(core, lifecycle=lifecycle, probes=probes, given_up=given_up)
+    repeated_starts = RepeatedStarts(
+        core, lifecycle=lifecycle, delays=restarts.delays, probes=probes, given_up=given_up
+    )
     Autostart(core, resync, repeated_starts)
     core.published.gauge(
         "fusion_vrm_vms_to_restart",

@@ -12,6 +12,7 @@ from cluster.roles.vrm.agents.client import AgentClient, AgentUnavailable
 from cluster.roles.vrm.availability.admission_control import AdmissionControl
 from cluster.roles.vrm.availability.kept_vms import KeptVms
 from cluster.roles.vrm.availability.pending_losses import why_not_restarted
+from cluster.roles.vrm.availability.restart_plans import forget_shutdown, is_shut_down_with_host
 from cluster.roles.vrm.availability.restart_queue import RestartQueue
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
@@ -255,7 +256,8 @@ class VmLifecycle:
         failover = self._waiting_failover(vm)
         if failover is not None:
             return self._cancel_failover(vm, failover, request_id)
-        if vm.awaits_host and vm.state is VmState.STOPPED:
+        returns_with_host = vm.awaits_host or is_shut_down_with_host(self.core, vm)
+        if returns_with_host and vm.state is VmState.STOPPED:
             return self._keep_off(vm, request_id)
         action = VmAction.FORCE_STOP if mode == FORCE else VmAction.STOP
         return self._order("vm.stop", vm, action, request_id)
@@ -279,6 +281,7 @@ class VmLifecycle:
         with self.core.store.transaction():
             task = self.core.tasks.open("vm.stop", vm.id, vm.name, request_id)
             self.core.inventory.vm_states.set_desired(vm, Desired.STOPPED)
+            forget_shutdown(self.core, vm)
             self.core.outcomes.succeed(task, f"VM {vm.title} is stopped", vm)
         return task
 

@@ -10,6 +10,8 @@ from dataclasses import KW_ONLY, dataclass
 from cluster.roles.vrm.availability.array_probes import ArrayProbes
 from cluster.roles.vrm.availability.given_up_starts import GivenUpStarts
 from cluster.roles.vrm.availability.pending_losses import awaits_volume
+from cluster.roles.vrm.availability.restart_delays import RestartDelays
+from cluster.roles.vrm.availability.restart_plans import plan_of
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
@@ -34,8 +36,8 @@ class PendingStart:
     vm: Vm
     host: Host
     is_due: Callable[[], bool]
-    #: Instant before which it is not tried.
-    not_before_s: float = -math.inf
+    #: Instant from which the delays of the VM's restart plan count.
+    returned_s: float
     #: Instant from which a silent array makes it give up.
     gives_up_s: float = math.inf
     #: Present wait, unless another part of the VRM declares that.
@@ -49,6 +51,7 @@ class RepeatedStarts:
     core: Core
     _: KW_ONLY
     lifecycle: VmLifecycle
+    delays: RestartDelays
     probes: ArrayProbes
     given_up: GivenUpStarts
 
@@ -73,9 +76,7 @@ class RepeatedStarts:
         now_s = self.core.clock.now()
         for start in self._pending.values():
             cause = start.wait.cause if start.wait is not None else None
-            if now_s < start.not_before_s:
-                conditions.expect("an autostart is delayed", start.not_before_s - now_s)
-            elif cause is Cause.NO_HOST:
+            if cause is Cause.NO_HOST:
                 conditions.busy_with("a refused autostart is about to be tried again")
             elif cause is Cause.NO_STORAGE and start.gives_up_s < math.inf:
                 conditions.expect("an autostart waits for storage", start.gives_up_s - now_s)
@@ -84,19 +85,16 @@ class RepeatedStarts:
         """Start the VM; return the last refusal if the attempts have run out, and else nothing."""
         if not start.is_due():
             return ""
-        self._pending[start.vm] = start
-        await self._wait_for_delay(start)
+        vm, plan = start.vm, plan_of(self.core, start.vm)
+        start.gives_up_s = start.returned_s + plan.delay_s + plan.timeout_s
+        self._pending[vm] = start
+        await self.delays.wait_out(
+            vm, plan.delays, start.returned_s, lambda: start.is_due() and not _boots(vm)
+        )
         refusal = await self._repeat(start)
         if self._pending.get(start.vm) is start:  # otherwise its host has returned again
             del self._pending[start.vm]
         return refusal
-
-    async def _wait_for_delay(self, start: PendingStart) -> None:
-        vm, due_s = start.vm, start.not_before_s
-        if (left_s := due_s - self.core.clock.now()) > 0:
-            wait = Wait(vm.name, Cause.START_DELAY, vm.name, FIRST_SEEN, due_s=due_s)
-            self._set_wait(start, wait)
-            await self.core.clock.sleep(left_s)
 
     async def _repeat(self, start: PendingStart) -> str:
         vm, refusal = start.vm, ""
