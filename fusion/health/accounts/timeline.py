@@ -57,11 +57,16 @@ def _decisive(waits: Sequence[Wait], at_s: float, slack_s: float, *, is_last: bo
     is_awaited = is_last and any(wait.is_open for wait in lasting)
     if is_awaited or not ended:
         if still_open := [wait for wait in lasting if wait.is_open]:
-            last_due_s = max(wait.due_s for wait in still_open)
-            due_last = [wait for wait in still_open if wait.due_s >= last_due_s - slack_s]
+            last_s = max(map(_timers_end_s, still_open))
+            due_last = [wait for wait in still_open if _timers_end_s(wait) >= last_s - slack_s]
             return _oldest(due_last, lambda wait: wait.due_s)
         return max(lasting, key=lambda wait: (wait.to_s, wait.due_s, -wait.from_s), default=None)
     return _oldest(ended, lambda wait: wait.to_s)
+
+
+def _timers_end_s(wait: Wait) -> float:
+    """Return the end of ``wait`` and of the timed steps after it; infinite if it has no timer."""
+    return max((it.due_s for it in wait.expected() if it.has_timer), default=math.inf)
 
 
 def _oldest(waits: Sequence[Wait], end_s: Callable[[Wait], float]) -> Wait:

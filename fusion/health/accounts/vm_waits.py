@@ -42,8 +42,6 @@ _IN_PLACE_OF_RESTARTS = (
 #: Waits of the VRM that explain only the time in which the guest worked.
 _WITH_WORKING_GUEST = (Cause.ISOLATED, Cause.NO_NETWORK)
 
-_WHY_STORAGE_IS_SILENT = (Cause.ARRAY_TAKEOVER, Cause.ARRAY_BOOT, Cause.POOL_BLOCKED)
-
 
 class Silence(NamedTuple):
     """Period in which a VM did not work, or did not answer. One that lasts ends at infinity."""
@@ -224,9 +222,11 @@ class VmWaits:
     ) -> list[Wait]:
         """Return the hangs and the silences of storage that the guest had to wait out."""
         is_replaced = any(it.cause in (*OF_RESTARTS, *_IN_PLACE_OF_RESTARTS) for it in decided)
-        found = [wait for wait in of_guest if wait.cause is Cause.HOST_DOWN and not is_replaced]
+        has_hung = all(step.cause is not DownCause.HOST_DEAD for it in outages for step in it.steps)
+        is_waited_out = has_hung and not (is_replaced or any(wait.is_open for wait in decided))
+        found = [wait for wait in of_guest if wait.cause is Cause.HOST_DOWN and is_waited_out]
         answered_s = [it.to_s for it in outages if it.steps[-1].cause is DownCause.STORAGE_WAIT]
-        named_s = [wait.to_s for wait in decided if wait.cause in _WHY_STORAGE_IS_SILENT]
+        named_s = [wait.to_s for wait in decided if _says_why_storage_is_silent(wait)]
         late_s = self._facts.slack_s + self._facts.datacenter.renewal_s
         for wait in of_guest:
             is_named = any(abs(wait.to_s - at_s) <= late_s for at_s in named_s)
@@ -289,6 +289,12 @@ class VmWaits:
             last = replace(last, then=plan.steps)
         others = {it.cause: it for it in decided if it.is_open and it.cause is not last.cause}
         return (last, *others.values())
+
+
+def _says_why_storage_is_silent(wait: Wait) -> bool:
+    if wait.cause is Cause.NO_STORAGE:
+        return bool(wait.detail)
+    return wait.cause in (Cause.ARRAY_TAKEOVER, Cause.ARRAY_BOOT, Cause.POOL_BLOCKED)
 
 
 def _without_overdue_boot(wait: Wait, facts: Facts) -> Wait:

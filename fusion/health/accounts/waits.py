@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass, replace
+from itertools import takewhile
 
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.steps import Step
@@ -55,7 +56,7 @@ class Wait:
     @property
     def returns_s(self) -> float:
         """Expected end of its last step; infinite unless timers end it and all its steps."""
-        return self.expected()[-1].due_s
+        return self.end_before()
 
     def expected(self) -> list[Wait]:
         """Return it and the waits that will follow, each with its expected beginning and end."""
@@ -65,6 +66,13 @@ class Wait:
             wait = Wait(self.vm, step.cause, step.subject, from_s, due_s=step.ends_s(from_s))
             waits.append(replace(wait, detail=step.detail))
         return waits
+
+    def end_before(self, *causes: Cause) -> float:
+        """Return its end with that of its steps, up to the first that has one of ``causes``."""
+        ends_s = self.due_s
+        for step in takewhile(lambda step: step.cause not in causes, self.then):
+            ends_s = step.ends_s(ends_s)
+        return ends_s
 
     def as_step(self) -> Step:
         """Return it as a step of another wait, with the same end."""

@@ -171,7 +171,7 @@ def test_vms_on_local_disks_stay_off_after_the_return_of_their_host(tmp_path: Pa
 
     account = account_of(run)
     assert not account.is_open
-    assert causes_in(account) == "ha-off guest-boot"
+    assert causes_in(account) == "host-down host-boot ha-off guest-boot"
     assert account.phases[-1].from_s == pytest.approx(start["at"], abs=2)
     assert here("a host of Cloud VPS is away for an hour") == (
         f"off until it is started, after {minutes(account.lost_s)}"

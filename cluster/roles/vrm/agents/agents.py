@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 
 from cluster.roles.vrm.agents.array_client import ArrayClient
@@ -28,6 +28,8 @@ class Agents:
     copies: StaleCopies
     datastores: DatastoreLog
     array_pairs: ArrayPairWatch | None = None
+    #: Pairs that cannot take over now, since they lack the witness. The set stays up to date.
+    without_witness: Collection[str] = ()
 
 
 def build(
@@ -54,8 +56,12 @@ def build(
         if datacenter.array_nodes
         else None
     )
+    without_witness: Collection[str] = ()
     if nodes := pairs_of(datacenter):
         witness = WitnessWatch(core, nodes, network)
+        without_witness = witness.blocked
         core.hooks.serving.follow(lambda: core.spawn(witness.run()))
     datastores = DatastoreLog(core.store, arrays.catalog)
-    return Agents(client, arrays, StaleCopies(core, agents=client), datastores, pairs)
+    return Agents(
+        client, arrays, StaleCopies(core, agents=client), datastores, pairs, without_witness
+    )

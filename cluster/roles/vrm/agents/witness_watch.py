@@ -11,6 +11,7 @@ from cluster.roles.vrm.core import Core
 from cluster.rpc.v1.replicas_pb2_grpc import VrmNodeStub
 from cluster.runtime.clock import rest_of_interval_s
 from cluster.runtime.network import Network, Stubs
+from fusion.policy.active_standby import ACTIVE
 
 #: Heartbeat intervals between two looks at the nodes.
 EVERY = 6.0
@@ -24,6 +25,8 @@ class WitnessWatch:
         self._pairs = pairs
         self._stubs = Stubs(network, VrmNodeStub)
         self._alarm = ObjectAlarm(core, "witness.away")
+        #: Pairs in which no node serves, and the standby lacks the witness for a takeover.
+        self.blocked: set[str] = set()
 
     async def run(self) -> None:
         clock = self._core.clock
@@ -44,7 +47,12 @@ class WitnessWatch:
         roles = await asyncio.gather(
             *(role_of(self._stubs[it], limit_s) for it in self._pairs[pair])
         )
+        self.blocked.discard(pair)
         if not any(role.role for role in roles):
             return pair in self._alarm.raised
         term = max(role.term for role in roles)
-        return any(role.witness_away and role.term == term for role in roles)
+        present = [role for role in roles if role.role and role.term == term]
+        lacks_witness = any(role.witness_away for role in present)
+        if lacks_witness and not any(role.role in ACTIVE and not role.waits for role in present):
+            self.blocked.add(pair)
+        return lacks_witness

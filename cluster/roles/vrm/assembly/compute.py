@@ -78,7 +78,7 @@ class ComputeParts:
             lost_in_migration=lost_in_migration,
             restarted=restarted,
         )
-        waits.build(core, power, self.availability.heartbeats)
+        waits.build(core, power, self.availability, self.agents.without_witness)
         self.pools = pools.build(core, datacenter, network, self.availability.failover)
         self.vms = vms.build(
             core,

@@ -18,6 +18,8 @@ class GivenUpStarts:
     def __init__(self, core: Core) -> None:
         self._core = core
         self._vms = {vm: None for vm in core.inventory.vms.values() if vm.given_up_for}
+        #: Instant at which each start that is being tried gives up, if an array is silent then.
+        self.deadlines_s: dict[Vm, float] = {}
         for vm in self._vms:
             vm.loss_count = 1  # it is off after a failure, and this count is not stored
         core.hooks.declare_waits.follow(self._declare_waits)

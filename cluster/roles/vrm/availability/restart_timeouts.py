@@ -51,6 +51,8 @@ class RestartTimeouts:
     def _check(self) -> None:
         core, now_s = self.core, self.core.clock.now()
         before, self._until_s = self._until_s, {}
+        for vm in before:
+            self.given_up.deadlines_s.pop(vm, None)
         if not (self.heartbeats.unanswered or core.failovers.under_way()):
             return
         for name in (cluster.name for cluster in core.inventory.datacenter.clusters):
@@ -59,6 +61,7 @@ class RestartTimeouts:
                 continue
             for vm, array in self._tried_in_vain(cluster):
                 self._until_s[vm] = before.get(vm, now_s + cluster.restart_timeout_s)
+                self.given_up.deadlines_s[vm] = self._until_s[vm]
                 if self._until_s[vm] <= now_s and vm not in self._giving_up:
                     self._giving_up.add(vm)
                     core.spawn(self._give_up(vm, array))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cache
 
@@ -21,7 +20,6 @@ from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
 from fusion.policy.availability.storage_faults import restart_delay_s
 from fusion.policy.availability.storage_heartbeats import HeartbeatReading
-from fusion.vms.states import VmState
 
 #: Intervals between renewals after which one is missing.
 _LATE_RENEWALS = 1.5
@@ -50,7 +48,6 @@ class StorageWaits:
     def declare_waits(self, waits: list[Wait]) -> None:
         self._read_late_renewals()
         inventory = self.core.inventory
-        waits += self._of_lost_pairs()
         is_reached = cache(self._is_reached)
         for host in dict.fromkeys((*self._late, *self.detection.storage.doubtful)):
             reports = inventory.last_report_s(host) >= overdue_before_s(self.core)
@@ -61,15 +58,6 @@ class StorageWaits:
                 if missed and not vm.being_fenced:
                     has_other_host = is_reached(host.spec.cluster, vm.spec.arrays)
                     waits.append(self._wait_of(vm, host, missed, has_other_host=has_other_host))
-
-    def _of_lost_pairs(self) -> Iterator[Wait]:
-        """Only its array can tell which copy of a pair was the last to run, after both hosts."""
-        unanswered = self.detection.heartbeats.unanswered
-        for vm in (pair.vm for pair in self.core.pairs.all()) if unanswered else ():
-            is_lost = vm.state is VmState.UNKNOWN
-            if is_lost and vm.host is not None and vm.host.reachable:
-                silent = (array for array in vm.spec.arrays if array in unanswered)
-                yield from (Wait(vm.name, Cause.NO_STORAGE, it, unanswered[it]) for it in silent)
 
     def _read_late_renewals(self) -> None:
         reading = self.detection.reading
@@ -114,7 +102,7 @@ class StorageWaits:
             # Nothing has taken the VM from its host, as when its standby cannot take over yet.
             from_s = timer.due_s
         known = self.core.waits.find(vm.name, Cause.NO_STORAGE, array)
-        return known or Wait(vm.name, Cause.NO_STORAGE, array, from_s)
+        return Wait(vm.name, Cause.NO_STORAGE, array, known.from_s if known else from_s)
 
     def _timer_of(
         self, vm: Vm, host: Host, missed: list[str], from_s: float, delay_s: float

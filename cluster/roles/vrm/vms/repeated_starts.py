@@ -21,7 +21,6 @@ from cluster.runtime.quiet import SkipConditions
 from fusion.errors import FusionError
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.waits import Wait
-from fusion.policy.availability.restart_plan import guest_boot
 from fusion.policy.availability.restarts import back_off_s
 from fusion.vms.states import VmState
 
@@ -38,10 +37,10 @@ class PendingStart:
     is_due: Callable[[], bool]
     #: Instant from which the delays of the VM's restart plan count.
     returned_s: float
-    #: Instant from which a silent array makes it give up.
-    gives_up_s: float = math.inf
-    #: Present wait, unless another part of the VRM declares that.
-    wait: Wait | None = None
+    #: Whether it waits for an array that does not answer.
+    awaits_array: bool = False
+    #: Reason of the last refusal, while it waits for its next attempt.
+    refusal: str = ""
 
 
 @dataclass(eq=False)
@@ -70,23 +69,25 @@ class RepeatedStarts:
 
     def _declare_waits(self, waits: list[Wait]) -> None:
         due = (it for it in self._pending.values() if it.is_due() and not _boots(it.vm))
-        waits += (start.wait for start in due if start.wait)
+        for start in (start for start in due if start.refusal):
+            name = start.vm.name
+            waits.append(Wait(name, Cause.NO_HOST, name, FIRST_SEEN, detail=start.refusal))
 
     def _add_skip_conditions(self, conditions: SkipConditions) -> None:
         now_s = self.core.clock.now()
         for start in self._pending.values():
-            cause = start.wait.cause if start.wait is not None else None
-            if cause is Cause.NO_HOST:
+            left_s = self.given_up.deadlines_s.get(start.vm, math.inf) - now_s
+            if start.refusal:
                 conditions.busy_with("a refused autostart is about to be tried again")
-            elif cause is Cause.NO_STORAGE and start.gives_up_s < math.inf:
-                conditions.expect("an autostart waits for storage", start.gives_up_s - now_s)
+            elif start.awaits_array and left_s < math.inf:
+                conditions.expect("an autostart waits for storage", left_s)
 
     async def carry_out(self, start: PendingStart) -> str:
         """Start the VM; return the last refusal if the attempts have run out, and else nothing."""
         if not start.is_due():
             return ""
         vm, plan = start.vm, plan_of(self.core, start.vm)
-        start.gives_up_s = start.returned_s + plan.delay_s + plan.timeout_s
+        self.given_up.deadlines_s[vm] = start.returned_s + plan.delay_s + plan.timeout_s
         self._pending[vm] = start
         await self.delays.wait_out(
             vm, plan.delays, start.returned_s, lambda: start.is_due() and not _boots(vm)
@@ -94,6 +95,7 @@ class RepeatedStarts:
         refusal = await self._repeat(start)
         if self._pending.get(start.vm) is start:  # otherwise its host has returned again
             del self._pending[start.vm]
+            self.given_up.deadlines_s.pop(vm, None)
         return refusal
 
     async def _repeat(self, start: PendingStart) -> str:
@@ -113,9 +115,10 @@ class RepeatedStarts:
                 continue
             attempts += 1
             if attempts < ATTEMPTS:
-                why = str(failure.reason if failure else refusal)
-                self._set_wait(start, Wait(vm.name, Cause.NO_HOST, vm.name, FIRST_SEEN, detail=why))
+                start.refusal = str(failure.reason if failure else refusal)
+                self.core.hooks.waits_changed()
                 await self.core.clock.sleep(back_off_s(attempts))
+                start.refusal = ""
         return refusal
 
     async def _wait_until_possible(self, start: PendingStart) -> None:
@@ -129,7 +132,6 @@ class RepeatedStarts:
             if array := await self.probes.first_silent(vm):
                 await self._wait_for_array(start, array)
                 continue
-            self._set_wait(start, None)
             if (failover := core.failovers.open_for(vm)) is not None:
                 with suppress(TimeoutError):
                     async with core.clock.timeout(core.interval_s):
@@ -147,9 +149,11 @@ class RepeatedStarts:
 
     async def _wait_for_array(self, start: PendingStart, array: str) -> None:
         """Wait for one interval, or give up if the time is over."""
-        if self.core.clock.now() < start.gives_up_s or _boots(start.vm):
-            self._set_wait(start, Wait(start.vm.name, Cause.NO_STORAGE, array, FIRST_SEEN))
+        gives_up_s = self.given_up.deadlines_s.get(start.vm, math.inf)
+        if self.core.clock.now() < gives_up_s or _boots(start.vm):
+            start.awaits_array = True
             await self.core.clock.sleep(self.core.interval_s)
+            start.awaits_array = False
         elif start.is_due():
             self.given_up.give_up(start.vm, array)
 
@@ -167,13 +171,6 @@ class RepeatedStarts:
             return str(error), None
         await self.core.tasks.wait_until_ended(task)
         return "", next(iter(failures), None)
-
-    def _set_wait(self, start: PendingStart, wait: Wait | None) -> None:
-        if wait is not None:
-            wait = wait.followed_by(guest_boot(start.vm.spec))
-        if wait != start.wait:
-            start.wait = wait
-            self.core.hooks.waits_changed()
 
 
 def _boots(vm: Vm) -> bool:

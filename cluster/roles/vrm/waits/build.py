@@ -2,8 +2,13 @@
 
 from __future__ import annotations
 
-from cluster.roles.vrm.availability.storage_heartbeats import StorageHeartbeats
+from collections.abc import Collection
+
+from cluster.roles.vrm.availability.build import AvailabilityParts
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
+from cluster.roles.vrm.waits.array_waits import ArrayWaits
 from cluster.roles.vrm.waits.host_boots import HostBoots
 from cluster.roles.vrm.waits.restart_outlook import RestartOutlook
 from cluster.roles.vrm.waits.service import WaitsService
@@ -13,12 +18,24 @@ from cluster.roles.vrm.waits.watch import WaitWatch
 from cluster.runtime.power import Power
 
 
-def build(core: Core, power: Power, heartbeats: StorageHeartbeats) -> None:
-    """Record waits at each sweep for silent hosts, and whenever a failover takes a step."""
-    site_power = SitePowerWatch(core, power, heartbeats)
+def build(
+    core: Core, power: Power, availability: AvailabilityParts, without_witness: Collection[str]
+) -> None:
+    """Record waits at each sweep for silent hosts, and whenever a failover takes a step.
+
+    ``without_witness`` always has the array pairs that cannot take over for that reason.
+    """
+    site_power = SitePowerWatch(core, power, availability.heartbeats)
     boots = HostBoots(core, power, site_power)
-    watch = WaitWatch(core, RestartOutlook(core, boots, site_power, heartbeats))
-    core.hooks.declare_waits.follow(VmConditions(core).declare_waits)
+    conditions = VmConditions(core, boots)
+    arrays = ArrayWaits(availability.heartbeats, site_power, without_witness)
+
+    def lost_vms() -> dict[Vm, float]:
+        stopped = dict.fromkeys(conditions.stopped_vms(), FIRST_SEEN)
+        return stopped | dict(availability.silent_hosts.lost_vms())
+
+    watch = WaitWatch(core, RestartOutlook(core, boots, arrays, availability.given_up), lost_vms)
+    core.hooks.declare_waits.follow(conditions.declare_waits)
     core.hooks.swept.follow(boots.poll_power)
     core.hooks.swept.follow(site_power.poll)
     core.hooks.swept.follow(watch.update)

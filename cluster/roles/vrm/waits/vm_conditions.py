@@ -1,11 +1,14 @@
-"""Waits that the state of a VM shows by itself: boots, orders, freezes, and VMs left off."""
+"""Waits that the state of a VM shows by itself: boots, orders and freezes."""
 
 from __future__ import annotations
 
-from cluster.roles.vrm.availability.pending_losses import wait_without_restart
+from collections.abc import Iterator
+
+from cluster.roles.vrm.availability.restart_plans import is_shut_down_with_host
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Desired, Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
+from cluster.roles.vrm.waits.host_boots import HostBoots
 from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.guest_waits import thin_datastores
@@ -20,15 +23,16 @@ _BOOTING = (VmState.STARTING, VmState.FAULT_RESUMING, VmState.REBOOTING)
 class VmConditions:
     """Declares these waits. Orders count only for VMs that clients ask, or that have failed."""
 
-    def __init__(self, core: Core) -> None:
+    def __init__(self, core: Core, boots: HostBoots) -> None:
         self._core = core
+        self._boots = boots
         datacenter = core.inventory.datacenter
         self._asked = {client.vm for client in datacenter.clients}
         self._asked.update(vm for each in datacenter.guest_clusters for vm in each.vms)
         #: Revision of the inventory at which ``_not_running`` were chosen.
         self._revision = -1
         self._not_running: list[Vm] = []
-        #: VMs that can meet the needs of others, whose returns depend on their boots.
+        #: VMs on whose boots the returns of others depend: needs of guests, and VMs of the VRM.
         self._needed: set[str] = set()
         core.hooks.vm_deleted.follow(self._note_deletion)
         core.hooks.vm_taken_over.follow(self._note_given_up)
@@ -43,6 +47,29 @@ class VmConditions:
         self._core.waits.add(Wait(vm.name, Cause.ORDER, vm.name, now_s, now_s))
 
     def declare_waits(self, waits: list[Wait]) -> None:
+        waits += filter(None, map(self._wait_of, self._vms_not_running()))
+
+    def stopped_vms(self) -> Iterator[Vm]:
+        """Yield the VMs that have lost their hosts, or are off with them, and need a start."""
+        return filter(self._needs_start, self._vms_not_running())
+
+    def _needs_start(self, vm: Vm) -> bool:
+        if vm.state in _BOOTING:
+            return False
+        if vm.desired is Desired.RUNNING:
+            # Only its array can tell which copy of a pair was the last to run, after both hosts.
+            is_lost_pair = vm.pair is not None and vm.state is VmState.UNKNOWN
+            if is_lost_pair and vm.host is not None and vm.host.reachable:
+                return True
+            is_off = vm.host is None and (vm.failing_over or vm.awaits_host or vm.abandoned)
+            return is_off or vm.being_fenced or self._core.hooks.awaits_autostart(vm)
+        if vm.host is not None or not is_shut_down_with_host(self._core, vm):
+            return False
+        host = self._core.inventory.known_host(vm.last_host)
+        host_returns = host is not None and not host.withdrawn and self._boots.awaited_by([host])
+        return bool(host_returns) or self._core.hooks.awaits_autostart(vm)
+
+    def _vms_not_running(self) -> list[Vm]:
         inventory = self._core.inventory
         if self._revision != inventory.revisions.total:
             self._revision = inventory.revisions.total
@@ -50,12 +77,13 @@ class VmConditions:
                 vm for vm in inventory.vms.values() if vm.state is not VmState.RUNNING
             ]
             self._needed = self._find_needed() if self._not_running else set()
-        waits += filter(None, map(self._wait_of, self._not_running))
+        return self._not_running
 
     def _find_needed(self) -> set[str]:
         vms = self._core.inventory.catalog.by_name
         needs = {need for vm in vms.values() for need in vm.spec.boot_needs}
-        return {name for need in needs for name in vms_of_need(need, vms)}
+        of_vrm = self._core.inventory.datacenter.manager.vms
+        return {*of_vrm, *(name for need in needs for name in vms_of_need(need, vms))}
 
     def _wait_of(self, vm: Vm) -> Wait | None:
         if vm.held == HOLD_CAUSE_SPACE and vm.state is not VmState.UNKNOWN and vm.host is not None:
@@ -66,10 +94,8 @@ class VmConditions:
             return None
         if vm.state in _BOOTING:
             return self._boot_of(vm) if vm.has_booted else None
-        if self._core.hooks.awaits_autostart(vm):
+        if self._needs_start(vm):
             return None
-        if (vm.abandoned or vm.awaits_host) and not vm.has_lost_volume:
-            return wait_without_restart(self._core.inventory, vm, FIRST_SEEN)
         is_new = vm.state is VmState.CREATING
         is_suspended = vm.paused or vm.state is VmState.HIBERNATING
         if is_suspended or (vm.desired is Desired.STOPPED and not is_new):

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Callable, Mapping
 
+from cluster.roles.vrm.availability.pending_losses import restarts_from_copy
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.waits.restart_outlook import RestartOutlook
 from cluster.runtime.log import Logger
 from cluster.runtime.quiet import Skip
@@ -39,7 +42,10 @@ _OF_THE_VM = (Cause.GUEST_FAULT, Cause.DATASTORE_FULL, Cause.MISSED_NEEDS, Cause
 class WaitWatch:
     """Updates the log of waits, and records the absences of the VRM itself as waits."""
 
-    def __init__(self, core: Core, outlook: RestartOutlook) -> None:
+    def __init__(
+        self, core: Core, outlook: RestartOutlook, lost_vms: Callable[[], Mapping[Vm, float]]
+    ) -> None:
+        self._lost_vms = lost_vms
         self._core = core
         self._outlook = outlook
         self._is_restarted = core.generation > 1
@@ -48,7 +54,8 @@ class WaitWatch:
             ((event_s,),) = core.store.read("SELECT ifnull(max(time_s), 0) FROM events")
             self._looked_s = max(core.store.counter(_LOOKED_MS) / 1e3, event_s)
         self._is_update_due = False
-        self._unwatched = unwatched_vms(core.inventory.datacenter)
+        datacenter = core.inventory.datacenter
+        self._unwatched = unwatched_vms(datacenter).difference(datacenter.manager.vms)
         core.hooks.skip.follow(self._skip)
 
     def _skip(self, skip: Skip) -> None:
@@ -68,10 +75,17 @@ class WaitWatch:
         declared: list[Wait] = []
         try:
             self._core.hooks.declare_waits(declared)
-            return self._outlook.complete(list(filter(self._is_outage, declared)))
+            lost_s = {vm: at_s for vm, at_s in self._lost_vms().items() if self._is_awaited(vm)}
+            return self._outlook.complete(list(filter(self._is_outage, declared)), lost_s)
         except Exception:  # a defect here must cost explanations, and not the failovers
             log.exception("the waits of VMs could not be collected")
             return []
+
+    def _is_awaited(self, vm: Vm) -> bool:
+        """Return whether a start of ``vm`` could still succeed here, and anybody waits for it."""
+        is_beyond_help = vm.has_lost_volume and not restarts_from_copy(self._core.inventory, vm)
+        is_left_off = vm.given_up_for or vm.holds.barred or vm.awaits_resume or is_beyond_help
+        return not is_left_off and vm.name not in self._unwatched
 
     def _is_outage(self, wait: Wait) -> bool:
         """Return False for a VM that nobody asks, and that only follows its host."""
