@@ -27,8 +27,9 @@ class ArrayWaits:
     def waits_of(self, vm: Vm, hosts: Sequence[Host]) -> list[Wait]:
         """Return a wait for each array without which ``vm`` can't start on any of ``hosts``."""
         unanswered = self.heartbeats.unanswered
+        renewal_s = self.heartbeats.core.inventory.datacenter.renewal_s  # since the last answer
         waits = [
-            Wait(vm.name, Cause.NO_STORAGE, array, unanswered[array])
+            Wait(vm.name, Cause.NO_STORAGE, array, unanswered[array] - renewal_s)
             for array in vm.writable_arrays
             if array in unanswered
         ]

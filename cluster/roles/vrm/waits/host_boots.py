@@ -44,6 +44,8 @@ class HostBoots:
         self.off: set[Host] = set()
         #: Instant at which each host got the power for its present boot.
         self._powered_s: dict[Host, float] = {}
+        #: The last boot that was to complete the majority of each cluster.
+        self._quorum_boots: dict[str, Boot] = {}
         core.hooks.host_ready.follow(self._forget)
 
     def _forget(self, host: Host) -> None:
@@ -58,11 +60,14 @@ class HostBoots:
         # A VRM that had no power itself has not seen the host off.
         from_s = max(from_s, self._site_power.cut_ended_s)
         due_s = from_s + host.spec.boot_s
+        return None if self._is_overdue(due_s) else (from_s, due_s)
+
+    def _is_overdue(self, booted_s: float) -> bool:
+        """Return whether the hosts that wait for a boot should have registered by now."""
         # A host that is up before the others finds its quorum only at its next renewal.
         renewal_s = self._core.inventory.datacenter.renewal_s
-        registered_s = due_s + renewal_s + _REGISTRATION_INTERVALS * self._core.interval_s
-        is_overdue = self._core.clock.now() > registered_s
-        return None if is_overdue else (from_s, due_s)
+        registered_s = booted_s + renewal_s + _REGISTRATION_INTERVALS * self._core.interval_s
+        return self._core.clock.now() > registered_s
 
     def awaited_by(self, hosts: Sequence[Host]) -> dict[Host, Boot]:
         """Return the boot after which each of ``hosts`` can run VMs, for those that await one.
@@ -91,7 +96,12 @@ class HostBoots:
         boots = sorted(filter(None, map(self._boot_of, voters)), key=lambda boot: boot.due_s)
         with_power = sum(host.reachable or host in self._powered_s for host in voters)
         lacking = least_hosts(quorum, len(voters)) - (with_power - len(boots))
-        return boots[lacking - 1] if 0 < lacking <= len(boots) else None
+        if 0 < lacking <= len(boots):
+            self._quorum_boots[cluster] = boots[lacking - 1]
+        last = self._quorum_boots.get(cluster)
+        return (
+            None if last is None or lacking > len(boots) or self._is_overdue(last.due_s) else last
+        )
 
     def poll_power(self) -> None:
         inventory = self._core.inventory
