@@ -76,6 +76,7 @@ PLATFORMS: Mapping[str, Platform] = {
             "clusters.autostart_timeout": Default("0s", _MANAGER),
             "clusters.quorum": Default({"watchdog": "60s"}, _MANUAL),
             "clusters.unprotected_vms": Default("keep", _MANUAL),
+            "clusters.shutdown_policy": Default("conditional", _MANUAL),
             "clusters.migration.compression": Default("none", _TASK_LOGS),
             "clusters.migration.overhead": Default("9s", _TASK_LOGS),
             "hosts.boot": Default("2m", ASSUMED),

@@ -103,6 +103,7 @@ def _responses(site: Datacenter) -> dict[str, set[object]]:
         "clusters.restart_timeout": {each.restart_timeout_s for each in site.clusters},
         "clusters.autostart_timeout": {each.autostart_timeout_s for each in site.clusters},
         "clusters.unprotected_vms": {each.unprotected_vms for each in site.clusters},
+        "clusters.shutdown_policy": {each.shutdown_policy for each in site.clusters},
         "clusters.memory_overcommit.restart_ratio": {
             each.restart_ratio or each.memory_ratio for each in site.clusters
         },

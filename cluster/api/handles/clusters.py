@@ -43,6 +43,7 @@ class ClusterFields(Fields):
     storage_fault: str
     storage_fault_delay_s: float
     unprotected_vms: str
+    shutdown_policy: str
     quorum: ClusterQuorum | None
     #: Overcommit of memory for failovers, if that is higher.
     restart_ratio: float | None

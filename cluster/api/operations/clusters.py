@@ -22,6 +22,7 @@ def cluster_row(cluster: vrm.Cluster) -> Row:
         "storage_fault": cluster.storage_fault,
         "storage_fault_delay_s": cluster.storage_fault_delay_s,
         "unprotected_vms": "keep" if cluster.keeps_unprotected_vms else "stop",
+        "shutdown_policy": cluster.shutdown_policy or "stay-off",
         "quorum": quorum if has("quorum") else None,
         "restart_ratio": cluster.restart_ratio or None,
         "counts_used_memory": cluster.counts_used_memory,

@@ -38,7 +38,7 @@ _RESTART_RATIO = f"{_OVERCOMMIT}.restart_ratio"
 _OF_CLUSTER = (
     *("restarts_per_host", "isolation_delay_s", "storage_fault_delay_s", "unprotected_vms"),
     *("quorum", "memory_overcommit", "memory_ratio", "restart_ratio"),
-    *("restart_timeout_s", "autostart_timeout_s"),
+    *("restart_timeout_s", "autostart_timeout_s", "shutdown_policy"),
 )
 
 
@@ -140,6 +140,7 @@ def _cluster_keys(cluster: ClusterSpec) -> _Keys:
         "clusters.isolation_delay": cluster.isolation_delay_s,
         "clusters.storage_fault_delay": cluster.storage_fault_delay_s,
         "clusters.unprotected_vms": cluster.unprotected_vms.value,
+        "clusters.shutdown_policy": cluster.shutdown_policy.value,
         "clusters.migration.compression": cluster.migration.compression.value,
         "clusters.migration.overhead": cluster.migration.overhead_s,
         "clusters.quorum": quorum is not None

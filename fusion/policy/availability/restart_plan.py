@@ -14,7 +14,15 @@ from typing import NamedTuple
 
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.steps import Step
-from fusion.spec import ClusterSpec, Datacenter, HostSpec, Manager, RestartPriority, VmSpec
+from fusion.spec import (
+    ClusterSpec,
+    Datacenter,
+    HostSpec,
+    Manager,
+    RestartPriority,
+    ShutdownPolicy,
+    VmSpec,
+)
 
 RESTART_TIMEOUT_KEY = "clusters.restart_timeout"
 AUTOSTART_TIMEOUT_KEY = "clusters.autostart_timeout"
@@ -76,6 +84,10 @@ class RestartPlan:
     def boot_s(self) -> float:
         return self.start[-1].lasts_s
 
+    def with_delay(self, delay: Step) -> RestartPlan:
+        """Return the plan with one more delay, unless that takes no time."""
+        return replace(self, delays=(*self.delays, delay)) if delay.lasts_s else self
+
     def lasts_s(self, *, without: Collection[Cause] = ()) -> float:
         """Return the time of all steps, except for those with the causes ``without``."""
         return sum((step.lasts_s for step in self.steps if step.cause not in without), 0.0)
@@ -97,35 +109,41 @@ def restart_plan(
         cold_start = (host_boot, *_array_boot(vm, datacenter), fencing)
 
     starter = _starter(vm, cluster, datacenter.manager, stop)
-    if starter is Starter.HA:
-        return RestartPlan(
-            starter=starter,
-            preparation=cold_start or (fencing,),
-            start=(_queue(vm, cluster), guest_boot(vm)),
-            timeout_s=_limit_s(cluster.restart_timeout_s),
-            timeout_key=RESTART_TIMEOUT_KEY,
-        )
     plan = RestartPlan(
         starter=starter, preparation=cold_start or (host_boot,), start=(guest_boot(vm),)
     )
-    if starter is Starter.OPERATOR or vm.belongs_to_host:  # which may provide the storage
-        return plan
-    delay = Step(Cause.START_DELAY, vm.name, vm.autostart_delay_s)
-    return replace(
-        plan,
-        delays=(delay,) if delay.lasts_s else (),
-        timeout_s=_limit_s(cluster.autostart_timeout_s),
-        timeout_key=AUTOSTART_TIMEOUT_KEY,
-    )
+    if _is_managed_by_ha(vm, cluster, stop):
+        timeout_s = _limit_s(cluster.restart_timeout_s)
+        plan = replace(plan, timeout_s=timeout_s, timeout_key=RESTART_TIMEOUT_KEY)
+    elif starter is Starter.HOST and not vm.belongs_to_host:  # which may provide the storage
+        timeout_s = _limit_s(cluster.autostart_timeout_s)
+        plan = replace(plan, timeout_s=timeout_s, timeout_key=AUTOSTART_TIMEOUT_KEY)
+        plan = plan.with_delay(Step(Cause.START_DELAY, vm.name, vm.autostart_delay_s))
+    if starter is Starter.HA:
+        start = _queue(vm, cluster), guest_boot(vm)
+        plan = replace(plan, preparation=cold_start or (fencing,), start=start)
+    return plan
 
 
 def _starter(vm: VmSpec, cluster: ClusterSpec, manager: Manager, stop: Stop) -> Starter:
-    if stop is Stop.ORDER:
-        return Starter.OPERATOR
-    if stop in (Stop.FAILURE, Stop.POWER_CUT) and ha_restarts(vm, cluster):
-        return Starter.HA
+    if _is_managed_by_ha(vm, cluster, stop):
+        return Starter.HOST if stop is Stop.HOST_REBOOT else Starter.HA
     returns_with_host = vm.autostart or vm.belongs_to_host or vm.name in manager.vms
-    return Starter.HOST if returns_with_host else Starter.OPERATOR
+    return Starter.HOST if returns_with_host and stop is not Stop.ORDER else Starter.OPERATOR
+
+
+def _is_managed_by_ha(vm: VmSpec, cluster: ClusterSpec, stop: Stop) -> bool:
+    """Return whether HA still wants ``vm`` to run after ``stop``."""
+    if stop in (Stop.HOST_REBOOT, Stop.HOST_POWER_OFF):
+        is_wanted = cluster.shutdown_policy is ShutdownPolicy.CONDITIONAL
+    else:
+        is_wanted = stop in (Stop.FAILURE, Stop.POWER_CUT)
+    return is_wanted and ha_restarts(vm, cluster)
+
+
+def stops_with_host(vm: VmSpec, manager: Manager) -> bool:
+    """Return whether ``vm`` stops whenever its host goes out of use, instead of being moved."""
+    return vm.belongs_to_host or (bool(vm.pinned_to) and vm.name in manager.vms)
 
 
 def why_no_ha(vm: VmSpec, cluster: ClusterSpec) -> NoHa | None:

@@ -230,6 +230,7 @@ def cluster_of(cluster: schema.Cluster) -> spec.ClusterSpec:
         restart_in_steps=cluster.restart_in_steps,
         restart_timeout_s=cluster.restart_timeout,
         autostart_timeout_s=cluster.autostart_timeout,
+        shutdown_policy=spec.ShutdownPolicy(cluster.shutdown_policy),
         protected_vms_per_host=cluster.protected_vms_per_host,
         protected_vcpus_per_host=cluster.protected_vcpus_per_host,
         migration=migration(cluster.migration),

@@ -27,6 +27,7 @@ from fusion.errors import FusionError, Refused
 from fusion.hosts.changes import HostChange
 from fusion.hosts.states import TRANSITIONS, HostEvent, HostState
 from fusion.policy.availability.quorum import least_hosts
+from fusion.units import format_count
 
 #: Mode of a reboot after the host's power was cut, and of an addition once it is installed.
 ON_AGAIN = "on-again"
@@ -226,11 +227,7 @@ class HostOperations:
                     await self._power_on(host)
                     result = "is on" if host.lacks_quorum else f"is {host.state}"
                 case HostAction.POWER_OFF:
-                    result = "is off" + await self._power_off(host, vms, task)
-                    if task.mode == STANDBY:
-                        self.core.inventory.host_states.set_standby(host, standby=True)
-                        result = "is on standby"
-                        self.restarts.retry_now()  # a VM may have begun to wait meanwhile
+                    result = await self._switch_off(host, vms, task)
                 case HostAction.REBOOT:
                     result = "was rebooted" + await self._reboot(host, vms, task)
                 case HostAction.ENTER_MAINTENANCE:
@@ -308,6 +305,17 @@ class HostOperations:
         if why_not:
             self.restarts.retry_now()  # VMs that waited for it may get another host
             raise FusionError(why_not)
+
+    async def _switch_off(self, host: Host, vms: VmsOfHost, task: Task) -> str:
+        """Power ``host`` off until it is needed again, and return the result."""
+        left = await self._power_off(host, vms, task)
+        if task.mode == STANDBY:
+            self.core.inventory.host_states.set_standby(host, standby=True)
+            self.restarts.retry_now()  # a VM may have begun to wait meanwhile
+            return "is on standby"
+        if count := self.host_power.availability.restart_shut_down(host):
+            left += f"; HA will restart {format_count(count, 'VM')} on other hosts"
+        return f"is off{left}"
 
     async def _power_off(self, host: Host, vms: VmsOfHost, task: Task) -> str:
         """Return a clause about its VMs, empty if there were none."""

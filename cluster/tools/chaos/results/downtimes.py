@@ -11,6 +11,7 @@ from fusion.health.accounts.waits import Wait
 from fusion.health.host_vms import unwatched_vms
 from fusion.health.vm_fates.downtime import SiteGuests, VmDowntime, downtime_of, is_switched_off
 from fusion.health.vm_fates.switched_off import Aim, Intentions, Procedure
+from fusion.policy.availability.restart_plan import Starter, Stop, restart_plans
 from fusion.spec import Datacenter
 
 #: Commands that do not leave VMs as they were.
@@ -19,6 +20,12 @@ _AIMS = {
     **dict.fromkeys(("host off", "host reboot", "host maintenance enter"), Aim.OFF),
     **dict.fromkeys(("vm start", "vm resume", "vm wake"), Aim.ON),
 }
+
+#: Host operations, each with the starter whose VMs it never means to leave off.
+_WITH_RETURNS = (
+    ("host reboot", Stop.HOST_REBOOT, Starter.HOST),
+    ("host off", Stop.HOST_POWER_OFF, Starter.HA),
+)
 
 
 def downtimes_in(
@@ -29,7 +36,7 @@ def downtimes_in(
     ``waits`` are those of the VRM of the first site.
     """
     procedures: dict[str, list[Procedure]] = {}
-    for procedure in (*_procedures(run), *_reboots_with_autostart(run, datacenter)):
+    for procedure in (*_procedures(run), *_stops_with_returns(run, datacenter)):
         procedures.setdefault(procedure.vm, []).append(procedure)
     given_up_s: dict[str, list[float]] = {}
     for wait in waits:
@@ -59,12 +66,14 @@ def switched_off_in(
     return tuple(each.vm for each in watched if is_switched_off(each, sites, run.lasted_s))
 
 
-def _reboots_with_autostart(run: Run, datacenter: Datacenter) -> Iterator[Procedure]:
-    """Yield the reboots of hosts for each VM with autostart, which they never mean to leave off."""
-    specs = (vm.spec for vm in datacenter.vms)
-    vms = [spec.name for spec in specs if spec.autostart and not spec.belongs_to_host]
-    for order in run.orders:
-        if order.command.name == "host reboot" and order.outcome is not OrderOutcome.REFUSED:
+def _stops_with_returns(run: Run, datacenter: Datacenter) -> Iterator[Procedure]:
+    """Yield the host operations for each VM that comes back after them without an operator."""
+    own = {vm.spec.name for vm in datacenter.vms if vm.spec.belongs_to_host}
+    for command, stop, starter in _WITH_RETURNS:
+        orders = [it for it in run.orders if it.command.name == command]
+        plans = restart_plans(datacenter, stop) if orders else {}
+        vms = [vm for vm, plan in plans.items() if plan.starter is starter and vm not in own]
+        for order in (it for it in orders if it.outcome is not OrderOutcome.REFUSED):
             to_s = math.inf if order.ended_s is None else order.ended_s
             yield from (Procedure(vm, order.at_s, to_s, False, host=order.host) for vm in vms)
 

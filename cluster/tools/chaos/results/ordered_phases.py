@@ -14,6 +14,7 @@ from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.outage_account import OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_span
+from fusion.policy.availability.restart_plan import stops_with_host
 from fusion.policy.rules import matches
 
 _REBOOT = "vm reboot"
@@ -63,7 +64,7 @@ class OrderedPhases:
         return f"growing snapshot of {some_of(growing)}" if growing else ""
 
     def _order_of(self, wait: Wait) -> str:
-        if wait.cause not in (Cause.ORDER, Cause.GUEST_BOOT, Cause.SITE_RECOVERY):
+        if wait.cause not in (Cause.ORDER, Cause.HOST_BOOT, Cause.GUEST_BOOT, Cause.SITE_RECOVERY):
             return ""
         slack_s = self._facts.slack_s
         for order in (*self._orders.get(wait.vm, ()), *self._orders.get("", ())):
@@ -77,12 +78,15 @@ class OrderedPhases:
         command = order.command.name
         if wait.cause is Cause.GUEST_BOOT:
             return command == _REBOOT and order.outcome is not OrderOutcome.FAILED
+        if wait.cause is Cause.HOST_BOOT:
+            return command == "host reboot" and order.host == wait.subject
         if wait.cause is Cause.SITE_RECOVERY and command not in _OF_GROUPS:
             return False
         if command in _OF_HOSTS:
             return order.host == self._host_during(wait)
         if command == ROLL_HOSTS:
-            return wait.vm in self._specs and self._specs[wait.vm].belongs_to_host
+            spec = self._specs.get(wait.vm)
+            return spec is not None and stops_with_host(spec, self._facts.datacenter.manager)
         if command in _OF_GROUPS:
             others = (
                 it for it in self._facts.datacenter.site_groups if not matches(it.vms, wait.vm)

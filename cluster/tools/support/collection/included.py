@@ -181,6 +181,7 @@ TEXTS = _words(
     vlans vm vm_name vms volume vrm_address vrm_metrics_url vrm_vm
     wake_on_request why world written_keys
     management_down memory_profile platform unprotected_vms bottleneck step stop_reason warnings
+    shutdown_policy
     for_vm cause detail other_key subject
     condition living_condition missing rebuild rebuild_host racks monitors departure disks holders
     absent_monitors clusters summary remedies separate_hosts
