@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from cluster.files.datacenter.expansion.expansion import manager_of
 from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, VmPlan
 from cluster.files.datacenter.expansion.storage_expansion import volumes
 from cluster.files.datacenter.schema.schema import DatacenterFile
@@ -16,7 +15,7 @@ def with_own_hosts(
     file: DatacenterFile, hosts: Sequence[HostPlan], plan: VmPlan, mistakes: Mistakes
 ) -> VmPlan:
     """Return a group with ``belongs_to_host``, whose ``initial_host`` has the hosts of its VMs."""
-    for key, sentence in _contradictions(file, plan):
+    for key, sentence in _contradictions(plan):
         mistakes.add(f"{plan.place}.{key}", f"a VM that belongs to its host {sentence}")
     owners = _given_hosts(file, plan)
     if not owners:
@@ -43,7 +42,7 @@ def _given_hosts(file: DatacenterFile, plan: VmPlan) -> list[str]:
     return [volume.host for volume in volumes(group.volumes, file.storage) if volume.host][:1]
 
 
-def _contradictions(file: DatacenterFile, plan: VmPlan) -> Iterator[tuple[str, str]]:
+def _contradictions(plan: VmPlan) -> Iterator[tuple[str, str]]:
     group = plan.group
     if "ha" in group.given and group.ha:
         yield "ha", "restarts on no other; leave it out"
@@ -54,5 +53,3 @@ def _contradictions(file: DatacenterFile, plan: VmPlan) -> Iterator[tuple[str, s
     for key in ("created_at", "deleted_at", "hibernation"):
         if key in group.given:
             yield key, "runs for as long as that does; leave it out"
-    if not set(manager_of(file).vms).isdisjoint(plan.names):
-        yield "belongs_to_host", "is started by the VRM, so it cannot be in vrm.vms; use pinned_to"

@@ -43,6 +43,8 @@ def _plan_after(core: Core, vm: Vm, stop: Stop) -> RestartPlan:
 
 
 def _stop_of(core: Core, vm: Vm) -> Stop:
+    if vm.awaits_host:
+        return Stop.MAINTENANCE
     if vm.desired is Desired.RUNNING:
         return Stop.FAILURE
     if is_shut_down_with_host(core, vm):  # earlier versions have stored no kind

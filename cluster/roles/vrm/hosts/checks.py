@@ -12,6 +12,7 @@ from cluster.roles.vrm.hosts.actions import HostAction, VmsOfHost
 from cluster.roles.vrm.hosts.awaited import AwaitedHosts
 from cluster.roles.vrm.hosts.cancellation import GroupCancelled
 from cluster.roles.vrm.hosts.evacuation import Evacuation
+from cluster.roles.vrm.hosts.vrm_takeover import why_no_takeover, why_only_vrm
 from cluster.roles.vrm.inventory.records import Host, Vm
 from fusion.base.names import format_names
 from fusion.base.reasons import ObstacleKind, blocked_by
@@ -82,9 +83,22 @@ class HostChecks:
                 "host off"
             )
         self.check_vms(host, vms)
+        self.check_management(host, vms)
         if vms.migrates:
             with_disks = vms is VmsOfHost.MIGRATE_WITH_DISKS
             self.evacuation.check(host, wakes=not standby, with_disks=with_disks)
+
+    def check_management(self, host: Host, vms: VmsOfHost) -> None:
+        """Raise ``Refused`` if the VRM would stop with ``host``, unless VMs are to be stopped."""
+        if vms in (VmsOfHost.SHUT_DOWN, VmsOfHost.ABANDON) or not self._runs_own_vms(host):
+            return
+        if why := why_only_vrm(self.core.inventory, host):
+            raise Refused(why)
+        if why := why_no_takeover(self.core.inventory, host):
+            raise Refused(f"host {host.name} has a VM of the VRM, and {why}; try again later")
+
+    def _runs_own_vms(self, host: Host) -> bool:
+        return any(vm.host is host for vm in self.core.inventory.own_vms.of(host))
 
     def check_vms(self, host: Host, vms: VmsOfHost) -> None:
         """Raise ``Refused`` if VMs of ``host`` prevent the operation, given their treatment."""

@@ -1,4 +1,4 @@
-"""VMs that belong to their host: they stop after all others have left, and return with it."""
+"""VMs that stop with their host, after all others have left, and return with it."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ from dataclasses import KW_ONLY, dataclass
 from functools import partial
 
 from cluster.roles.vrm.availability.host_power import BOOT_INTERVALS, HostPower
+from cluster.roles.vrm.availability.restart_plans import plan_of
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.roles.vrm.tasks.events import Severity
@@ -73,7 +74,8 @@ class HostVms:
     async def wait_until_back(self, host: Host) -> str:
         """Wait for the boots of the VMs of ``host``; return a clause on those that do not run."""
         clock, interval_s = self.core.clock, self.core.interval_s
-        boot_s = max((vm.spec.limited_boot_s for vm in self.missing(host)), default=0.0)
+        plans = (plan_of(self.core, vm) for vm in self.missing(host))
+        boot_s = max((plan.delay_s + plan.boot_s for plan in plans), default=0.0)
         until_s = clock.now() + boot_s + BOOT_INTERVALS * interval_s
         while vms := self.missing(host):
             if clock.now() >= until_s or host.state is HostState.FAULTY:
@@ -107,5 +109,5 @@ class HostVms:
         refusal = await self.starts.carry_out(start)
         self._starting.discard(vm)
         if refusal and self._is_due(vm):
-            text = f"VM {vm.title} belongs to host {vm.spec.pinned_to}, but stays off: {refusal}"
+            text = f"VM {vm.title} should return with host {host.name}, but stays off: {refusal}"
             core.events.emit_about(vm, Severity.ERROR, START, text)

@@ -402,6 +402,7 @@ class HostOperations:
             )
         if vms is not VmsOfHost.ABANDON:
             await self.pairs.release_standbys(host)
+            self.checks.check_management(host, vms)  # the other VRM may have failed meanwhile
             await self.own_vms.stop_all(host, task)
             await self.pools.announce(host)
         self.checks.check_vms(host, vms)

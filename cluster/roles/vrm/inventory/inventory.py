@@ -89,7 +89,7 @@ class Inventory:
             hooks=self.hooks,
             now=now,
         )
-        self.own_vms = OwnVms(self.hooks, self.assignments, self.recorded_host)
+        self.own_vms = OwnVms(self.hooks, self.assignments, datacenter.manager, self.recorded_host)
         self.vms = self.catalog.by_number
         self._vm_of = self.catalog.by_name
 
@@ -203,8 +203,8 @@ class Inventory:
         return [host for host in self.present_hosts if host.spec.cluster == cluster]
 
     def workloads_on(self, host: Host) -> list[Vm]:
-        """Return the VMs that ``host`` holds, without those that belong to it."""
-        return [vm for vm in self.vms_on(host) if not vm.spec.belongs_to_host]
+        """Return the VMs that ``host`` holds, without those that stop with it."""
+        return [vm for vm in self.vms_on(host) if not vm.stops_with_host]
 
     def vms_on(self, host: Host) -> list[Vm]:
         """Return the VMs that ``host`` holds or may hold, by number."""

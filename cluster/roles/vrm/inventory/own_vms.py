@@ -1,4 +1,4 @@
-"""The VMs that belong to each host, and the room that is kept for their return."""
+"""The VMs that stop with each host, and the room that is kept for their return."""
 
 from __future__ import annotations
 
@@ -7,16 +7,22 @@ from collections.abc import Callable, Iterable
 from cluster.roles.vrm.inventory.assignments import VmAssignments
 from cluster.roles.vrm.inventory.hooks import Hooks
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
-from fusion.spec import VmSpec
+from fusion.policy.availability.restart_plan import stops_with_host
+from fusion.spec import Manager, VmSpec
 
 
 class OwnVms:
     """A VM that ``awaits_host`` keeps its room, or waiting failovers would take that first."""
 
     def __init__(
-        self, hooks: Hooks, assignments: VmAssignments, host_named: Callable[[str], Host]
+        self,
+        hooks: Hooks,
+        assignments: VmAssignments,
+        manager: Manager,
+        host_named: Callable[[str], Host],
     ) -> None:
         self._assignments = assignments
+        self._manager = manager
         self._host_named = host_named
         self._by_host: dict[str, dict[Vm, None]] = {}
         #: The specification for which each VM has room kept.
@@ -26,7 +32,7 @@ class OwnVms:
             event.follow(self._update)
 
     def of(self, host: Host) -> list[Vm]:
-        """Return the VMs that belong to ``host``, in any state."""
+        """Return the VMs that stop with ``host``, in any state."""
         return list(self._by_host.get(host.name, ()))
 
     def wanted_on(self, host: Host) -> list[VmSpec]:
@@ -38,16 +44,18 @@ class OwnVms:
             self._update(vm)
 
     def _update(self, vm: Vm) -> None:
-        if not vm.spec.belongs_to_host:
+        was_own = vm.stops_with_host
+        vm.stops_with_host = stops_with_host(vm.spec, self._manager)
+        if not (was_own or vm.stops_with_host):
             return
-        host = self._host_named(vm.spec.pinned_to)
-        own = self._by_host.setdefault(host.name, {})
-        if vm.deleted:
-            own.pop(vm, None)
-        else:
+        if kept := self._kept.pop(vm, None):
+            self._assignments.drop_expected(vm, self._host_named(kept.pinned_to), kept)
+        own = self._by_host.setdefault(vm.spec.pinned_to, {})
+        if was_own and (vm.deleted or vm not in own):  # an operator may have changed its pin
+            for vms in self._by_host.values():
+                vms.pop(vm, None)
+        if vm.stops_with_host and not vm.deleted:
             own[vm] = None
-        if vm in self._kept:
-            self._assignments.drop_expected(vm, host, self._kept.pop(vm))
         if vm.awaits_host:
             self._kept[vm] = vm.spec
-            self._assignments.expect(vm, host)
+            self._assignments.expect(vm, self._host_named(vm.spec.pinned_to))

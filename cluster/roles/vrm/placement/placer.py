@@ -194,7 +194,7 @@ class Placer:
         if host.state is HostState.NORMAL:
             if host.withdrawn:
                 return f"{host.name} is being taken out of use"
-            if vm.spec.belongs_to_host:
+            if vm.stops_with_host:
                 return self._why_not_on_own(vm, host)
             if self.is_spare(host):
                 return f"{host.name} is kept free for failovers"

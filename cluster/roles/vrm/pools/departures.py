@@ -93,7 +93,7 @@ class PoolDepartures:
             for vm in self.core.inventory.vms.values()
             if (vm.host or vm.failing_over)
             and pool in vm.writable_arrays
-            and not (vm.host is host and (stops_vms or vm.spec.belongs_to_host))
+            and not (vm.host is host and (stops_vms or vm.stops_with_host))
         }
         return DepartRequest(
             host=host.name, vm_number=running, vm_name=running.values(), for_good=for_good

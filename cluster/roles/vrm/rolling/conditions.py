@@ -10,6 +10,7 @@ from cluster.roles.vrm.availability.restart_queue import RestartQueue
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.hosts.failure_margins import FailureMargins
 from cluster.roles.vrm.hosts.operations import HostOperations
+from cluster.roles.vrm.hosts.vrm_takeover import successors, why_no_takeover, why_only_vrm
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.placement.placer import Placer
 from cluster.rpc.v1.pools_pb2 import PoolStatus
@@ -55,6 +56,12 @@ class RollConditions:
                 return f"host {host.name} does not reach {' and '.join(host.missed)}"
         return ""
 
+    def vrm_doubt(self, host: Host) -> str:
+        """Return why no VRM could take over from that on ``host``, if no boot will end that."""
+        inventory = self.core.inventory
+        is_coming = any(vm.state in TRANSIENT for vm in successors(inventory, host))
+        return "" if is_coming else why_no_takeover(inventory, host)
+
     def pool_doubt(self, host: Host) -> str:
         """Return why a pool of ``host`` is not healthy, if no rebuild will end that."""
         return next((why for why, heals in self._unhealthy_pools(host) if not heals), "")
@@ -76,6 +83,8 @@ class RollConditions:
     def _work_under_way(self, host: Host) -> Iterator[str]:
         if self.core.hooks.management_down():
             yield "management is down"
+        if why := why_no_takeover(self.core.inventory, host):
+            yield why
         for each in self.core.inventory.hosts_of(host.spec.cluster):
             if task := self.hosts.task_of(each):
                 yield f"host {each.name} is busy with task {task.id} ({task.kind})"
@@ -88,8 +97,10 @@ class RollConditions:
                 yield f"VM {vm.name} is {vm.state}"
 
     def obstacle(self, host: Host, *, use_reserve: bool) -> str:
-        """Return why quorum, a pool or admission control cannot do without ``host``."""
+        """Return why management, quorum, a pool or admission control cannot do without ``host``."""
         cluster = self.core.inventory.cluster(host.spec.cluster)
+        if why := why_only_vrm(self.core.inventory, host):
+            return why
         if self.margins.spare_votes(cluster.name, without=host) < 0:
             return with_brief(
                 blocked_by(

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 
+from cluster.roles.vrm.hosts.vrm_takeover import vrm_vms_of
 from cluster.roles.vrm.inventory.records import Host
 from cluster.roles.vrm.rolling.conditions import RollConditions
 from fusion.base.names import some_of
 from fusion.migration.bottlenecks import PHRASES, Bottleneck
 from fusion.policy.rolling import ExpectedTurn, RollForecast
-from fusion.units import format_count
+from fusion.units import format_count, format_duration
 from fusion.unknowns.scope import Scope, unknowns_in
 from fusion.unknowns.sentences import unknown_sentences
 
@@ -42,10 +43,18 @@ def plan_notes(
 def _of_the_present(conditions: RollConditions, hosts: Sequence[Host]) -> Iterator[str]:
     clusters = dict.fromkeys(host.spec.cluster for host in hosts)
     doubts = *map(conditions.doubt, clusters), *map(conditions.pool_doubt, hosts)
+    doubts += tuple(map(conditions.vrm_doubt, hosts))
     for doubt in filter(None, dict.fromkeys(doubts)):
         yield f"{doubt}: the roll waits for that to end, and fails if it lasts"
     if work := next(filter(None, map(conditions.work_under_way, hosts)), ""):
         yield f"{work}: the roll may have to wait for that, which the times leave out"
+    inventory = conditions.core.inventory
+    if of_vrm := [vm.name for host in hosts for vm in vrm_vms_of(inventory, host)]:
+        takeover = format_duration(inventory.datacenter.manager.takeover_s)
+        yield (
+            f"VMs of the VRM stop with their hosts ({some_of(of_vrm)}); management is down for "
+            f"{takeover} whenever the active one stops (vrm.takeover)"
+        )
     if instant := [host.name for host in hosts if not host.spec.boot_s]:
         yield f"hosts boot in 0 s ({some_of(instant)}), unlike real ones; set hosts[].boot"
     tight = (it for it in hosts if conditions.margins.spare_votes(it.spec.cluster, it) == 0)

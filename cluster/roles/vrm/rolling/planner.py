@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import KW_ONLY, dataclass, replace
 
 from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.hosts.vrm_takeover import successors, vrm_vms_of
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm, name_of
 from cluster.roles.vrm.migration.planner import MigrationPlanner
 from cluster.roles.vrm.placement.placer import Placer
@@ -53,12 +54,13 @@ class RollPlanner:
         with self.migrations.taking_disks(vm for vm in vms if vm.spec.local_host):
             forecasts = {name: self._forecast_of(name) for name in clusters}
         plan, turns = pb.RollPlan(), list[ExpectedTurn]()
-        for host in hosts:
+        for host, takeover_s in zip(hosts, self._takeovers_s(hosts), strict=True):
             stop_s, _ = self._own_vms_s(host)
-            away_s = stop_s + order.work_s + self._boot_s(host)
+            work_s = max(order.work_s, takeover_s - stop_s)  # the reboot waits for management
+            away_s = stop_s + work_s + self._boot_s(host)
             forecast = forecasts[host.spec.cluster]
             turns.append(forecast.take_turn(host.name, away_s, bring_back=order.bring_back))
-            plan.turns.append(self._turn(host, order, turns[-1]))
+            plan.turns.append(self._turn(host, order, turns[-1], work_s))
             add_obstacle_of_host(plan, host.name, self._obstacle(host, order))
             add_stuck_vms(plan, host.name, turns[-1].stuck)
             await asyncio.sleep(0)  # noqa: TID251 - no time passes; heartbeats get their turn
@@ -159,6 +161,15 @@ class RollPlanner:
             standby=name_of(vm.pair.standby) if vm.pair else "",
         )
 
+    def _takeovers_s(self, hosts: Sequence[Host]) -> Iterator[float]:
+        """Yield for how long management is down in the turn of each host."""
+        inventory, active = self.core.inventory, self.core.hooks.vrm_vm()
+        for host in hosts:
+            stops_active = any(vm.name == active for vm in vrm_vms_of(inventory, host))
+            if stops_active and (others := successors(inventory, host)):
+                active = others[0].name
+            yield inventory.datacenter.manager.takeover_s if stops_active else 0.0
+
     def _boot_s(self, host: Host) -> float:
         """Return the time of a reboot, until the first report of ``host``."""
         return host.spec.boot_s + AGENT_START_S + self.core.interval_s / 2
@@ -175,14 +186,16 @@ class RollPlanner:
         report_s = self.core.interval_s / 2
         return shutdown_s + report_s, boot_s + report_s
 
-    def _turn(self, host: Host, order: pb.RollOrder, expected: ExpectedTurn) -> pb.HostTurn:
+    def _turn(
+        self, host: Host, order: pb.RollOrder, expected: ExpectedTurn, work_s: float
+    ) -> pb.HostTurn:
         stop_s, start_s = self._own_vms_s(host)
         turn = pb.HostTurn(
             host=host.name,
             cluster=host.spec.cluster,
             wait_s=expected.wait_s + (start_s if host.standby else 0.0),
             evacuation_s=expected.evacuation_s + stop_s,
-            work_s=order.work_s,
+            work_s=work_s,
             boot_s=self._boot_s(host),
             return_s=expected.return_s,
             migrations=expected.migrations,

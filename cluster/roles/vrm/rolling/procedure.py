@@ -143,6 +143,7 @@ class RollProcedure:
             self._check_stop()
             await self.core.hooks.read_pools(self.hosts.pools.pools_of(host))
             doubt = self.conditions.doubt(host.spec.cluster) or self.conditions.pool_doubt(host)
+            doubt = doubt or self.conditions.vrm_doubt(host)
             if not (reason := doubt or self.conditions.work_under_way(host)):
                 break
             self._show(f"waits, since {reason}")

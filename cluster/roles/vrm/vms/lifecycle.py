@@ -317,7 +317,7 @@ class VmLifecycle:
         _check_awake(vm)
         operation = self._begin_for(vm, action, task)
         if action is VmAction.START:
-            if not vm.spec.belongs_to_host:
+            if not vm.stops_with_host:
                 operation.desired_before = Desired.STOPPED
             if task.kind == "vm.start":
                 operation.only_on = self.core.inventory.known_host(task.mode)

@@ -96,7 +96,7 @@ class VmStarter:
 
         with self.core.store.transaction():
             for operation in operations:  # before any await: a later request may change it
-                if operation.vm.spec.belongs_to_host:
+                if operation.vm.stops_with_host:
                     operation.only_on = self.core.inventory.host(operation.vm.spec.pinned_to)
                 self.core.inventory.vm_states.set_desired(operation.vm, Desired.RUNNING)
         await self.resync.wait()
