@@ -55,6 +55,7 @@ from fusion.storage.pool_spec import PoolSpec
 from fusion.studies.capacity.limits import Limits
 from fusion.studies.capacity.pools import SizedPool, pools_of
 from fusion.studies.headroom import FewestHosts, Planner
+from fusion.studies.management import own_vrm_rows
 
 #: Keys of host groups that say nothing about the kind of a host.
 _SUPERFLUOUS_KEYS = "name", "first", "start"
@@ -189,6 +190,8 @@ def fewest_bought(
     ``monthly``, the answers also have ``later`` numbers. Their ``hosts`` count the present hosts.
     """
     present = workloads_only(checked.expand())
+    if len({*own_vrm_rows(present).values()}) > losses:  # new hosts get such VMs too
+        present = replace(present, manager=replace(present.manager, vms=()))
     present_hosts = Counter(host.cluster for host in present.hosts)
     one_of_each = {cluster.name: 1 for cluster in present.clusters}
     sample_hosts = _new_hosts(checked, kind, present.clusters, one_of_each)

@@ -87,7 +87,10 @@ def workloads_only(datacenter: Datacenter) -> Datacenter:
     if not own:
         return datacenter
     vms = (replace(vm, start=False) if vm.spec.belongs_to_host else vm for vm in datacenter.vms)
-    return replace(datacenter.with_hosts(less_own_vms(datacenter.hosts, own)), vms=tuple(vms))
+    stopped = {vm.spec.name for vm in datacenter.vms if vm.spec.belongs_to_host and not vm.start}
+    vrm_vms = tuple(vm for vm in datacenter.manager.vms if vm not in stopped)
+    smaller = datacenter.with_hosts(less_own_vms(datacenter.hosts, own))
+    return replace(smaller, vms=tuple(vms), manager=replace(datacenter.manager, vms=vrm_vms))
 
 
 def with_own_vms(workloads: Datacenter, whole: Datacenter) -> Datacenter:
@@ -96,4 +99,4 @@ def with_own_vms(workloads: Datacenter, whole: Datacenter) -> Datacenter:
     if not own:
         return workloads
     vms = tuple(own.get(vm.spec.name, vm) for vm in workloads.vms)
-    return replace(workloads.with_hosts(whole.hosts), vms=vms)
+    return replace(workloads.with_hosts(whole.hosts), vms=vms, manager=whole.manager)

@@ -104,7 +104,7 @@ class Losses:
         now = _Remaining(self._launch, lost, self._load_mhz, self._demand_mhz)
         for name in cannot_run:
             now.stop(name)
-        down, by_hand = self._recover(on_lost, cannot_run, now)
+        down, by_hand = self._recover(on_lost, cannot_run, now, lost)
         without_standby = now.renew_standbys(self._policy, without=down)
 
         left_out = blocked | down
@@ -134,7 +134,11 @@ class Losses:
         )
 
     def _recover(
-        self, on_lost: Sequence[VmSpec], cannot_run: Mapping[str, _Down], now: _Remaining
+        self,
+        on_lost: Sequence[VmSpec],
+        cannot_run: Mapping[str, _Down],
+        now: _Remaining,
+        lost: Sequence[int],
     ) -> tuple[dict[str, _Down], set[str]]:
         """Move the VMs of lost hosts to those that remain: by takeovers, by HA, and by hand.
 
@@ -148,10 +152,11 @@ class Losses:
         def not_given_up(vms: Sequence[VmSpec]) -> list[VmSpec]:
             return [vm for vm in vms if vm.name not in down]
 
+        with_host = {vm.name for vm in self._own_vms if self._launch.row_of[vm.name] in lost}
         if self._datacenter.manager.needed_for_ha:
-            down |= self._without_management(moving, down)
+            down |= self._without_management(moving, down.keys() | with_host)
         down |= self._restart(not_given_up(with_ha), now)
-        down |= self._without_management(by_hand, down)
+        down |= self._without_management(by_hand, down.keys() | with_host)
         down |= self._start(not_given_up(by_hand), now)
         return down, {vm.name for vm in by_hand}
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Collection, Mapping
 
-from fusion.spec import Manager
+from fusion.spec import Datacenter, Manager
 
 #: Name of this limit beside those of resources.
 MANAGEMENT = "management"
@@ -17,6 +17,17 @@ ONE_HOST = "management is down, and HA restarts nothing; vrm.vms needs a VM on a
 def needed_vms(manager: Manager) -> tuple[str, ...]:
     """Return the VMs of which one must run for any restart; none if HA does without them."""
     return manager.vms if manager.needed_for_ha else ()
+
+
+def own_vrm_rows(datacenter: Datacenter) -> dict[str, int]:
+    """Return the VMs of the VRM that belong to their hosts, each with the row of that host.
+
+    Studies count such VMs as parts of their hosts, so no placement has them.
+    """
+    own = (vm.spec for vm in datacenter.vms if vm.spec.belongs_to_host)
+    hosts = {vm.name: vm.pinned_to for vm in own if vm.name in datacenter.manager.vms}
+    rows = {host.name: row for row, host in enumerate(datacenter.hosts) if hosts and host.start}
+    return {vm: rows[host] for vm, host in hosts.items() if host in rows}
 
 
 def vrm_hosts(needed: Collection[str], *places: Mapping[str, int]) -> frozenset[int] | None:

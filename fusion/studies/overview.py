@@ -104,7 +104,7 @@ class _Launch:
         rows = {name: row for row, name in enumerate(estate.vm_names if needed else ())}
         row_of = {vm: int(self.vm_host[rows[vm]]) for vm in needed if vm in rows}
         running = {vm: row for vm, row in row_of.items() if row != NO_HOST}
-        self.vrm_hosts = vrm_hosts(needed, running, self._standbys)
+        self.vrm_hosts = vrm_hosts(needed, running, self._standbys, estate.own_vrm_rows)
         present = np.flatnonzero((estate.vm_starts_s <= 0) & (estate.vm_ends_s > 0))
         demand_mhz = demand_of(estate, present, until_s)
         self._demand_mhz = dict(zip(present.tolist(), demand_mhz, strict=True))

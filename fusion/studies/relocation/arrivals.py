@@ -18,7 +18,7 @@ from fusion.studies.capacity.limits import Limits
 from fusion.studies.capacity.pools import POOL
 from fusion.studies.capacity.reserves import Reserves
 from fusion.studies.capacity.table import Vm
-from fusion.studies.management import needed_vms, vrm_hosts
+from fusion.studies.management import needed_vms, own_vrm_rows, vrm_hosts
 from fusion.studies.relocation.arrival import Arrival
 from fusion.studies.relocation.disks import Stored
 from fusion.studies.relocation.joined import Site
@@ -54,7 +54,8 @@ def arrive(
             vms[vm.cluster].append(Vm.of(vm, cluster, number, requests[vm.name], demand_mhz))
     row_of, of_hosts, arrivals = dict(launch.row_of), limits.of(datacenter.hosts), []
     launch = replace(launch, hosts=hosts, empty=hosts)
-    managers = vrm_hosts(needed_vms(datacenter.manager), launch.row_of, launch.standbys.row_of)
+    places = launch.row_of, launch.standbys.row_of, own_vrm_rows(datacenter)
+    managers = vrm_hosts(needed_vms(datacenter.manager), *places)
     local = frozenset(vm.spec.name for vm in datacenter.vms if vm.spec.local_host)
     for cluster in datacenter.clusters:
         if cluster.name in vms:
