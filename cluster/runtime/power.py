@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple, Protocol
 
 if TYPE_CHECKING:
@@ -17,6 +17,14 @@ class PowerCut(NamedTuple):
 
     began_ago_s: float
     ended_ago_s: float | None
+
+
+class PowerOn(NamedTuple):
+    """Beginning of an incarnation of a host."""
+
+    host: str
+    incarnation: int
+    ago_s: float
 
 
 class SitePower(NamedTuple):
@@ -67,13 +75,14 @@ class Power(Protocol):
 
 
 class PowerLosses:
-    """Record of the last losses of power of each host, by incarnation."""
+    """Record of the last losses of power of each host by incarnation, and of its last power-on."""
 
     #: Number of incarnations of a host whose end is recorded.
     KEPT = 16
 
     def __init__(self) -> None:
         self._ended_s: dict[str, dict[int, float]] = {}
+        self._began: dict[str, tuple[int, float]] = {}
 
     def add(self, host: str, incarnation: int, now_s: float) -> None:
         """Record that an incarnation of ``host`` loses its power now; its first loss counts."""
@@ -81,6 +90,19 @@ class PowerLosses:
         ended_s.setdefault(incarnation, now_s)
         if len(ended_s) > self.KEPT:
             del ended_s[next(iter(ended_s))]
+
+    def note_power_on(self, host: str, incarnation: int, now_s: float) -> None:
+        self._began[host] = incarnation, now_s
+
+    def power_ons(self, off: Collection[str], now_s: float) -> list[PowerOn]:
+        """Return the beginning of the present incarnation of each host that is not ``off``."""
+        return [
+            PowerOn(host, incarnation, now_s - at_s)
+            if self.ago_s(host, incarnation, now_s) is None
+            else PowerOn(host, incarnation + 1, 0.0)  # it is being switched on again
+            for host, (incarnation, at_s) in self._began.items()
+            if host not in off
+        ]
 
     def ago_s(self, host: str, incarnation: int, now_s: float) -> float | None:
         """Return how long ago an incarnation of ``host`` lost its power, ``None`` if unknown."""

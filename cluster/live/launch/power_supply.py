@@ -20,7 +20,7 @@ from cluster.rpc.v1 import power_pb2_grpc
 from cluster.runtime.incarnations import Incarnations
 from cluster.runtime.log import Logger
 from cluster.runtime.network import Network
-from cluster.runtime.power import CUT_BY_OPERATOR, PowerLosses, SitePower
+from cluster.runtime.power import CUT_BY_OPERATOR, PowerLosses, PowerOn, SitePower
 from fusion.errors import FusionError, NotFound, Refused
 from fusion.spec import HostSpec
 
@@ -164,6 +164,9 @@ class PowerSupply:
         self._slot(host)
         return self._losses.ago_s(host, incarnation, self._now_s())
 
+    def power_ons(self) -> list[PowerOn]:
+        return self._losses.power_ons(set(self.without_power), self._now_s())
+
     def note_operator_cut(self, host: str) -> None:
         """Record that an operator cuts the power of ``host`` now. No fault has a record of that."""
         self._slot(host)
@@ -241,6 +244,7 @@ class PowerSupply:
             log.error("host cannot be started", host=host, reason=str(error))
             raise
         slot.on[host] = incarnation
+        self._losses.note_power_on(host, incarnation, self._now_s())
         log.info("host is on", host=host, incarnation=incarnation)
         return incarnation
 
@@ -324,10 +328,12 @@ class PowerService(power_pb2_grpc.PowerServicer, power_pb2_grpc.PowerLogServicer
 
     @unary
     async def ListOff(self, request: pb.PowerListRequest) -> pb.PowerList:
+        power_ons = self._supply.power_ons() if request.with_power_ons else ()
         return pb.PowerList(
             hosts=self._supply.without_power,
             operator_cuts=self._supply.operator_cuts(),
             crashes=self._supply.crashes(),
+            power_ons=(pb.PowerList.PowerOn(**each._asdict()) for each in power_ons),
         )
 
     @unary

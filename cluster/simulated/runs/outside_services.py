@@ -94,7 +94,12 @@ class _PowerService(PowerServicer, PowerLogServicer):
     @unary
     async def ListOff(self, request: pb.PowerListRequest) -> pb.PowerList:
         crashes = (pb.PowerList.Crash(host=it, by_operator=True) for it in self._supply.crashed)
-        return pb.PowerList(hosts=self._supply.without_power, crashes=crashes)
+        power_ons = self._supply.power_ons() if request.with_power_ons else ()
+        return pb.PowerList(
+            hosts=self._supply.without_power,
+            crashes=crashes,
+            power_ons=(pb.PowerList.PowerOn(**each._asdict()) for each in power_ons),
+        )
 
     @unary
     async def ReadSitePower(self, request: pb.PowerListRequest) -> pb.SitePower:

@@ -18,7 +18,7 @@ from cluster.rpc.v1 import power_pb2, power_pb2_grpc
 from cluster.runtime.clock import Clock
 from cluster.runtime.hooks import Event
 from cluster.runtime.network import Network, Plane
-from cluster.runtime.power import PowerLosses, SitePower
+from cluster.runtime.power import PowerLosses, PowerOn, SitePower
 from cluster.simulated.time.party import Party
 from cluster.simulated.world.power_history import SimulatedPowerHistory
 from cluster.simulated.world.process import SimulatedProcess
@@ -186,6 +186,7 @@ class SimulatedPowerSupply:
                 raise FusionError(f"host {host}: its process died as it came on")
             self.powered[host] = True
             self._crashed.discard(host)
+            self._losses.note_power_on(host, self.incarnations[host], self._clock.now())
             self.came_on(host)
             self.working_changed()
             return self.incarnations[host]
@@ -250,6 +251,9 @@ class SimulatedPowerSupply:
         """Return how long ago an incarnation lost its power; ``None`` where nothing is recorded."""
         self.chassis(host)  # raises NotFound
         return self._losses.ago_s(host, incarnation, self._clock.now())
+
+    def power_ons(self) -> list[PowerOn]:
+        return self._losses.power_ons(set(self.without_power), self._clock.now())
 
     def _start_s(self, chassis: Chassis) -> float:
         return 0.0 if self.starts_at_once else POWER_ON_S + self._delays[chassis.name].power_s
