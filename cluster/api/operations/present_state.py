@@ -14,7 +14,6 @@ from cluster.rpc.errors import NO_ANSWER, error_of
 from cluster.rpc.site_power import site_power_from_message
 from cluster.rpc.v1 import balancing_pb2, balancing_pb2_grpc, network_pb2, network_pb2_grpc
 from cluster.rpc.v1 import vrm_pb2 as pb
-from cluster.rpc.v1.common_pb2 import HOST_STATE_BOOTING, VM_STATE_RUNNING
 from cluster.rpc.v1.datastores_pb2 import ArrayLayout, ListLayoutsQuery
 from cluster.rpc.v1.datastores_pb2_grpc import DatastoresStub
 from cluster.rpc.v1.guest_clusters_pb2 import ListGuestClustersRequest
@@ -33,8 +32,10 @@ from cluster.rpc.v1.waits_pb2_grpc import WaitsStub
 from cluster.rpc.waits import waits_from_response
 from cluster.runtime.network import Network, Plane
 from cluster.runtime.parties import BMC, VRM
-from cluster.runtime.power import SitePower
+from cluster.runtime.power import PowerOn, SitePower
 from fusion.availability.guest_clusters.roles import Role
+from fusion.availability.guest_record.outages import GuestOutage
+from fusion.availability.guest_record.record import GuestRecord
 from fusion.chaos.faults.kinds import Extent
 from fusion.chaos.faults.schedule import Fault
 from fusion.errors import FusionError, Refused
@@ -47,8 +48,11 @@ ANSWER_S = 20.0
 #: Outcome of a failover that has not ended.
 UNDER_WAY = "under way"
 
-#: Kinds of the tasks that end with a boot.
-_BOOTS = ("host.power-on", "host.add", "vm.start", "vm.reboot", "vm.wake")
+#: Kinds of the tasks that end with a boot of a VM.
+_BOOTS = ("vm.start", "vm.reboot", "vm.wake")
+
+#: Kinds of the tasks that shut a host down, each with its command.
+HOST_SHUTDOWNS = {"host.reboot": "host reboot", "host.power-off": "host off"}
 
 #: Number of the last events in which the beginning of an outage of management is looked for.
 _EVENTS = 2000
@@ -66,10 +70,15 @@ class Reading:
     layouts: Sequence[ArrayLayout] = ()
     active: Sequence[str] = ()  # members of guest clusters
     watchdogs: WatchdogLog = field(default_factory=WatchdogLog)
-    #: Hosts without power, if any host may be booting.
-    unpowered: Sequence[str] = ()
-    #: Instants at which boots began, by the name of a host or the identity of a VM.
+    #: Hosts that have power, each with the time since it got that.
+    power_ons: Sequence[PowerOn] = ()
+    unpowered: Sequence[str] = ()  # hosts
+    #: Instants at which boots began, by the identity of the VM.
     began_s: Mapping[str, float] = field(default_factory=dict)
+    #: Tasks under way that reboot a host or power it off.
+    host_shutdowns: Sequence[pb.Task] = ()
+    #: Open outages of guests, by VM.
+    outages: Mapping[str, GuestOutage] = field(default_factory=dict)
     #: Time for which management has been down; 0 if that is unknown.
     outage_s: float = 0.0
     #: Hosts whose turns in a rolling maintenance have not ended.
@@ -79,7 +88,7 @@ class Reading:
     active_nodes: Mapping[str, str] = field(default_factory=dict)
     #: VMs of the groups that the other site serves.
     elsewhere: Sequence[str] = ()
-    #: Arrays that boot and the last power cuts, and all recorded waits, if any VM is down.
+    #: Arrays that boot and the last power cuts, and all recorded waits.
     power: SitePower = field(default_factory=lambda: SitePower({}, ()))
     waits: Sequence[Wait] = ()
 
@@ -99,9 +108,17 @@ async def checked_fault(connection: Connection, wanted: Fault) -> Fault:
 
 
 async def read(
-    network: Network, *, switched: bool, pooled: bool = True, pairs: Iterable[str] = ()
+    network: Network,
+    *,
+    switched: bool,
+    pooled: bool = True,
+    pairs: Iterable[str] = (),
+    guests: GuestRecord | None = None,
 ) -> Reading:
-    """Return the present state. Raises ``FusionError`` if the VRM does not answer."""
+    """Return the present state. The record of ``guests`` says how far their boots have come.
+
+    Raises ``FusionError`` if the VRM does not answer.
+    """
     channel = network.channel(VRM)
     vrm = VrmStub(channel)
     rules = balancing_pb2_grpc.PlacementRulesStub(channel)
@@ -117,11 +134,10 @@ async def read(
         )
         failovers = [each for each in lost.failovers if each.outcome == UNDER_WAY]
         watchdogs = await _watchdogs(network, status)
-        hosts_boot = any(host.state == HOST_STATE_BOOTING for host in status.hosts)
         events = await _events(vrm) if status.vrm_vm else []
-        began_s = {it.vm: it.time_s for it in events if it.kind == "vm.guest-fault"}
-        boots_matter = hosts_boot or status.vrm_vm or any(vm.spec.boot_needs for vm in status.vms)
-        began_s |= await _boot_tasks_s(vrm) if boots_matter else {}
+        listed = await vrm.ListTasks(pb.ListTasksQuery(), timeout=ANSWER_S)
+        tasks = [task for task in listed.tasks if task.ended_s < 0]
+        last_outages = (own[-1] for own in guests.outages.values() if own) if guests else ()
         found = Reading(
             status,
             list(ruled.rules),
@@ -131,13 +147,13 @@ async def read(
             rolled=rolled,
             elsewhere=await _elsewhere(channel),
             watchdogs=watchdogs,
-            unpowered=await _unpowered(network) if watchdogs.resets or hosts_boot else (),
-            began_s=began_s,
+            began_s={task.entity: task.started_s for task in tasks if task.kind in _BOOTS},
+            host_shutdowns=[task for task in tasks if task.kind in HOST_SHUTDOWNS],
+            outages={outage.vm: outage for outage in last_outages if outage.is_open},
             outage_s=_outage_s(status, events),
             active_nodes=await Inventory(network).active_nodes(pairs),
         )
-        if any(vm.state != VM_STATE_RUNNING or vm.guest_fault for vm in status.vms):
-            found = await _with_cold_start(found, network)
+        found = await _with_power_and_waits(found, network)
         if pooled:
             pools = await PoolsStub(channel).ReadPoolStates(ReadPoolStatesQuery(), timeout=ANSWER_S)
             found = replace(found, pools=pools)
@@ -157,7 +173,7 @@ async def read(
         raise error_of(failure, "the VRM") from None
 
 
-async def _with_cold_start(reading: Reading, network: Network) -> Reading:
+async def _with_power_and_waits(reading: Reading, network: Network) -> Reading:
     """Return ``reading`` with the record of power and with waits; an older launch has neither."""
     log = PowerLogStub(network.channel(BMC, Plane.BMC))
     try:
@@ -168,6 +184,9 @@ async def _with_cold_start(reading: Reading, network: Network) -> Reading:
         raise
     reply = await WaitsStub(network.channel(VRM)).ListWaits(ListWaitsRequest(), timeout=ANSWER_S)
     waits = waits_from_response(reply)
+    listed = await log.ListOff(PowerListRequest(with_power_ons=True), timeout=ANSWER_S)
+    power_ons = [PowerOn(it.host, it.incarnation, it.ago_s) for it in listed.power_ons]
+    reading = replace(reading, power_ons=power_ons, unpowered=list(listed.hosts))
     return replace(reading, power=site_power_from_message(power), waits=waits)
 
 
@@ -180,11 +199,6 @@ async def _watchdogs(network: Network, status: pb.Status) -> WatchdogLog:
     return log
 
 
-async def _unpowered(network: Network) -> Sequence[str]:
-    stub = PowerLogStub(network.channel(BMC, Plane.BMC))
-    return list((await stub.ListOff(PowerListRequest(), timeout=ANSWER_S)).hosts)
-
-
 async def _events(vrm: VrmStub) -> list[pb.Event]:
     request = pb.WatchEventsRequest(last=_EVENTS)
     return [event async for event in vrm.WatchEvents(request, timeout=ANSWER_S)]
@@ -194,11 +208,6 @@ def _outage_s(status: pb.Status, events: Sequence[pb.Event]) -> float:
     changes_s = (it.time_s for it in events if it.kind == "vrm.management-down")
     age_s = status.now_s - max(changes_s, default=status.now_s)
     return max(age_s, 0.0) if status.management_down else 0.0
-
-
-async def _boot_tasks_s(vrm: VrmStub) -> dict[str, float]:
-    tasks = (await vrm.ListTasks(pb.ListTasksQuery(), timeout=ANSWER_S)).tasks
-    return {it.entity: it.started_s for it in tasks if it.kind in _BOOTS and it.ended_s < 0}
 
 
 async def _layouts(channel: grpc.aio.Channel) -> Sequence[ArrayLayout]:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from datetime import timedelta
+from functools import partial
 
 from cluster.simulated.chaos.guests import impose_fault
 from cluster.simulated.runs.skip_conditions import NON_PERIODIC_MODES
@@ -16,7 +17,6 @@ from cluster.tools.chaos.simulated.calm_watch import NEVER_S
 from cluster.tools.chaos.simulated.settled_datacenter import SettledDatacenter, settled_datacenter
 from cluster.tools.chaos.simulated.unplanned import without_plans
 from cluster.tools.fault_forecast.accounts import accounts_of
-from cluster.tools.fault_forecast.cold_start import HeldGuest
 from cluster.tools.fault_forecast.course import CHANCE_S, LOOK_S, FaultCourse
 from cluster.tools.fault_forecast.effects import (
     ServiceEffect,
@@ -30,12 +30,16 @@ from cluster.tools.fault_forecast.loads import later
 from cluster.tools.fault_forecast.operations import EarlierOrder
 from cluster.tools.fault_forecast.pool_replay import PoolReplay, with_paused_pools
 from cluster.tools.fault_forecast.present import ActiveFault
+from cluster.tools.fault_forecast.returning_vms import HeldGuest
+from cluster.tools.fault_forecast.vm_changes import VmChange
+from cluster.tools.fault_forecast.vm_replay import VmReplay
 from fusion.chaos.experiment.copy_ages import restarted_from_copies
 from fusion.chaos.experiment.evidence import Measurement, Run
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.parameters import LinkFault
 from fusion.chaos.faults.schedule import Fault
 from fusion.health.accounts.outage_account import OutageAccount
+from fusion.health.accounts.waits import Wait
 from fusion.spec import Datacenter, PlannedVm
 from fusion.storage.pool_spec import Condition
 from fusion.vms.guest_faults.faults import GuestFault
@@ -66,6 +70,8 @@ class Effects:
     why_extrapolated: str = ""
     #: Clause on a simulation that has reached its guard, so that all times are lower bounds.
     unfinished: str = ""
+    #: Waits that were open just before the fault, with instants that count from its beginning.
+    waits_before: tuple[Wait, ...] = ()
 
     @property
     def restarted_s(self) -> float:
@@ -89,22 +95,25 @@ class Attempt:
         faults: Sequence[ActiveFault],
         fault: Fault,
         orders: Sequence[EarlierOrder] = (),
-        held: Sequence[HeldGuest] = (),
         *,
+        held: Sequence[HeldGuest] = (),
+        changes: Sequence[VmChange] = (),
         settled: SettledDatacenter | None = None,
     ) -> None:
         """The ``held`` guests give no answers already."""
-        self._given = datacenter, faults, fault, orders, held
+        self._given = datacenter, faults, fault, orders
+        self._held = held
+        self._changes = changes
         self._settled = settled
 
-    def __reduce__(self) -> tuple[type[Attempt], tuple[object, ...]]:
-        return Attempt, self._given
+    def __reduce__(self) -> tuple[Callable[..., Attempt], tuple[object, ...]]:
+        return partial(Attempt, held=self._held, changes=self._changes), self._given
 
     @contextmanager
     def prepared(self) -> Iterator[Attempt]:
         """Yield this attempt with a datacenter that has settled."""
         with self._launched() as settled:
-            yield Attempt(*self._given, settled=settled)
+            yield Attempt(*self._given, held=self._held, changes=self._changes, settled=settled)
 
     def __call__(self, phase: float) -> Effects:
         if self._settled is not None:
@@ -114,8 +123,8 @@ class Attempt:
 
     @contextmanager
     def _launched(self) -> Iterator[SettledDatacenter]:
-        present, faults, _, orders, _ = self._given
-        datacenter = with_paused_pools(_before_replay(present, _replay_s(faults, orders)))
+        present, *_ = self._given
+        datacenter = with_paused_pools(_before_replay(present, self._replay_s()))
         experiment = Experiment(NAME, "", datacenter.name, 0.0, (), settle_s=SETTLE_S)
         # Otherwise DRS could move VMs to or from the targets before the fault begins.
         loaded = Loaded(datacenter.name, experiment, datacenter, is_exact=True)
@@ -123,16 +132,17 @@ class Attempt:
             yield settled
 
     def _simulate(self, phase: float, settled: SettledDatacenter) -> Effects:
-        datacenter, faults, fault, orders, held = self._given
+        datacenter, faults, fault, orders = self._given
         between_s = max(datacenter.renewal_s, datacenter.heartbeat_interval_s)
-        began_s = LEAD_S + phase * between_s + _replay_s(faults, orders)
+        began_s = LEAD_S + phase * between_s + self._replay_s()
         settled.set_phase_of_drs(began_s, phase)
-        _hold_guests(settled.world, held, began_s)
+        _hold_guests(settled.world, self._held, began_s)
         is_endless = fault.has_duration and not fault.lasts_s
         healed_s = math.inf if is_endless else began_s + fault.lasts_s
         ends_s = [began_s + each.left_s for each in faults if math.isfinite(each.left_s)]
         course = FaultCourse(settled.world, began_s, healed_s, max(ends_s, default=0.0))
         storage = PoolReplay(settled.world, datacenter, course)
+        replay = VmReplay(settled.world, self._changes, course)
         planned = [
             _planned(f"earlier-{number}", each.fault, began_s - _age_s(each), began_s + each.left_s)
             for number, each in enumerate(faults, 1)
@@ -145,7 +155,9 @@ class Attempt:
 
         def finished(looks: Sequence[Measurement]) -> bool:
             storage.follow()
-            return course.is_finished(looks)
+            is_finished = course.is_finished(looks)
+            replay.follow()
+            return is_finished
 
         run = settled.run(
             experiment,
@@ -171,7 +183,14 @@ class Attempt:
             from_copies=tuple(restarted_from_copies(run)),
             why_extrapolated=course.skips.why_extrapolated,
             unfinished=course.unfinished,
+            waits_before=replay.waits,
         )
+
+    def _replay_s(self) -> float:
+        """Return the time from the first fault, order or change that is replayed to the present."""
+        _, faults, _, orders = self._given
+        ages_s = (*(order.age_s for order in orders), *(it.age_s for it in self._changes))
+        return max((0.0, *map(_age_s, faults), *filter(math.isfinite, ages_s)))
 
 
 def _hold_guests(world: SimulatedWorld, held: Sequence[HeldGuest], present_in_s: float) -> None:
@@ -200,12 +219,6 @@ def _age_s(active: ActiveFault) -> float:
     """Return how long ago a fault is replayed. One that acts by chance leaves no traces."""
     is_by_chance = active.fault.kind.spec.mode in NON_PERIODIC_MODES
     return min(active.age_s, CHANCE_S) if is_by_chance else active.age_s
-
-
-def _replay_s(faults: Sequence[ActiveFault], orders: Sequence[EarlierOrder]) -> float:
-    """Return the time from the first fault or order that is replayed to the present."""
-    orders_s = (each.age_s for each in orders if math.isfinite(each.age_s))
-    return max((0.0, *map(_age_s, faults), *orders_s))
 
 
 def _before_replay(present: Datacenter, replay_s: float) -> Datacenter:

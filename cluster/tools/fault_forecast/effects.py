@@ -28,6 +28,7 @@ from fusion.health.vm_fates.downtime import SiteGuests
 from fusion.hosts.states import HostState
 from fusion.policy.availability.lost_votes import more_votes, without_quorum
 from fusion.policy.availability.overfilled_hosts import overfilling
+from fusion.policy.availability.restart_plan import Starter, restart_plans
 from fusion.spec import Datacenter
 from fusion.storage.pool_outages import outages_of
 from fusion.storage.pool_spec import Condition
@@ -113,6 +114,7 @@ def vm_effects(
         if outage.to_s > course.began_s and any(it.cause in OFF_HOST for it in outage.failures)
     }
     takeovers = _takeovers(run, datacenter, course, guests)
+    starters = {vm: plan.starter for vm, plan in restart_plans(datacenter).items()}
     asked = {vm for client in datacenter.clients for vm in client.vms}
     for planned in datacenter.vms:
         vm = planned.spec.name
@@ -131,7 +133,11 @@ def vm_effects(
             runs_after_s = ran_s - course.began_s
             yield VmEffect(vm, host, restart.to_host, runs_after_s, lost_s, already=already)
             continue
-        if is_lost and planned.spec.autostart and (back_s := _back_s(run, vm)) < course.ended_s:
+        if (
+            is_lost
+            and starters[vm] is Starter.HOST
+            and (back_s := _back_s(run, vm)) < course.ended_s
+        ):
             yield VmEffect(vm, host, host, back_s - course.began_s, lost_s, already=already)
             continue
         yield VmEffect(vm, host, silent_s=lost_s, waits=tuple(waits.get(vm, ())), already=already)

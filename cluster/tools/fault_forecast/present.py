@@ -12,10 +12,11 @@ from cluster.rpc.enumerations import HOST_STATE_OF, VM_STATE_OF
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.pools_pb2 import CopyStatus
 from cluster.runtime.site_loss import faults_of_parts
-from cluster.tools.fault_forecast.cold_start import ColdStart, HeldGuest, cold_start, held_guests
-from cluster.tools.fault_forecast.operations import EarlierOrder, boots_of_needs, management_orders
+from cluster.tools.fault_forecast.operations import EarlierOrder, host_shutdowns
 from cluster.tools.fault_forecast.pools import settled_pools, silent_in_pools
 from cluster.tools.fault_forecast.present_inventory import PresentInventory, is_frozen
+from cluster.tools.fault_forecast.returning_vms import HeldGuest, ReturningVms
+from cluster.tools.fault_forecast.vm_changes import VmChange
 from fusion.base.names import format_names
 from fusion.chaos.faults.kinds import Extent, FailureMode, FaultKind, PartyRole
 from fusion.chaos.faults.management import strikes_management
@@ -23,6 +24,7 @@ from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.splits.ends import VRM, with_added_hosts
 from fusion.chaos.splits.lanes import MANAGEMENT
 from fusion.chaos.splits.reachability import Reachability
+from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
 from fusion.policy.availability.quorum import least_hosts
 from fusion.policy.availability.restart_plan import ha_restarts
@@ -63,7 +65,8 @@ class Present:
     """Present state of a datacenter, in two forms.
 
     In ``settled``, failed hosts are off, and all restarts have ended. In ``before``, the ``faults``
-    that still have an effect are about to begin: a simulation repeats them, and the ``orders``.
+    that still have an effect are about to begin: a simulation repeats them, the ``orders`` and the
+    ``vm_changes``.
     ``left_out`` has a sentence on everything else that differs. The clusters ``without_quorum``
     have hosts that are on, but too few. ``management_down`` is the reason of an outage.
     """
@@ -78,8 +81,10 @@ class Present:
     management_down: str = ""
     of_pools: tuple[str, ...] = ()  # sentences on those of ``settled``
     active_nodes: Mapping[str, str] = field(default_factory=dict)  # of pairs
-    #: Hosts on which VMs of failovers boot now. ``before`` has those that they have lost.
-    new_hosts: Mapping[str, str] = field(default_factory=dict)
+    vm_changes: tuple[VmChange, ...] = ()
+    #: Open waits of VMs, with instants that count from the present, and the VMs that are running.
+    waits: tuple[Wait, ...] = ()
+    running_vms: frozenset[str] = frozenset()
     #: The datacenter with the processes that it has; both forms are without automatic packing.
     running: Datacenter | None = None
     #: VMs that the other site serves. Both forms have them as stopped.
@@ -124,6 +129,8 @@ class _DownHosts:
     joining: set[str]
     #: Hosts whose VMs have not been restarted elsewhere yet.
     with_vms: set[str]
+    #: Hosts that are booting or will return by themselves, and then start VMs.
+    awaited: set[str]
     #: All voters, up or down, of the clusters that have lost their quorum.
     without_quorum: set[str]
     #: Hosts that are stopped for a limited time, and whose disks return then.
@@ -141,16 +148,21 @@ class _DownHosts:
         booting_voters = self.booting.keys() - self.joining
         # A cluster cannot be launched without its quorum, so it loses all missing votes anew.
         missing_voters = self.down & self.without_quorum
-        return self.with_vms | booting_voters | missing_voters | self.returning
+        return (
+            self.with_vms
+            | booting_voters
+            | missing_voters
+            | self.returning
+            | (self.awaited - self.joining)
+        )
 
 
 def present(running: PresentDatacenter, reading: Reading, active: Sequence[ActiveFault]) -> Present:
     """Return the present state of ``running``, in which the ``active`` faults last."""
     active = [part for each in active for part in _parts(each, running)]
     active = [_with_present_peers(_after_resets(each, reading), running) for each in active]
-    cold = cold_start(reading, running.heartbeat_interval_s)
-    hosts = _down_hosts(running, reading, active, cold)
-    host_of = _hosts_of_vms(reading, hosts.down) | cold.hosts_of_vms
+    hosts = _down_hosts(running, reading, active)
+    returning = ReturningVms(running, reading, hosts.down)
     replayed = hosts.replayed
 
     known_faults = [fault for each in active if (fault := _still_acting(each, replayed))]
@@ -158,31 +170,35 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
     faults = [
         *known_faults,
         *deaths.values(),
-        *_crashes_before_boots(reading, hosts, cold),
-        *_array_crashes_before_boots(running, reading, cold),
+        *_crashes_before_boots(reading, hosts),
+        *_array_crashes_before_boots(running, reading),
         *_closed_ports(reading),
         *_hangs(reading, active),
     ]
-    orders = _earlier_orders(running, reading, hosts, host_of, cold)
+    joining = sorted(hosts.joining & hosts.booting.keys())
+    shutdowns = list(host_shutdowns(reading, hosts.down))
+    orders = (*(EarlierOrder("host on", host, hosts.booting[host]) for host in joining), *shutdowns)
 
     inventory = PresentInventory(running, reading)
-    vms = [replace(vm, initial_host=host_of[vm.spec.name]) for vm in inventory.vms]
-    # Only a replay goes back to the power cut. Hosts that are up again keep their VMs.
-    now_down = _down_hosts(running, reading, active, ColdStart())
-    now_on = _hosts_of_vms(reading, now_down.down)
-    placed_vms = [replace(vm, initial_host=now_on[vm.spec.name]) for vm in vms]
-    restarted_vms = _after_restarts(placed_vms, now_down.with_vms, inventory.clusters)
-    settled, of_pools = settled_pools(inventory.datacenter(restarted_vms, off=now_down.failed))
-    before = inventory.datacenter(
-        _before_replay(vms, orders, cold), off=hosts.down - replayed, joining=hosts.joining
-    )
+    host_of = _hosts_of_vms(reading, hosts.down)
+    placed_vms = [replace(vm, initial_host=host_of[vm.spec.name]) for vm in inventory.vms]
+    restarted_vms = _after_restarts(placed_vms, hosts.with_vms, inventory.clusters)
+    settled, of_pools = settled_pools(inventory.datacenter(restarted_vms, off=hosts.failed))
+
+    # A VM cannot be halted on a host that begins as off, and nothing would start it there.
+    off = hosts.down - replayed
+    first_hosts = {vm.spec.name: returning.first_host(vm) for vm in reading.status.vms}
+    changes = [change for change in returning.changes() if first_hosts[change.name] not in off]
+    halted = {change.name for change in changes} | _shut_down_by(shutdowns, reading, returning)
+    first_vms = _before_replay(placed_vms, {vm: first_hosts[vm] for vm in halted})
+    before = inventory.datacenter(first_vms, off=off, joining=hosts.joining)
 
     presumed = [_presumed(death) for host, death in deaths.items() if host in hosts.with_vms]
-    left_out = _left_out(reading, faults, running, hosts.booting.keys(), hosts.down)
+    left_out = _left_out(reading, faults, running, hosts.down)
     return Present(
         running=running,
         elsewhere=tuple(reading.elsewhere),
-        held_guests=tuple(held_guests(reading, cold)),
+        held_guests=tuple(returning.held_guests()),
         copies=tuple(reading.status.copies),
         settled=settled,
         of_pools=tuple(of_pools),
@@ -191,10 +207,12 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
         left_out=(*presumed, *left_out),
         without_quorum=_clusters_without_quorum(running, reading, hosts),
         orders=orders,
-        booting=tuple(sorted(now_down.booting)),
+        booting=tuple(sorted(hosts.booting)),
         management_down=reading.status.management_down,
         active_nodes=reading.active_nodes,
-        new_hosts={each.vm_name: each.to_host for each in reading.failovers if each.to_host},
+        vm_changes=tuple(changes),
+        waits=tuple(it.since(reading.status.now_s) for it in reading.waits if it.is_open),
+        running_vms=frozenset(_in_state(reading.status.vms, VmState.RUNNING)),
     )
 
 
@@ -205,18 +223,16 @@ def _parts(active: ActiveFault, running: PresentDatacenter) -> list[ActiveFault]
     return [replace(active, fault=part) for part in faults_of_parts(running, active.fault.lasts_s)]
 
 
-def _down_hosts(
-    running: Datacenter, reading: Reading, active: Sequence[ActiveFault], cold: ColdStart
-) -> _DownHosts:
+def _down_hosts(running: Datacenter, reading: Reading, active: Sequence[ActiveFault]) -> _DownHosts:
     silent = {host.spec.name for host in reading.status.hosts if _is_silent(host)}
     stopped = {host for each in active if stops_hosts(each.fault) for host in each.fault.targets}
-    powered_s = dict(_powered_after_cut(reading, cold)) | dict(_booting(running, reading))
-    booting = {host: on_s for host, on_s in powered_s.items() if host not in stopped}
-    for host in booting.keys() & reading.unpowered:  # it has died meanwhile
-        del booting[host]
-        silent.add(host)
+    booting = {host: on_s for host, on_s in _booting(running, reading) if host not in stopped}
+    silent |= _in_host_state(reading, HostState.BOOTING).intersection(reading.unpowered)
     down = silent | stopped | booting.keys()
     joining = down.intersection(reading.watchdogs.without_vote)
+    ending = _ending_stops(active)
+    returning = ReturningVms(running, reading, down)
+    awaited = {vm.last_host for vm in reading.status.vms if returning.awaits_host(vm)}
     return _DownHosts(
         down=down,
         stopped=stopped,
@@ -224,16 +240,18 @@ def _down_hosts(
         joining=joining,
         with_vms=down.intersection(_hosts_of_vms(reading, down).values()),
         without_quorum=_hosts_without_quorum(running, down, joining),
-        returning=_returning(running, active),
+        awaited=awaited & (ending | booting.keys()),
+        returning=ending.intersection(running.hosts_with_disks),
     )
 
 
 def _hosts_of_vms(reading: Reading, down: AbstractSet[str]) -> dict[str, str]:
     """Return the host of each VM.
 
-    A VM in a failover counts as on the host that it has lost, whose death is then replayed.
+    A VM that HA has yet to start counts as on the host that it has lost, whose death is replayed.
     """
-    lost = {each.vm_name: each.from_host for each in reading.failovers if each.from_host in down}
+    waiting = (failover for failover in reading.failovers if failover.started_s < 0)
+    lost = {each.vm_name: each.from_host for each in waiting if each.from_host in down}
     return {vm.spec.name: lost.get(vm.spec.name) or vm.host for vm in reading.status.vms}
 
 
@@ -267,38 +285,28 @@ def _presumed_deaths(
     }
 
 
-def _powered_after_cut(reading: Reading, cold: ColdStart) -> Iterator[tuple[str, float]]:
-    """Yield the hosts that boot again in the replay of a cold start, with the time since then."""
-    for host in reading.status.hosts if cold.cut else ():
-        if cold.cut and HOST_STATE_OF[host.state] is not HostState.POWERED_OFF:
-            yield host.spec.name, max(cold.cut.ended_ago_s or 0.0, _MOMENT_S)
-
-
 def _array_crashes_before_boots(
-    running: PresentDatacenter, reading: Reading, cold: ColdStart
+    running: PresentDatacenter, reading: Reading
 ) -> Iterator[ActiveFault]:
-    """Yield a crash for each array that boots, or has lost its power in the cold start."""
+    """Yield a crash for each array that boots. It ended when the array got power."""
     booted_s = reading.power.array_booted_s
     for crash in faults_of_parts(running):
         is_of_arrays = crash.kind.spec.strikes_only(PartyRole.ARRAY, PartyRole.ARRAY_NODE)
-        for name in crash.targets if is_of_arrays else ():
+        for name in (name for name in crash.targets if is_of_arrays and name in booted_s):
             fault = replace(crash, targets=(name,))
-            if cold.cut is not None:
-                yield ActiveFault(fault, cold.cut.began_ago_s, -(cold.cut.ended_ago_s or 0.0))
-            elif name in booted_s:
-                yield ActiveFault(fault, booted_s[name] + _MOMENT_S, -booted_s[name])
+            yield ActiveFault(fault, booted_s[name] + _MOMENT_S, -booted_s[name])
 
 
-def _crashes_before_boots(
-    reading: Reading, hosts: _DownHosts, cold: ColdStart
-) -> Iterator[ActiveFault]:
+def _crashes_before_boots(reading: Reading, hosts: _DownHosts) -> Iterator[ActiveFault]:
     """Yield a crash for each replayed host that boots. It ended when the host got power."""
     status_of = {host.spec.name: host for host in reading.status.hosts}
+    # Nothing has happened during a power cut, so a replay goes back to the end of the last one.
+    most_s = min((cut.ended_ago_s or 0.0 for cut in reading.power.cuts), default=math.inf)
     replayed = hosts.replayed
     for host, on_s in hosts.booting.items():
         if host in replayed:
             death = _death(status_of[host], reading)
-            age_s = cold.cut.began_ago_s if cold.cut else death.age_s
+            age_s = min(death.age_s, most_s) if host in hosts.with_vms else 0.0
             yield ActiveFault(death.fault, age_s=max(age_s, on_s + _MOMENT_S), left_s=-on_s)
 
 
@@ -312,24 +320,13 @@ def _closed_ports(reading: Reading) -> Iterator[ActiveFault]:
         yield ActiveFault(Fault(FaultKind.CLOSED_PORT, 0.0, 0.0, closed), CLOSED_S)
 
 
-def _earlier_orders(
-    running: Datacenter,
-    reading: Reading,
-    hosts: _DownHosts,
-    host_of: Mapping[str, str],
-    cold: ColdStart,
-) -> tuple[EarlierOrder, ...]:
-    """Return the orders that switch joining hosts on, take management down, or boot needs."""
-    joining_now = sorted(hosts.joining & hosts.booting.keys())
-    boots = [EarlierOrder("host on", host, hosts.booting[host]) for host in joining_now]
-    silent_vms = {
-        vm.spec.name
-        for vm in reading.status.vms
-        if vm.guest_fault or is_frozen(vm) or host_of[vm.spec.name] in hosts.down
-    }
-    of_management = management_orders(running.manager, reading, silent_vms)
-    of_needs = boots_of_needs(reading, {*silent_vms, *running.manager.vms, *cold.hosts_of_vms})
-    return (*boots, *of_management, *of_needs)
+def _shut_down_by(
+    orders: Sequence[EarlierOrder], reading: Reading, returning: ReturningVms
+) -> set[str]:
+    """Return the VMs that are shutting down for these orders, or wait for their end."""
+    hosts = {order.target for order in orders}
+    own = (vm for vm in reading.status.vms if returning.first_host(vm) in hosts)
+    return {vm.spec.name for vm in own if vm.host or returning.awaits_host(vm)}
 
 
 def _after_restarts(
@@ -345,13 +342,11 @@ def _after_restarts(
             yield vm
 
 
-def _before_replay(
-    vms: Sequence[PlannedVm], orders: Sequence[EarlierOrder], cold: ColdStart
-) -> list[PlannedVm]:
-    """Return ``vms``, of which those that an order or a power cut will halt are still running."""
-    halted = {order.target for order in orders if order.command.startswith("vm ")}
-    halted.update(cold.hosts_of_vms)
-    return [replace(vm, start=True, paused=False) if vm.spec.name in halted else vm for vm in vms]
+def _before_replay(vms: Sequence[PlannedVm], halted: Mapping[str, str]) -> Iterator[PlannedVm]:
+    """Yield ``vms``. Those that the replay halts are still running, on the hosts of ``halted``."""
+    for vm in vms:
+        host = halted.get(vm.spec.name)
+        yield vm if host is None else replace(vm, initial_host=host, start=True, paused=False)
 
 
 def _links(running: Datacenter, reading: Reading, active: Sequence[ActiveFault]) -> Reachability:
@@ -371,10 +366,10 @@ def _with_present_peers(active: ActiveFault, running: Datacenter) -> ActiveFault
     return replace(active, fault=with_added_hosts(active.fault, running))
 
 
-def _returning(running: Datacenter, active: Sequence[ActiveFault]) -> set[str]:
-    """Return the stopped hosts whose disks return with the end of a fault."""
+def _ending_stops(active: Sequence[ActiveFault]) -> set[str]:
+    """Return the stopped hosts that return with the end of a fault."""
     ending = (it.fault for it in active if stops_hosts(it.fault) and math.isfinite(it.left_s))
-    return {host for each in ending for host in each.targets} & {*running.hosts_with_disks}
+    return {host for fault in ending for host in fault.targets}
 
 
 def _hangs(reading: Reading, active: Sequence[ActiveFault]) -> Iterator[ActiveFault]:
@@ -401,21 +396,22 @@ def _after_resets(active: ActiveFault, reading: Reading) -> ActiveFault:
 
 
 def _booting(running: Datacenter, reading: Reading) -> Iterator[tuple[str, float]]:
-    """Yield the hosts that take time to boot and do so now, with the time since they got power.
-
-    Where that time is unknown, the whole boot is still to come.
-    """
-    now_s, boots_s = reading.status.now_s, {host.name: host.boot_s for host in running.hosts}
-    resets_s = {each.host: each.ago_s for each in reading.watchdogs.resets}
-    counting = {each.host for each in reading.watchdogs.without_quorum}
-    for host in reading.status.hosts:
-        name, state = host.spec.name, HOST_STATE_OF[host.state]
-        if not boots_s.get(name) or name in counting or state is HostState.POWERED_OFF:
+    """Yield the hosts that have not reported since they got power, with the time since then."""
+    specs = {host.name: host for host in running.hosts}
+    reported_s = {host.spec.name: host.last_report_s for host in reading.status.hosts}
+    for host, incarnation, on_s in reading.power_ons:
+        if host not in specs or host not in reported_s or specs[host].is_launched(incarnation):
             continue
-        if state is HostState.BOOTING:
-            yield name, max(now_s - reading.began_s.get(name, now_s), _MOMENT_S)
-        elif _is_silent(host) and resets_s.get(name, math.inf) < boots_s[name] + REGISTERED_S:
-            yield name, max(resets_s[name], _MOMENT_S)
+        has_reported = reported_s[host] > reading.status.now_s - on_s
+        if not has_reported and on_s < specs[host].boot_s + running.renewal_s + REGISTERED_S:
+            yield host, max(on_s, _MOMENT_S)
+    known = {each.host for each in reading.power_ons}.union(reading.unpowered)
+    for host in sorted(_in_host_state(reading, HostState.BOOTING) - known):
+        yield host, _MOMENT_S  # it is getting power for the first time
+
+
+def _in_host_state(reading: Reading, state: HostState) -> set[str]:
+    return {host.spec.name for host in reading.status.hosts if HOST_STATE_OF[host.state] is state}
 
 
 def _hosts_without_quorum(
@@ -466,15 +462,11 @@ def _left_out(
     reading: Reading,
     faults: Sequence[ActiveFault],
     running: PresentDatacenter,
-    booting: AbstractSet[str],
     down: AbstractSet[str],
 ) -> Iterator[str]:
     """Yield how the simulation differs from the present state."""
-    vms, hosts = reading.status.vms, reading.status.hosts
-    coming = {host.spec.name for host in hosts if HOST_STATE_OF[host.state] is HostState.BOOTING}
-    missed = silent_in_pools(reading).difference(
-        down, coming, *(each.fault.targets for each in faults)
-    )
+    vms = reading.status.vms
+    missed = silent_in_pools(reading).difference(down, *(each.fault.targets for each in faults))
     for pool in _links(running, reading, faults).pools.values():
         missed.difference_update(pool.cut_off)
     for names, state in (
@@ -494,7 +486,6 @@ def _left_out(
             [vm.spec.name for vm in vms if vm.HasField("at_restart")],
             "to change at its next restart, which is not simulated",
         ),
-        (sorted(coming - booting), "booting, and treated as ready"),
         (
             reading.rolled,
             "in a rolling maintenance, which is not continued: no host enters or leaves "

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Sequence
 from pathlib import Path
 
 from cluster.api.operations.present_state import Reading, read
 from cluster.api.worlds.fault_control import fault_control
 from cluster.live.network.beside import network_beside
+from cluster.live.network.guest_journals import record_of_run
 from cluster.live.run.run_state import RunState
 from cluster.live.run.saved_datacenter import load_datacenter
 from cluster.runtime.faults import StartedFault
@@ -22,6 +24,7 @@ async def read_running(run: RunState) -> Present:
     Raises ``FusionError`` if its VRM does not answer.
     """
     running = load_datacenter(Path(run.folder))
+    guests = await asyncio.to_thread(record_of_run, run)  # noqa: TID251 - it reads files
     network = network_beside(run)
     try:
         reading = await read(
@@ -29,6 +32,7 @@ async def read_running(run: RunState) -> Present:
             switched=running.network is not None,
             pooled=bool(running.pools),
             pairs=pairs_of(running),
+            guests=guests,
         )
         faults = await fault_control(run, network).under_way(examined=False)
     finally:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from cluster.roles.vrm.availability.restart_plans import is_shut_down_with_host
+from cluster.roles.vrm.availability.restart_plans import is_shut_down_with_host, plan_of
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Desired, Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
@@ -89,7 +89,10 @@ class VmConditions:
         if vm.held == HOLD_CAUSE_SPACE and vm.state is not VmState.UNKNOWN and vm.host is not None:
             return Wait(vm.name, Cause.DATASTORE_FULL, thin_datastores(vm.spec), FIRST_SEEN)
         is_needed_boot = vm.state in _BOOTING and vm.name in self._needed
-        is_of_interest = vm.loss_count or vm.name in self._asked or is_needed_boot
+        returns_with_host = is_shut_down_with_host(self._core, vm)
+        is_of_interest = (
+            vm.loss_count or vm.name in self._asked or is_needed_boot or returns_with_host
+        )
         if not is_of_interest or vm.holds.barred or vm.awaits_resume:
             return None
         if vm.state in _BOOTING:
@@ -103,7 +106,8 @@ class VmConditions:
             failure = self._core.waits.find(vm.name, Cause.GUEST_FAULT, vm.name)
             if failure is not None and vm.spec.on_guest_fault is GuestFaultResponse.STOP:
                 return failure
-            return Wait(vm.name, Cause.ORDER, vm.name, FIRST_SEEN)
+            then = plan_of(self._core, vm).steps if returns_with_host else ()
+            return Wait(vm.name, Cause.ORDER, vm.name, FIRST_SEEN, then=then)
         return None
 
     def _boot_of(self, vm: Vm) -> Wait:

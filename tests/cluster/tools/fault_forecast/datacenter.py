@@ -35,5 +35,6 @@ def read_site(there: Site, *active: ActiveFault) -> Present:
     launched = there.world.datacenter
     serve_power_control(there.world)
     network = there.world.network("operator")
-    reading = there.world.run(read(network, switched=launched.network is not None))
+    switched, guests = launched.network is not None, there.world.guests.record
+    reading = there.world.run(read(network, switched=switched, guests=guests))
     return present(launched, reading, active)
