@@ -70,8 +70,8 @@ class Effects:
     why_extrapolated: str = ""
     #: Clause on a simulation that has reached its guard, so that all times are lower bounds.
     unfinished: str = ""
-    #: Waits that were open just before the fault, with instants that count from its beginning.
-    waits_before: tuple[Wait, ...] = ()
+    #: Open waits at some instants around the beginning of the fault, from which their times count.
+    wait_readings: tuple[tuple[Wait, ...], ...] = ()
 
     @property
     def restarted_s(self) -> float:
@@ -183,7 +183,7 @@ class Attempt:
             from_copies=tuple(restarted_from_copies(run)),
             why_extrapolated=course.skips.why_extrapolated,
             unfinished=course.unfinished,
-            waits_before=replay.waits,
+            wait_readings=tuple(replay.readings),
         )
 
     def _replay_s(self) -> float:

@@ -17,6 +17,8 @@ from cluster.tools.fault_forecast.pools import settled_pools, silent_in_pools
 from cluster.tools.fault_forecast.present_inventory import PresentInventory, is_frozen
 from cluster.tools.fault_forecast.returning_vms import HeldGuest, ReturningVms
 from cluster.tools.fault_forecast.vm_changes import VmChange
+from fusion.availability.guest_record.entries import DownCause
+from fusion.availability.services.states import State
 from fusion.base.names import format_names
 from fusion.chaos.faults.kinds import Extent, FailureMode, FaultKind, PartyRole
 from fusion.chaos.faults.management import strikes_management
@@ -85,6 +87,7 @@ class Present:
     #: Open waits of VMs, with instants that count from the present, and the VMs that are running.
     waits: tuple[Wait, ...] = ()
     running_vms: frozenset[str] = frozenset()
+    down_services: tuple[str, ...] = ()
     #: The datacenter with the processes that it has; both forms are without automatic packing.
     running: Datacenter | None = None
     #: VMs that the other site serves. Both forms have them as stopped.
@@ -170,9 +173,9 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
     faults = [
         *known_faults,
         *deaths.values(),
-        *_crashes_before_boots(reading, hosts),
+        *_crashes_before_boots(running, reading, hosts),
         *_array_crashes_before_boots(running, reading),
-        *_closed_ports(reading),
+        *_closed_ports(reading, active),
         *_hangs(reading, active),
     ]
     joining = sorted(hosts.joining & hosts.booting.keys())
@@ -212,6 +215,7 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
         active_nodes=reading.active_nodes,
         vm_changes=tuple(changes),
         waits=tuple(it.since(reading.status.now_s) for it in reading.waits if it.is_open),
+        down_services=tuple(it.name for it in reading.status.services if it.state == State.DOWN),
         running_vms=frozenset(_in_state(reading.status.vms, VmState.RUNNING)),
     )
 
@@ -297,7 +301,9 @@ def _array_crashes_before_boots(
             yield ActiveFault(fault, booted_s[name] + _MOMENT_S, -booted_s[name])
 
 
-def _crashes_before_boots(reading: Reading, hosts: _DownHosts) -> Iterator[ActiveFault]:
+def _crashes_before_boots(
+    running: Datacenter, reading: Reading, hosts: _DownHosts
+) -> Iterator[ActiveFault]:
     """Yield a crash for each replayed host that boots. It ended when the host got power."""
     status_of = {host.spec.name: host for host in reading.status.hosts}
     # Nothing has happened during a power cut, so a replay goes back to the end of the last one.
@@ -306,17 +312,23 @@ def _crashes_before_boots(reading: Reading, hosts: _DownHosts) -> Iterator[Activ
     for host, on_s in hosts.booting.items():
         if host in replayed:
             death = _death(status_of[host], reading)
-            age_s = min(death.age_s, most_s) if host in hosts.with_vms else 0.0
+            # Without VMs to lose, it only has to be off until the VRM has noticed that.
+            enough_s = most_s if host in hosts.with_vms else on_s + running.lease_s
+            age_s = min(death.age_s, enough_s)
             yield ActiveFault(death.fault, age_s=max(age_s, on_s + _MOMENT_S), left_s=-on_s)
 
 
-def _closed_ports(reading: Reading) -> Iterator[ActiveFault]:
+def _closed_ports(reading: Reading, active: Sequence[ActiveFault]) -> Iterator[ActiveFault]:
     """Yield a fault for the VMs whose first port, which clients and other VMs use, is set down.
 
-    Closed port groups and mirrors are part of the configuration.
+    Closed port groups and mirrors are part of the configuration, and ``active`` faults close their
+    ports again by themselves.
     """
     first_ports = {each.vm: each.port for each in reversed(reading.ports)}
-    if closed := tuple(vm for vm, port in reversed(first_ports.items()) if port.down):
+    closing = (each.fault for each in active if each.fault.kind is FaultKind.CLOSED_PORT)
+    by_faults = {vm for fault in closing for vm in fault.targets}
+    set_down = (vm for vm, port in reversed(first_ports.items()) if port.down)
+    if closed := tuple(vm for vm in set_down if vm not in by_faults):
         yield ActiveFault(Fault(FaultKind.CLOSED_PORT, 0.0, 0.0, closed), CLOSED_S)
 
 
@@ -376,14 +388,16 @@ def _hangs(reading: Reading, active: Sequence[ActiveFault]) -> Iterator[ActiveFa
     """Yield a hang for the faulty guests that a simulation does not repeat in another way."""
     status = reading.status
     stunned = {vm for each in active if each.fault.is_timed for vm in each.fault.targets}
-    faulty = (vm for vm in status.vms if vm.guest_fault and GuestFault(vm.guest_fault).is_monitored)
-    hung = [vm.spec.name for vm in faulty if vm.spec.name not in stunned]
-    for targets, age_s in (
-        (tuple(vm for vm in hung if vm != status.vrm_vm), HANG_DETECTED_S),
-        (tuple(vm for vm in hung if vm == status.vrm_vm), HANG_DETECTED_S + reading.outage_s),
-    ):
-        if targets:
-            yield ActiveFault(Fault(FaultKind.GUEST_HANG, 0.0, 0.0, targets), age_s)
+    for vm in (vm for vm in status.vms if vm.spec.name not in stunned):
+        name = vm.spec.name
+        last = outage.steps[-1] if (outage := reading.outages.get(name)) else None
+        if vm.guest_fault and GuestFault(vm.guest_fault).is_monitored:
+            age_s = HANG_DETECTED_S + (reading.outage_s if name == status.vrm_vm else 0.0)
+        elif last is not None and last.cause is DownCause.GUEST_HANG:  # not detected yet
+            age_s = min(status.now_s - last.from_s, HANG_DETECTED_S)
+        else:
+            continue
+        yield ActiveFault(Fault(FaultKind.GUEST_HANG, 0.0, 0.0, (name,)), age_s)
 
 
 def _after_resets(active: ActiveFault, reading: Reading) -> ActiveFault:

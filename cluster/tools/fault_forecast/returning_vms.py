@@ -91,8 +91,9 @@ class ReturningVms:
             yield boot
 
     def _until_restart(self, vm: vrm_pb2.Vm, failover: vrm_pb2.Failover) -> Iterator[VmChange]:
-        # The replay of a host's death repeats all that follows, except for turns that others took.
-        if failover.from_host in self._down and not self._open_wait(vm, Cause.QUEUE):
+        # Where no timer runs, the replay of the host's death also repeats what DRS does for the VM.
+        has_timers = all(wait.has_timer for wait in self._open_waits(vm))
+        if failover.from_host in self._down and not has_timers:
             return
         age_s, fenced_s = _JUST_NOW_S, failover.fenced_s
         if fenced_s < 0:

@@ -19,7 +19,10 @@ def present_of(dc: Datacenter) -> Present:
     async def ask(connection: Connection) -> Present:
         running = connection.deployment.spec()
         reading = await read(
-            connection.network, switched=running.network is not None, pooled=bool(running.pools)
+            connection.network,
+            switched=running.network is not None,
+            pooled=bool(running.pools),
+            guests=await connection.deployment.guest_record(),
         )
         return present_with(running, reading, await connection.faults.under_way(examined=False))
 
