@@ -11,6 +11,7 @@ from cluster.api.operations.present_state import Reading
 from cluster.rpc.enumerations import HOST_STATE_OF, VM_STATE_OF
 from cluster.rpc.v1 import vrm_pb2
 from cluster.rpc.v1.pools_pb2 import CopyStatus
+from cluster.rpc.v1.services_pb2 import SERVICE_STATE_DOWN
 from cluster.runtime.site_loss import faults_of_parts
 from cluster.tools.fault_forecast.operations import EarlierOrder, host_shutdowns
 from cluster.tools.fault_forecast.pools import settled_pools, silent_in_pools
@@ -18,7 +19,6 @@ from cluster.tools.fault_forecast.present_inventory import PresentInventory, is_
 from cluster.tools.fault_forecast.returning_vms import HeldGuest, ReturningVms
 from cluster.tools.fault_forecast.vm_changes import VmChange
 from fusion.availability.guest_record.entries import DownCause
-from fusion.availability.services.states import State
 from fusion.base.names import format_names
 from fusion.chaos.faults.kinds import Extent, FailureMode, FaultKind, PartyRole
 from fusion.chaos.faults.management import strikes_management
@@ -26,6 +26,7 @@ from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.splits.ends import VRM, with_added_hosts
 from fusion.chaos.splits.lanes import MANAGEMENT
 from fusion.chaos.splits.reachability import Reachability
+from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.waits import Wait
 from fusion.hosts.states import HostState
 from fusion.policy.availability.quorum import least_hosts
@@ -45,6 +46,11 @@ REGISTERED_S = 5.0
 
 #: Least time that a booting host is taken to have been off, and to be on.
 _MOMENT_S = 0.1
+
+_GUEST_FAULTS = {
+    DownCause.GUEST_HANG: FaultKind.GUEST_HANG,
+    DownCause.GUEST_CRASH: FaultKind.GUEST_CRASH,
+}
 
 #: Limit of the parties that a sentence names.
 NAMED = 5
@@ -176,7 +182,7 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
         *_crashes_before_boots(running, reading, hosts),
         *_array_crashes_before_boots(running, reading),
         *_closed_ports(reading, active),
-        *_hangs(reading, active),
+        *_guest_faults(reading, active),
     ]
     joining = sorted(hosts.joining & hosts.booting.keys())
     shutdowns = list(host_shutdowns(reading, hosts.down))
@@ -215,7 +221,9 @@ def present(running: PresentDatacenter, reading: Reading, active: Sequence[Activ
         active_nodes=reading.active_nodes,
         vm_changes=tuple(changes),
         waits=tuple(it.since(reading.status.now_s) for it in reading.waits if it.is_open),
-        down_services=tuple(it.name for it in reading.status.services if it.state == State.DOWN),
+        down_services=tuple(
+            it.name for it in reading.status.services if it.state == SERVICE_STATE_DOWN
+        ),
         running_vms=frozenset(_in_state(reading.status.vms, VmState.RUNNING)),
     )
 
@@ -298,7 +306,20 @@ def _array_crashes_before_boots(
         is_of_arrays = crash.kind.spec.strikes_only(PartyRole.ARRAY, PartyRole.ARRAY_NODE)
         for name in (name for name in crash.targets if is_of_arrays and name in booted_s):
             fault = replace(crash, targets=(name,))
-            yield ActiveFault(fault, booted_s[name] + _MOMENT_S, -booted_s[name])
+            age_s = min(_silent_for_s(name, booted_s[name], reading), _since_last_cut_s(reading))
+            yield ActiveFault(fault, max(age_s, booted_s[name] + _MOMENT_S), -booted_s[name])
+
+
+def _silent_for_s(array: str, booted_s: float, reading: Reading) -> float:
+    """Return for how long VMs have been waiting for an array that boots."""
+    now_s = reading.status.now_s
+    waits = (it for it in reading.waits if it.cause is Cause.NO_STORAGE and it.subject == array)
+    return max((now_s - it.from_s for it in waits if it.to_s >= now_s - booted_s), default=0.0)
+
+
+def _since_last_cut_s(reading: Reading) -> float:
+    """Return how far a replay goes back at most: nothing has happened during a power cut."""
+    return min((cut.ended_ago_s or 0.0 for cut in reading.power.cuts), default=math.inf)
 
 
 def _crashes_before_boots(
@@ -306,8 +327,7 @@ def _crashes_before_boots(
 ) -> Iterator[ActiveFault]:
     """Yield a crash for each replayed host that boots. It ended when the host got power."""
     status_of = {host.spec.name: host for host in reading.status.hosts}
-    # Nothing has happened during a power cut, so a replay goes back to the end of the last one.
-    most_s = min((cut.ended_ago_s or 0.0 for cut in reading.power.cuts), default=math.inf)
+    most_s = _since_last_cut_s(reading)
     replayed = hosts.replayed
     for host, on_s in hosts.booting.items():
         if host in replayed:
@@ -384,20 +404,20 @@ def _ending_stops(active: Sequence[ActiveFault]) -> set[str]:
     return {host for fault in ending for host in fault.targets}
 
 
-def _hangs(reading: Reading, active: Sequence[ActiveFault]) -> Iterator[ActiveFault]:
-    """Yield a hang for the faulty guests that a simulation does not repeat in another way."""
+def _guest_faults(reading: Reading, active: Sequence[ActiveFault]) -> Iterator[ActiveFault]:
+    """Yield a fault for each guest that hangs or has crashed, unless that is a replayed stun."""
     status = reading.status
     stunned = {vm for each in active if each.fault.is_timed for vm in each.fault.targets}
     for vm in (vm for vm in status.vms if vm.spec.name not in stunned):
         name = vm.spec.name
+        # A fault that is older than this has the same future.
+        age_s = HANG_DETECTED_S + (reading.outage_s if name == status.vrm_vm else 0.0)
         last = outage.steps[-1] if (outage := reading.outages.get(name)) else None
-        if vm.guest_fault and GuestFault(vm.guest_fault).is_monitored:
-            age_s = HANG_DETECTED_S + (reading.outage_s if name == status.vrm_vm else 0.0)
-        elif last is not None and last.cause is DownCause.GUEST_HANG:  # not detected yet
-            age_s = min(status.now_s - last.from_s, HANG_DETECTED_S)
-        else:
-            continue
-        yield ActiveFault(Fault(FaultKind.GUEST_HANG, 0.0, 0.0, (name,)), age_s)
+        if last is not None and last.cause in _GUEST_FAULTS:
+            age_s = min(status.now_s - last.from_s, age_s + REGISTERED_S)
+            yield ActiveFault(Fault(_GUEST_FAULTS[last.cause], 0.0, 0.0, (name,)), age_s)
+        elif vm.guest_fault and GuestFault(vm.guest_fault).is_monitored:
+            yield ActiveFault(Fault(FaultKind.GUEST_HANG, 0.0, 0.0, (name,)), age_s)
 
 
 def _after_resets(active: ActiveFault, reading: Reading) -> ActiveFault:

@@ -27,6 +27,13 @@ def next_active(
     return ActiveVm(active.place, lost_s)
 
 
+def up_again_s(manager: Manager, lost: ActiveVm, works_from_s: Sequence[float]) -> float:
+    """Return when ``next_active`` ends an outage, given when each VM of the VRM will work."""
+    assert lost.lost_s is not None
+    taken_over_s = max(lost.lost_s + manager.takeover_s, min(works_from_s))
+    return min(works_from_s[lost.place], taken_over_s)
+
+
 def why_down(manager: Manager, active: ActiveVm, working: Sequence[bool]) -> str:
     """Return a clause with the reason, or nothing while the active VM works."""
     if active.lost_s is None:

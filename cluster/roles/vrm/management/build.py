@@ -36,4 +36,4 @@ def build(
     hooks.is_needed_by_vrm.answer_with(vms.is_needed_by_vrm)
     if manager.needed_for_ha:
         hooks.awaits_management.answer_with(switch.is_awaited_by)
-        hooks.management_wait.answer_with(switch.wait_of)
+        hooks.management_wait.answer_with(switch.expected_wait)

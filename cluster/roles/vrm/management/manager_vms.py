@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Mapping
 
 from cluster.roles.vrm.availability.resync import HostResync
 from cluster.roles.vrm.core import Core
@@ -11,7 +12,8 @@ from cluster.roles.vrm.vms.deployment import KIND as DEPLOYMENT
 from cluster.runtime.quiet import SkipConditions
 from fusion.base.reasons import ObstacleKind, blocked_by
 from fusion.errors import Refused
-from fusion.policy.availability.management import ActiveVm, next_active, why_down
+from fusion.policy.availability.failover_times import timeout_s
+from fusion.policy.availability.management import ActiveVm, next_active, up_again_s, why_down
 from fusion.spec import Datacenter
 from fusion.vms.boot_needs import all_needed
 
@@ -27,6 +29,7 @@ class ManagerVms:
         self._manager = datacenter.manager
         self._resync = resync
         self.names = self._manager.vms
+        self.takeover_s = self._manager.takeover_s
         started = (vm for vm in datacenter.vms if vm.start and vm.spec.name in self.names)
         #: Group in the file of each VM of the VRM that the launch starts.
         self._groups = {vm.spec.name: vm.group for vm in started}
@@ -34,8 +37,6 @@ class ManagerVms:
         stored = core.store.counter
         self._active = ActiveVm(stored(_PLACE, first), stored(_LOST_MS) / 1e3 or None)
         self.why_down = why_down(self._manager, self._active, ())
-        #: Whether ``why_down`` is a takeover. A VM that has booted since then does not make it one.
-        self._is_taking_over = False
 
     def present(self) -> list[Vm]:
         return [*filter(None, map(self._core.inventory.vm_named, self.names))]
@@ -67,7 +68,6 @@ class ManagerVms:
         if active != self._active:
             self._store(active)
         self.why_down = why_down(self._manager, active, working)
-        self._is_taking_over = active.lost_s is not None and any(working)
 
     def check_deletable(self, vm: Vm) -> None:
         if vm.name in self.names:
@@ -80,10 +80,33 @@ class ManagerVms:
             ends_s = self._active.lost_s + self._manager.takeover_s
             conditions.expect("the standby VRM takes over", ends_s - self._core.clock.now())
 
-    def outage(self) -> tuple[float, float]:
-        """Return the loss of the active VM, and the end of a takeover; infinity without one."""
-        lost_s = math.inf if self._active.lost_s is None else self._active.lost_s
-        return lost_s, lost_s + self._manager.takeover_s if self._is_taking_over else math.inf
+    def expected_outage(self, returns_s: Mapping[str, float]) -> tuple[float, float] | None:
+        """Return the beginning and the end of the outage that has begun, or is about to.
+
+        ``returns_s`` has the expected returns of the VMs that are down, or whose hosts are overdue.
+        """
+        active = self._active
+        if active.lost_s is None:
+            vm = self._core.inventory.vm_named(self.active_name())
+            if vm is None or vm.name not in returns_s:
+                return None
+            active = active._replace(lost_s=self._missed_s(vm))
+        works_from_s = [
+            returns_s.get(name, -math.inf if self._works(name) else math.inf) for name in self.names
+        ]
+        assert active.lost_s is not None
+        return active.lost_s, up_again_s(self._manager, active, works_from_s)
+
+    def _missed_s(self, vm: Vm) -> float:
+        """Return when the VRM will find the host of ``vm`` silent."""
+        inventory, now_s = self._core.inventory, self._core.clock.now()
+        site = inventory.datacenter
+        if vm.host is None or not vm.works:
+            return now_s
+        silence_s = timeout_s(
+            site.detector, interval_s=self._core.interval_s, misses=site.heartbeat_misses
+        )
+        return max(inventory.last_report_s(vm.host) + silence_s, now_s)
 
     def _works(self, name: str) -> bool:
         vm = self._core.inventory.vm_named(name)

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Vm
+from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from cluster.roles.vrm.management.manager_vms import ManagerVms
 from cluster.roles.vrm.tasks.broadcast import Broadcast
 from cluster.roles.vrm.tasks.events import Severity, active_objects
@@ -70,20 +71,21 @@ class ManagementSwitch:
         """Return whether HA cannot restart ``vm`` now."""
         return bool(self.update()) and not vm.started_by_hand
 
-    def wait_of(self, vm: Vm) -> Wait | None:
-        """Return the wait of a VM that HA has to restart; None while management is up."""
-        why = self.why_down()
-        if not why or vm.started_by_hand:
-            return None
-        lost_s, due_s = self.vms.outage()
-        wait = Wait(vm.name, Cause.MANAGEMENT, "", lost_s, due_s=due_s)
+    def expected_wait(self, returns_s: Mapping[str, float]) -> Wait | None:
+        """Return the wait of restarts for management, without a VM; None if that stays up.
+
+        ``returns_s`` has the expected returns of the VRM's VMs that are down.
+        """
+        outage = self.vms.expected_outage(returns_s)
+        from_s, due_s = outage or (FIRST_SEEN, math.inf)
+        wait = Wait("", Cause.MANAGEMENT, "", from_s, due_s=due_s)
         if self.faults.reasons():
-            return replace(wait, due_s=math.inf, detail=why)
-        if wait.has_timer:
+            return replace(wait, due_s=math.inf, detail=self.why_down())
+        if outage is None or due_s < self._core.clock.now():
+            return None
+        if due_s == from_s + self.vms.takeover_s:
             return wait
-        boots = (self._core.waits.find(name, Cause.GUEST_BOOT, name) for name in self.vms.names)
-        due_s = min((boot.due_s for boot in boots if boot), default=math.inf)
-        return replace(wait, due_s=due_s, detail=why)
+        return replace(wait, detail=f"the VRM's VM {self.vms.active_name()} is out of service")
 
     async def wait_until_up(self) -> None:
         while self.update():

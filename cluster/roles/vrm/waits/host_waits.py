@@ -90,6 +90,15 @@ class HostWaits:
             return no_ha.followed_by(*plan.delays, *plan.start)
         return absence
 
+    def has_own_host(self, vm: Vm) -> bool:
+        """Return whether the last host of ``vm`` can start it, now or after a boot under way."""
+        own = self.own(vm)
+        return bool(own.booting) or any(not host.misses(vm.spec.arrays) for host in own.usable)
+
+    def for_own_host(self, vm: Vm) -> list[Wait]:
+        """Return the wait of ``vm`` for the boot of its last host, if that is under way."""
+        return [_for_boot(vm.name, boot) for boot in self.own(vm).booting]
+
     def with_boot_of_pool(self, wait: Wait) -> Wait:
         """Return the block of a pool as a wait for the boot of its hosts, if it lacks no others."""
         if wait.cause is not Cause.POOL_BLOCKED:

@@ -28,7 +28,7 @@ def with_turns(waits: Mapping[Vm, Sequence[Wait]], core: Core, hosts: HostWaits)
         ready_s = {
             vm: max(now_s, *map(_queued_s, own))
             for vm, own in of_cluster.items()
-            if any(map(_leads_to_queue, own))
+            if any(map(_leads_to_queue, own)) and not any(wait.needs_operator for wait in own)
         }
         starts_s = {}
         if ready_s:
