@@ -108,12 +108,13 @@ class VmOperations:
     def void(self, vm: Vm) -> None:
         """End the operation on a VM that was taken from its host.
 
-        A stop that was under way fails, so the VM is to run as before.
+        A stop that was under way fails, so the VM is to run as before. So does a start that the
+        host has never answered, as in ``abandon``.
         """
-        if vm.operation is not None:
-            if vm.operation.desired_before is Desired.RUNNING:
-                self._inventory.vm_states.set_desired(vm, Desired.RUNNING)
-            self.end(vm.operation)
+        if (operation := vm.operation) is not None:
+            if operation.desired_before is Desired.RUNNING or operation.unanswered:
+                self._inventory.vm_states.set_desired(vm, operation.desired_before)
+            self.end(operation)
 
 
 def desired_after(action: VmAction) -> Desired | None:
