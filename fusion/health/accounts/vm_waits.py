@@ -282,7 +282,8 @@ class VmWaits:
     def _awaited(self, last: Wait, decided: Sequence[Wait]) -> tuple[Wait, ...]:
         """Return one open wait of each cause. If the ``last`` has just ended, an answer is due."""
         if not last.is_open:
-            return (replace(last, due_s=self._facts.now_s),)
+            is_given_up = last.cause is Cause.ORDER and last.to_s == last.from_s
+            return (last if is_given_up else replace(last, due_s=self._facts.now_s),)
         spec = self._specs.get(last.vm)
         fails_over = spec is not None and spec.on_guest_fault is GuestFaultResponse.FAILOVER
         if last.cause is Cause.GUEST_FAULT and fails_over and (plan := self._ha_plan(last.vm)):
