@@ -7,14 +7,15 @@ from collections.abc import Collection, Iterable, Iterator
 
 from cluster.tools.fault_forecast.attempt import Effects
 from cluster.tools.fault_forecast.present import Present
+from fusion.availability.services.spec import vms_of, with_needed
 from fusion.base.names import format_names
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.outage_account import expected_return_s
 from fusion.health.accounts.waits import Wait
 from fusion.health.accounts.words import format_span
 
-#: Waits that a launch has without any replay, since they follow from settings.
-_OF_SETTINGS = (Cause.ORDER, Cause.NO_NETWORK)
+#: Waits in which no start is pending: the VM is off on purpose, or its guest is still working.
+_WITHOUT_START = (Cause.ORDER, Cause.NO_NETWORK, Cause.ISOLATED)
 
 #: Limit of the VMs that one note names.
 _NAMED = 20
@@ -28,8 +29,7 @@ def differences(now: Present, effects: Effects, stopped: Collection[str]) -> Ite
     groups: dict[tuple[str, str], list[str]] = {}
     for vm, real_s, simulated_s in _differing_returns(now, effects, stopped):
         groups.setdefault((_state(real_s), _state(simulated_s)), []).append(vm)
-    down_already = {service.service for service in effects.services if service.already}
-    if services := [name for name in now.down_services if name not in down_already]:
+    if services := list(_differing_services(now, effects)):
         groups["down", "up"] = [f"service {name}" for name in services]
     for (real, simulated), names in groups.items():
         yield (
@@ -53,10 +53,19 @@ def _differing_returns(
             yield vm, real_s, simulated_s[len(readings) // 2]
 
 
+def _differing_services(now: Present, effects: Effects) -> Iterator[str]:
+    """Yield the services that are down only in the datacenter, and wait for no start of a VM."""
+    down_in_both = {service.service for service in effects.services if service.already}
+    returning = _returns_s(now.waits).keys()
+    for name in (name for name in now.down_services if name not in down_in_both):
+        if returning.isdisjoint(vms_of(with_needed(name, now.before.services))):
+            yield name
+
+
 def _returns_s(waits: Iterable[Wait]) -> dict[str, float]:
     by_vm: dict[str, list[Wait]] = {}
     for wait in waits:
-        if wait.vm and wait.cause not in _OF_SETTINGS:
+        if wait.vm and wait.cause not in _WITHOUT_START:
             by_vm.setdefault(wait.vm, []).append(wait)
     return {vm: max(expected_return_s(own), 0.0) for vm, own in by_vm.items()}
 

@@ -329,11 +329,12 @@ def _crashes_before_boots(
     status_of = {host.spec.name: host for host in reading.status.hosts}
     most_s = _since_last_cut_s(reading)
     replayed = hosts.replayed
+    noticed_s = running.lease_s + running.heartbeat_misses * running.heartbeat_interval_s
     for host, on_s in hosts.booting.items():
         if host in replayed:
             death = _death(status_of[host], reading)
             # Without VMs to lose, it only has to be off until the VRM has noticed that.
-            enough_s = most_s if host in hosts.with_vms else on_s + running.lease_s
+            enough_s = most_s if host in hosts.with_vms else on_s + noticed_s
             age_s = min(death.age_s, enough_s)
             yield ActiveFault(death.fault, age_s=max(age_s, on_s + _MOMENT_S), left_s=-on_s)
 

@@ -81,14 +81,29 @@ class ReturningVms:
 
     def _changes_of(self, vm: vrm_pb2.Vm) -> Iterator[VmChange]:
         failover = self._failovers.get(vm.id)
-        if vm.host in self._down or vm.given_up_for:
+        if self._is_sent_to_dead_host(vm):
+            yield Halt(vm.spec.name)
+            yield Boot(vm.spec.name, self._now_s - self._reading.began_s[vm.id])
+        elif vm.host in self._down or vm.given_up_for:
             return
-        if failover is not None and failover.started_s < 0:
+        elif failover is not None and failover.started_s < 0:
             yield from self._until_restart(vm, failover)
         elif self.awaits_host(vm):
             yield from self._until_autostart(vm)
         elif boot := self._boot_of(vm, is_restart=failover is not None):
+            if VM_STATE_OF[vm.state] is VmState.STARTING and not boot.is_restart:
+                yield Halt(vm.spec.name)  # it was off until then, also for guests that need it
             yield boot
+
+    def _is_sent_to_dead_host(self, vm: vrm_pb2.Vm) -> bool:
+        """Return whether an operator has started ``vm`` on a host that was down already."""
+        began_s = self._reading.began_s.get(vm.id, -math.inf)
+        if vm.host not in self._down or VM_STATE_OF[vm.state] is not VmState.STARTING:
+            return False
+        host = next(it for it in self._reading.status.hosts if it.spec.name == vm.host)
+        delays = (it for it in self._waits.get(vm.spec.name, ()) if it.cause is Cause.START_DELAY)
+        follows_plan = vm.failing_over or any(it.to_s > host.last_report_s for it in delays)
+        return began_s > host.last_report_s and not follows_plan
 
     def _until_restart(self, vm: vrm_pb2.Vm, failover: vrm_pb2.Failover) -> Iterator[VmChange]:
         # Where no timer runs, the replay of the host's death also repeats what DRS does for the VM.
