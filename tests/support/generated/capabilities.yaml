@@ -288,6 +288,36 @@ vrm-in-vms:
   not_with: [vrm-pair, stopped-vms, second-site]
   file: {vrm: {vms: [db-2, web-2], takeover: 10s}}
 
+return-of-vrm-vms:
+  share: 0.03
+  not_with: [vrm-pair, vrm-in-vms, second-site, admission]
+  file:
+    vrm: {vms: [vrm-1, vrm-2], takeover: 10s}
+    vms:
+      - !one
+        - {name: "vrm-{}", cluster: main, count: 2, vcpus: 1, memory: 1GiB, boot: 8s, initial_host: [h1, h2], belongs_to_host: true}
+        - {name: "vrm-{}", cluster: main, count: 2, vcpus: 1, memory: 1GiB, boot: 8s, initial_host: [h1, h2], autostart: true}
+  faults: [{fault: host_crash, target: $host}]
+  orders: [[host maintenance roll h1 h2 --use-reserve]]
+
+return-after-shutdown:
+  share: 0.03
+  not_with: [second-site]
+  file:
+    clusters: [{name: main, shutdown_policy: conditional}]
+    hosts: [{name: "h*", boot: !one [5s, 20s]}]
+  faults: [{fault: host_crash, target: $host}]
+  orders: [[host reboot $host --shut-down], [host off $host --shut-down, host on $host]]
+
+return-with-host:
+  share: 0.03
+  not_with: [fault-tolerance, guest-faults, unprotected-vms, cold-autostarts]
+  file:
+    hosts: [{name: "h*", boot: !one [5s, 20s]}]
+    vms: [{name: "[wd]*-1", ha: false, autostart: true, autostart_delay: !one [0s, 20s], boot: 15s}]
+  faults: [{fault: host_crash, target: $host}]
+  orders: [[vm reboot web-1], [vm stop db-1, vm start db-1]]
+
 admission:
   file:
     clusters:

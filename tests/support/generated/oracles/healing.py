@@ -45,10 +45,10 @@ def remains(dc: Datacenter, truth: Truth, plan: Plan) -> dict[str, list[str]]:
     reasons = {it["message"] for it in events if it["task"] in creations}
     alarms = [it for it in alarms if not (it["name"] == "vm.start" and it["message"] in reasons)]
     unstarted = {it["vm"] for it in dc.alarms.to_dicts() if _is_final_start(it, plan)}
+    lost = {vm_id(it) for it in unserved_vms(truth.world, Condition.LOST)}
+    unstarted.update(it["name"] for it in vms if it["id"] in lost)
     alarms = [it for it in alarms if not (it["name"] == "vm.start" and it["vm"] in unstarted)]
     vms = [it for it in vms if not (it["name"] in unstarted and it["state"] == "stopped")]
-    lost = {vm_id(it) for it in unserved_vms(truth.world, Condition.LOST)}
-    vms = [it for it in vms if not (it["id"] in lost and it["state"] == "stopped")]
     return {
         "healed.tasks": [str(it) for it in tasks if it["status"] not in ENDED],
         "healed.vms": [
