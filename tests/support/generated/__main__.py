@@ -38,7 +38,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument(
         "--compare",
         type=Check,
-        choices=[Check.SHORTCUTS, Check.TOOLS],
+        choices=[Check.SHORTCUTS, Check.TOOLS, Check.FORECAST],
         help="give the plans of all seeds this check",
     )
     given = parser.parse_args(arguments)

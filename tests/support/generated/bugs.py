@@ -15,6 +15,7 @@ from cluster.files import datacenter_json
 from cluster.roles.gateway.services.senders import SenderRequests
 from cluster.roles.vrm.api import observation
 from cluster.roles.vrm.inventory.wait_log import WaitLog
+from cluster.roles.vrm.waits.restart_outlook import RestartOutlook
 from cluster.simulated.world.power import SimulatedPowerSupply
 from cluster.tools.chaos.observation.services import ObservedServices
 from cluster.tools.fault_forecast import program
@@ -33,6 +34,9 @@ from fusion.health.vm_fates import downtime
 from tests.simulated.bugs.replacing import replaced
 
 Bug = AbstractContextManager[object]
+
+#: Variable that selects the bug in the process of a forecast.
+_FORGETS_BOOTS = "PLANTED_FORECAST_FORGETS_BOOTS"
 
 
 def launch_does_not_wait() -> Bug:
@@ -211,6 +215,23 @@ def fencing_never_ends() -> Bug:
     return replaced(WaitLog, "update", wrong)
 
 
+def promise_leaves_out_a_delay() -> Bug:
+    def wrong(before_delays):
+        return lambda outlook, vm, plan, waits: []
+
+    return replaced(RestartOutlook, "_before_delays", wrong)
+
+
+@contextmanager
+def forecast_forgets_boots() -> Iterator[None]:
+    with forecast_revives_hosts(), mock.patch.dict(os.environ, {_FORGETS_BOOTS: "1"}):
+        yield
+
+
+def _without_vm_changes(present_with):
+    return lambda *arguments: replace(present_with(*arguments), vm_changes=())
+
+
 def account_drops_a_phase() -> Bug:
     return replaced(accounting, "_merged", lambda merged: lambda phases: merged(phases)[-1:])
 
@@ -240,10 +261,13 @@ BUGS: dict[str, Callable[[], Bug]] = {
         partition_is_not_read_back,
         forecast_revives_hosts,
         fencing_never_ends,
+        promise_leaves_out_a_delay,
+        forecast_forgets_boots,
         account_drops_a_phase,
     )
 }
 
 if __name__ == "__main__":
-    with replaced(program, "present_with", _with_history_of_hosts):
+    _wrong = _without_vm_changes if _FORGETS_BOOTS in os.environ else _with_history_of_hosts
+    with replaced(program, "present_with", _wrong):
         program.main()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 import traceback
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
@@ -49,9 +49,11 @@ ORACLES = {
     "accounts.sum": "the phases of an account add up to its downtime",
     "accounts.timers": "no timed phase outlasts its key by more than the polling",
     "accounts.open": "an open account has an end that is still to come, or waits for no timer",
+    "accounts.promise": "a VM returns when its status said, unless a fault or an order intervenes",
     "console.lost": "console and status have the same lost time",
     "record.services": "a record has the figures of its run",
     "read-back": "all that was written is read back unchanged",
+    "forecast.present": "the copy of a forecast has the waits of the datacenter",
     "forecast.vms": "VMs restart on living hosts, at the time of the forecast",
     "forecast.services": "services lose the time of the forecast",
     "shortcuts.verdict": "an experiment has the verdict of its exact run",
@@ -73,6 +75,8 @@ class Findings:
     lost_s: float = 0.0
     unexplained_s: float = 0.0
     has_faults: bool = False  # whether those accounts knew the faults
+    #: Called with the accounts of each status, and their instant.
+    on_accounts: Callable[..., None] | None = None
 
     def expect(self, oracle: str, holds: object, message: str) -> None:
         """Note a decision. Call it only where it could fail, since it counts as reached."""

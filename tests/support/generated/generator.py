@@ -48,6 +48,8 @@ def generate(seed: int, *wanted: str, comparison: Check | None = None) -> Plan:
     ((_, check, further_steps),) = random.choices(_SORTS, [weight for weight, *_ in _SORTS])
     if comparison is Check.SHORTCUTS:
         check, further_steps = Check.EXPERIMENT, ()
+    if comparison is Check.FORECAST:
+        check, further_steps = Check.FORECAST, ()
     traits = ["resume" if it.resume else "skipping" for it in further_steps]
     selection = Selection("experiment" if check is Check.EXPERIMENT else "library", *traits)
     chosen = [random.choice(matching(pattern)) for pattern in wanted]
@@ -63,9 +65,19 @@ def generate(seed: int, *wanted: str, comparison: Check | None = None) -> Plan:
         if random.random() < capability.share:
             selection.add(capability)
     plan = Plan(draw_file(selection.capabilities, random), tuple(script), check)
+    if check is Check.FORECAST and (comparison or random.random() < 0.7):
+        return _with_early_forecast(plan, random)
     if comparison is not None:
         return replace(plan, check=comparison)
     return _vary_experiment(plan, random) if check is Check.EXPERIMENT else plan
+
+
+def _with_early_forecast(plan: Plan, random: Random) -> Plan:
+    """End the script with a forecast at a random instant after one of its steps."""
+    steps = plan.script[: random.randint(1, len(plan.script))] if plan.script else ()
+    lasts_s = steps[-1].lasts_s if steps else 0
+    after_s = round(random.choice([0, lasts_s]) + random.uniform(0.1, random.choice([6, 25])), 2)
+    return Plan(plan.file, (*steps, Step(after_s, forecast=random.randint(1, 3))))
 
 
 def _draw_comparison(seed: int) -> Check | None:

@@ -23,7 +23,9 @@ from fusion.errors import FusionError
 from tests.support.generated.bounds import notice_s, without_gateway
 from tests.support.generated.findings import Findings
 from tests.support.generated.oracles.agreement import TOTALS, Inspector
+from tests.support.generated.oracles.forecasts import check_forecast_now
 from tests.support.generated.oracles.healing import lacks_memory, remains
+from tests.support.generated.oracles.promises import Promises
 from tests.support.generated.oracles.services import check_gap, check_launch, check_lost_time
 from tests.support.generated.plans import LAST_TASK, Plan, Step
 from tests.support.generated.truth import Truth
@@ -77,6 +79,8 @@ class LibraryRun:
                 self._order(step.order)
             elif step.resume:
                 self._resume()
+            elif step.forecast:
+                check_forecast_now(self, step.forecast)
             elif skipping:
                 self._skip(step.skip_s)
             else:
@@ -98,12 +102,16 @@ class LibraryRun:
             return self._inspector.views.reading()
 
     def close(self) -> None:
+        self._promises.check()
+        self.findings.on_accounts = None
         self.dc.close()
 
     def _launch(self, source: Any) -> None:
         self.dc, warning = simulate(source)
         self.truth = self.truths[self.dc._driver.world]
         self._inspector = Inspector(self.findings, self.truth)
+        self._promises = Promises(self.findings, self.truth)
+        self.findings.on_accounts = self._promises.note
         self._began_s, self._at_launch = self.dc.now, self.reading()
         check_launch(self.findings, self.truth, self._at_launch.rows, warning)
 
@@ -146,6 +154,7 @@ class LibraryRun:
             with suppress(WaitTimeout):
                 self.dc.wait_until(self._is_idle, timeout=_ORDER_S, every=1)
         order = read_order(text.replace(LAST_TASK, self._last_task or "none"))
+        self._promises.orders_s.append(self.dc.now)
         with self._counting_refusal(order.name):
             answer = self.dc._driver.do(order.send)
             if isinstance(answer, Task) and answer.id != self._last_task:
@@ -186,7 +195,7 @@ class LibraryRun:
                 before |= figures
         before |= self._read_figures()
         state = self.dc.save_state(self.folder / "state")
-        self.dc.close()
+        self.close()
         self._launch(state)
         self.findings.reached.add("resume")
         after = self._read_figures()
@@ -244,7 +253,7 @@ class LibraryRun:
             return False
 
     def _check_orders(self) -> None:
-        is_disturbed = any(step.fault or step.resume for step in self.plan.script)
+        is_disturbed = any(step.fault or step.resume or step.forecast for step in self.plan.script)
         for task in self.dc.tasks.to_dicts():
             if (order := self._orders.get(task["id"])) is None:
                 continue

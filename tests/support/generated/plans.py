@@ -29,7 +29,7 @@ class Check(StrEnum):
 
 @dataclass(frozen=True)
 class Step:
-    """A fault, an order, a skip, or a save with a resume, ``after_s`` after the step before."""
+    """A fault, order, skip, forecast, or save with a resume, ``after_s`` after the step before."""
 
     after_s: float = 0
     fault: str = ""
@@ -41,6 +41,8 @@ class Step:
     order: str = ""
     skip_s: float = 0
     resume: bool = False
+    #: Place of a normal host, by its number of VMs, whose crash is forecast and carried out.
+    forecast: int = 0
 
 
 @dataclass(frozen=True)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from itertools import pairwise
@@ -11,6 +12,7 @@ from unittest import mock
 from cluster.api.connection import Connection
 from cluster.api.operations import outage_explanations
 from cluster.api.operations.outage_explanations import explain
+from cluster.roles.vrm.waits import watch
 from cluster.tools.chaos.results import accounts as of_runs
 from fusion.availability.services.outages import Outage
 from fusion.health.accounts.accounting import all_accounts, open_accounts
@@ -34,6 +36,8 @@ def checking_accounts(findings: Findings) -> Iterator[None]:
         accounts = open_accounts(facts)
         expected = tuple(account for account in checked(facts) if account.is_open)
         findings.expect("accounts.open", accounts == expected, f"other ones at {facts.now_s} s")
+        if findings.on_accounts:
+            findings.on_accounts(accounts, facts.now_s)
         return accounts
 
     may_be_down = History.may_be_down.fget
@@ -51,7 +55,11 @@ def checking_accounts(findings: Findings) -> Iterator[None]:
             findings.expect("accounts.open", may_be_down(history), text)
         return accounts
 
+    def report_error(message: str) -> None:
+        findings.expect("run", False, f"{message}: {sys.exception()!r}")
+
     with (
+        mock.patch.object(watch, "log", mock.Mock(exception=report_error)),
         mock.patch.object(History, "may_be_down", property(has_any_account)),
         mock.patch.object(outage_explanations, "explain", checked_explain),
         mock.patch.object(outage_explanations, "all_accounts", checked),

@@ -2,9 +2,47 @@
 
 from __future__ import annotations
 
-from tests.support.generated.bounds import notice_s, retry_s
-from tests.support.generated.library_run import LibraryRun
+from typing import TYPE_CHECKING
+
+from cluster.api.errors import SimulationFailed
+from cluster.simulated.invariants.settling import settling_s
+from fusion.errors import FusionError
+from tests.support.generated.bounds import BLINDING, DELAYING, disturbed, notice_s, retry_s
+from tests.support.generated.oracles.promises import BY_CHANCE
 from tests.support.generated.periods import longest_s, within
+
+if TYPE_CHECKING:
+    from tests.support.generated.library_run import LibraryRun
+
+#: Length of a crash in the middle of a script.
+_CRASH_S = 90
+
+#: Words of the notes on a state that a forecast does not repeat.
+_LEFT_OUT = (
+    *("migrating, and treated", "hibernated, and treated", "being created", "rolling maintenance"),
+    *("at the other site", "extrapolated", "is treated as failed", "silent for its storage"),
+    *("has no effect now", "differs for service"),
+)
+
+
+def check_forecast_now(run: LibraryRun, place: int) -> None:
+    """Crash the host with this ``place`` among the fullest, whatever is under way."""
+    truth, now_s = run.truth, run.dc.now
+    try:
+        hosts = [it for it in run.dc.hosts.to_dicts() if it["state"] == "normal"]
+        hosts.sort(key=lambda it: -it["vms"])
+        by_chance = disturbed(truth, DELAYING, lambda fault: fault.kind.value in BY_CHANCE)
+        if not hosts or within(by_chance, (now_s, now_s + 1)):
+            run.findings.refused["forecast.present"] = "no host is normal, or chance decides"
+            return
+        _compare(run, hosts[(place - 1) % len(hosts)]["name"], _CRASH_S)
+    except SimulationFailed:
+        raise
+    except FusionError as refusal:
+        is_blind = within(disturbed(truth, BLINDING), (now_s, run.dc.now + 1))
+        is_broken = "cannot be simulated" in str(refusal) or "has failed" in str(refusal)
+        run.findings.expect("forecast.present", is_blind or not is_broken, str(refusal))
+        run.findings.refused["forecast.present"] = str(refusal)
 
 
 def check_forecast(run: LibraryRun) -> None:
@@ -17,15 +55,24 @@ def check_forecast(run: LibraryRun) -> None:
     _compare(run, hosts[-1]["name"])
 
 
-def _compare(run: LibraryRun, host: str) -> None:
+def _compare(run: LibraryRun, host: str, lasts_s: float | None = None) -> None:
     dc, truth, findings = run.dc, run.truth, run.findings
-    forecast = dc.forecast("host_crash", host)
+    forecast = dc.forecast("host_crash", host, duration=lasts_s)
+    if left_out := [note for note in forecast.notes if any(it in note for it in _LEFT_OUT)]:
+        if lasts_s:
+            findings.refused["forecast.present"] = left_out[0]
+            return
+    else:
+        differences = [note for note in forecast.notes if "the simulation differs" in note]
+        findings.expect("forecast.present", not differences, "; ".join(differences))
     began_s, before = dc.now, {it["name"]: it for it in dc.services.to_dicts()}
-    dc.fault("host_crash", host)
+    dc.fault("host_crash", host, duration=lasts_s)
     # The forecast is the middle one of its tries, so it can be at one end of their spread.
     error_s = 2 * forecast.spread_s + retry_s(truth)
     ends_s = [*(it.runs_after_s for it in forecast.vms), *(it.lost_s for it in forecast.services)]
     ends_s += [it.quorum.watchdog_s for it in truth.world.datacenter.clusters if it.quorum]
+    if lasts_s:  # the host boots, and may start VMs
+        ends_s.append(lasts_s + settling_s(truth.world.datacenter) / 2)
     run.wait(max([20, *filter(None, ends_s)]) + error_s + notice_s(truth))
     if any(it.restarts_per_host < len(forecast.vms) for it in truth.world.datacenter.clusters):
         # VMs wait for each other, and chance decides their order.
@@ -47,7 +94,8 @@ def _compare(run: LibraryRun, host: str) -> None:
     told = {it.service: it.lost_s for it in forecast.services}
     for row in dc.services.to_dicts():
         name = row["name"]
-        if before[name]["answered_share"] == 1:
+        is_measured = row["unmeasured_s"] == before[name]["unmeasured_s"]
+        if is_measured and (lasts_s or before[name]["answered_share"] == 1):
             told_s, real_s = told.get(name, 0.0), row["lost_s"] - before[name]["lost_s"]
             holds = row["state"] == "down" if told_s is None else abs(told_s - real_s) <= error_s
             message = f"{name} without {host}: forecast {told_s}, lost {real_s} s, {row['state']}"
