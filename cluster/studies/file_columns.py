@@ -31,8 +31,9 @@ from cluster.studies.file_datastores import arrays_of_file, volumes_of_file, vol
 from cluster.studies.loads import Source, load_of, source_of
 from fusion.arrays import Floats, Ints
 from fusion.base.blocks import block_of
+from fusion.policy.availability.admission import keeps_room
 from fusion.policy.swap_room import scarce_bytes, swap_needs, with_swap_files
-from fusion.spec import AdmissionKind, Bursts, ClusterSpec, Datacenter, HostSpec, VmSpec
+from fusion.spec import Bursts, ClusterSpec, Datacenter, HostSpec, VmSpec
 from fusion.studies.assumed_power import with_assumed_power
 from fusion.studies.estate import NO_HOST, Estate, Names
 from fusion.studies.load import Load
@@ -50,7 +51,7 @@ def estate_of_file(checked: CheckedFile, expanded: Datacenter | None = None) -> 
         return estate_of(expanded or checked.expand())
     file = checked.file
     clusters = tuple(map(cluster_of, file.clusters))
-    if any(each.ha and each.admission.kind is not AdmissionKind.NONE for each in clusters):
+    if any(map(keeps_room, clusters)):
         expanded = expanded or checked.expand()  # checks the room
     hosts = _HostColumns(checked, clusters)
     vms = _VmColumns(checked, expanded)

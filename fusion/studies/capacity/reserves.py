@@ -8,8 +8,14 @@ from bisect import bisect_right
 from collections import Counter
 from collections.abc import Collection, Mapping
 
-from fusion.policy.availability.admission import AdmissionVerdict, ClusterLoad, Member, judge
-from fusion.spec import AdmissionKind, ClusterSpec, Datacenter, VmSpec
+from fusion.policy.availability.admission import (
+    AdmissionVerdict,
+    ClusterLoad,
+    Member,
+    judge,
+    keeps_room,
+)
+from fusion.spec import ClusterSpec, Datacenter, VmSpec
 from fusion.storage.swap_files import swap_file
 from fusion.storage.used_data import densities
 from fusion.studies.capacity.local_hosts import datastores_on
@@ -83,7 +89,7 @@ class Reserves:
 
         ``hosts`` are those that are on, by default those of the launch.
         """
-        if not cluster.ha or cluster.admission.kind is AdmissionKind.NONE:
+        if not keeps_room(cluster):
             return None
         members = [
             member
