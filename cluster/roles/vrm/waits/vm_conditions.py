@@ -15,7 +15,7 @@ from fusion.health.accounts.guest_waits import thin_datastores
 from fusion.health.accounts.waits import Wait
 from fusion.vms.boot_needs import vms_of_need
 from fusion.vms.guest_faults.faults import GuestFaultResponse
-from fusion.vms.states import VmState
+from fusion.vms.states import VmAction, VmState
 
 _BOOTING = (VmState.STARTING, VmState.FAULT_RESUMING, VmState.REBOOTING)
 
@@ -114,4 +114,6 @@ class VmConditions:
         known = self._core.waits.find(vm.name, Cause.GUEST_BOOT, vm.name)
         from_s = known.from_s if known else self._core.clock.now()
         boot_s = vm.spec.limited_boot_s * self._core.inventory.disk_use.of(vm.number).slowness
-        return Wait(vm.name, Cause.GUEST_BOOT, vm.name, from_s, due_s=from_s + boot_s)
+        is_orderly_reboot = vm.operation is not None and vm.operation.action is VmAction.REBOOT
+        shutdown_s = vm.spec.shutdown_s if is_orderly_reboot and not vm.guest_fault else 0.0
+        return Wait(vm.name, Cause.GUEST_BOOT, vm.name, from_s, due_s=from_s + shutdown_s + boot_s)
