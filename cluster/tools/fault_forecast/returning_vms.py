@@ -132,9 +132,10 @@ class ReturningVms:
         is_lost = not self._is_shut_down(vm)
         yield Halt(name, is_with_host=not is_lost)
         if vm.last_host in self._down:
-            yield AwaitHost(name, math.inf, is_lost)
+            yield AwaitHost(name, math.inf, vm.last_host, is_lost)
         else:
-            yield AwaitHost(name, _JUST_NOW_S, is_lost, self._now_s - self._returned_s(vm))
+            returned_ago_s = self._now_s - self._returned_s(vm)
+            yield AwaitHost(name, _JUST_NOW_S, vm.last_host, is_lost, returned_ago_s)
 
     def _is_shut_down(self, vm: vrm_pb2.Vm) -> bool:
         """Return whether the last stop of ``vm`` was a shutdown with its host."""

@@ -14,7 +14,7 @@ from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.availability.restart_plans import note_shutdown_with_host
 from cluster.roles.vrm.inventory.failover_log import Cause
-from cluster.roles.vrm.inventory.records import Desired, Vm
+from cluster.roles.vrm.inventory.records import Desired, Host, Vm, VmOperation
 from cluster.roles.vrm.vms.autostart import Autostart
 from cluster.roles.vrm.vms.lifecycle import VmLifecycle
 from cluster.rpc.v1.common_pb2 import STOP_MODE_FORCE, STOP_MODE_SAFE
@@ -42,9 +42,9 @@ class Halt(VmChange):
 
     def apply(self, vrm: VrmInspection, vm: Vm, present_s: float) -> None:
         lifecycle = vrm.part(VmLifecycle)
+        lifecycle.stop(vm, STOP_MODE_FORCE, "")
         if self.is_with_host:
             note_shutdown_with_host(lifecycle.core, vm, Stop.HOST_REBOOT)
-        lifecycle.stop(vm, STOP_MODE_FORCE, "")
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,14 +68,23 @@ class Boot(VmChange):
             lifecycle.start(vm, "", lifecycle.core.inventory.known_host(vm.last_host))
             return
         lifecycle.reboot(vm, STOP_MODE_SAFE if self.is_orderly else STOP_MODE_FORCE, "")
-        if self.is_restart:
-            vrm.part(HighAvailability).adopt_boot(vm, host)
+        if self.is_restart and vm.operation is not None:
+            lifecycle.core.spawn(_adopt(vrm.part(HighAvailability), vm.operation, host))
+
+
+async def _adopt(availability: HighAvailability, reboot: VmOperation, host: Host) -> None:
+    """Count ``reboot`` as a restart by HA, once the guest record has its outage."""
+    await reboot.answered.wait()
+    if not reboot.void:
+        availability.adopt_boot(reboot.vm, host)
 
 
 @dataclass(frozen=True, slots=True)
 class AwaitHost(VmChange):
     """Leaves a halted VM to its host."""
 
+    #: The launch may have put the VM elsewhere, as for an affinity rule.
+    host: str = ""
     #: Whether a failure has stopped it. Otherwise it was shut down with its host.
     is_lost: bool = True
     #: Time since its host has returned; None if that is still to come.
@@ -83,6 +92,7 @@ class AwaitHost(VmChange):
 
     def apply(self, vrm: VrmInspection, vm: Vm, present_s: float) -> None:
         inventory = vrm.part(VmLifecycle).core.inventory
+        vm.last_host = self.host
         if self.is_lost:
             vm.loss_count += 1
             inventory.vm_states.set_desired(vm, Desired.RUNNING)

@@ -3,39 +3,42 @@
 from __future__ import annotations
 
 from cluster.roles.vrm.core import Core
-from cluster.roles.vrm.inventory.records import Desired, Vm
+from cluster.roles.vrm.inventory.records import Desired, Host, Vm, name_of
 from fusion.policy.availability.restart_plan import RestartPlan, Starter, Stop, restart_plan
 
 
 def plan_of(core: Core, vm: Vm) -> RestartPlan:
     """Return how ``vm`` comes back from its last stop, or from a failure if it is running."""
-    return _plan_after(core, vm, _stop_of(core, vm))
+    return plan_after(core, vm, _stop_of(core, vm))
 
 
 def note_shutdown_with_host(core: Core, vm: Vm, stop: Stop) -> None:
-    """Record that a host operation is stopping ``vm``, if anything will start it again.
-
-    The record has the VM's epoch, so the next start of any kind ends it.
-    """
-    if (
-        vm.desired is Desired.RUNNING
-        and _plan_after(core, vm, stop).starter is not Starter.OPERATOR
-    ):
-        with core.store.transaction():
-            core.store.set_counter(_epoch_key(vm), vm.epoch)
-            core.store.set_counter(_stop_key(vm), stop)
+    """Record that a host operation has stopped ``vm``. Its next start ends that record."""
+    is_started_again = plan_after(core, vm, stop).starter is not Starter.OPERATOR
+    _store_stop(core, vm, stop if is_started_again else None)
 
 
 def is_shut_down_with_host(core: Core, vm: Vm) -> bool:
-    return vm.desired is Desired.STOPPED and core.store.counter(_epoch_key(vm), -1) == vm.epoch
+    return vm.desired is Desired.STOPPED and _stored_stop(core, vm) is not None
+
+
+def shut_down_with(core: Core, host: Host) -> list[Vm]:
+    """Return the VMs that were shut down with ``host``, or are shutting down on it."""
+    stopped = (vm for vm in core.inventory.vms.values() if is_shut_down_with_host(core, vm))
+    return [vm for vm in stopped if (name_of(vm.host) or vm.last_host) == host.name]
 
 
 def forget_shutdown(core: Core, vm: Vm) -> None:
     """Leave ``vm`` off, as if an operator had stopped it."""
-    core.store.set_counter(_epoch_key(vm), -1)
+    _store_stop(core, vm, None)
 
 
-def _plan_after(core: Core, vm: Vm, stop: Stop) -> RestartPlan:
+def forget_shutdown_if_started(core: Core, vm: Vm) -> None:
+    if vm.desired is Desired.RUNNING:
+        forget_shutdown(core, vm)
+
+
+def plan_after(core: Core, vm: Vm, stop: Stop) -> RestartPlan:
     inventory = core.inventory
     host = vm.host or inventory.known_host(vm.last_host)
     cluster = inventory.cluster(vm.spec.cluster)
@@ -47,14 +50,18 @@ def _stop_of(core: Core, vm: Vm) -> Stop:
         return Stop.MAINTENANCE
     if vm.desired is Desired.RUNNING:
         return Stop.FAILURE
-    if is_shut_down_with_host(core, vm):  # earlier versions have stored no kind
-        return Stop(core.store.counter(_stop_key(vm), at_first=Stop.MAINTENANCE))
-    return Stop.ORDER
+    return _stored_stop(core, vm) or Stop.ORDER
 
 
-def _epoch_key(vm: Vm) -> str:
-    return f"autostart of VM {vm.number} after a shutdown"
+def _stored_stop(core: Core, vm: Vm) -> Stop | None:
+    number = core.store.counter(f"stop of VM {vm.number}", at_first=-1)
+    if number >= 0:
+        return Stop(number) if number else None
+    # Versions up to 0.5 stored the VM's epoch instead.
+    epoch = core.store.counter(f"autostart of VM {vm.number} after a shutdown", at_first=-1)
+    return Stop.MAINTENANCE if epoch == vm.epoch else None
 
 
-def _stop_key(vm: Vm) -> str:
-    return f"{_epoch_key(vm)}: kind"
+def _store_stop(core: Core, vm: Vm, stop: Stop | None) -> None:
+    if stop is not _stored_stop(core, vm):
+        core.store.set_counter(f"stop of VM {vm.number}", stop or 0)

@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import KW_ONLY, dataclass
 
 from cluster.roles.vrm.availability.host_power import HostPower
-from cluster.roles.vrm.availability.restart_plans import note_shutdown_with_host
+from cluster.roles.vrm.availability.restart_plans import note_shutdown_with_host, shut_down_with
 from cluster.roles.vrm.availability.restart_queue import RestartQueue
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.fault_tolerance.clearing import HostClearing
@@ -18,6 +18,7 @@ from cluster.roles.vrm.hosts.evacuation import Evacuation
 from cluster.roles.vrm.hosts.host_vms import HostVms
 from cluster.roles.vrm.hosts.membership import HostMembership
 from cluster.roles.vrm.hosts.shutdown import VmShutdown
+from cluster.roles.vrm.inventory.failover_log import Cause
 from cluster.roles.vrm.inventory.records import Desired, Host
 from cluster.roles.vrm.migration.reunion import Reunion
 from cluster.roles.vrm.pools.departures import PoolDepartures
@@ -27,6 +28,7 @@ from fusion.errors import FusionError, Refused
 from fusion.hosts.changes import HostChange
 from fusion.hosts.states import TRANSITIONS, HostEvent, HostState
 from fusion.policy.availability.quorum import least_hosts
+from fusion.policy.availability.restart_plan import Stop
 from fusion.units import format_count
 
 #: Mode of a reboot after the host's power was cut, and of an addition once it is installed.
@@ -161,9 +163,9 @@ class HostOperations:
         host, action = self.core.inventory.recorded_host(task.entity), HostAction(task.kind)
         if task.mode == VmsOfHost.SHUT_DOWN:
             for vm in self.core.inventory.workloads_on(host):
-                if vm.awaits_resume:
-                    note_shutdown_with_host(self.core, vm, stop_by(task))
+                if vm.awaits_resume and vm.desired is Desired.RUNNING:
                     self.core.inventory.vm_states.set_desired(vm, Desired.STOPPED)
+                    note_shutdown_with_host(self.core, vm, stop_by(task))
         cuts_power = action in (HostAction.POWER_OFF, HostAction.REBOOT)
         if cuts_power and task.mode == CANCELLING and _is_off(host):  # with the whole datacenter
             self.core.inventory.host_states.set_switched_off(host, off=False)
@@ -313,8 +315,11 @@ class HostOperations:
             self.core.inventory.host_states.set_standby(host, standby=True)
             self.restarts.retry_now()  # a VM may have begun to wait meanwhile
             return "is on standby"
-        if count := self.host_power.availability.restart_shut_down(host):
-            left += f"; HA will restart {format_count(count, 'VM')} on other hosts"
+        # A shutdown that a restart of the VRM has interrupted would stop its VM again.
+        while any(vm.awaits_resume or vm.recovering for vm in shut_down_with(self.core, host)):
+            await self.core.clock.sleep(self.core.interval_s)
+        if count := self.host_power.availability.restart_shut_down(host, Cause.POWERED_OFF):
+            left += f"; HA will restart {format_count(count, 'VM')}"
         return f"is off{left}"
 
     async def _power_off(self, host: Host, vms: VmsOfHost, task: Task) -> str:
@@ -328,10 +333,19 @@ class HostOperations:
             left = await self.host_power.power_off(host)
         except FusionError:
             self.core.inventory.host_states.set_switched_off(host, off=False)
+            self._give_up_shutdown(host)
             self.own_vms.start_all(host)
             self.restarts.retry_now()  # VMs that were lost meanwhile may start there
             raise
         return f"; {left}" if left else ""
+
+    def _give_up_shutdown(self, host: Host) -> None:
+        """Deal with the VMs that were shut down for a power-off or reboot that will not happen."""
+        if host.reachable:  # it stays in use, and they stay off
+            for vm in shut_down_with(self.core, host):
+                note_shutdown_with_host(self.core, vm, Stop.MAINTENANCE)
+        else:
+            self.host_power.availability.restart_shut_down(host, Cause.HALTED)
 
     async def _reboot(self, host: Host, vms: VmsOfHost, task: Task) -> str:
         left = ""

@@ -12,7 +12,7 @@ from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.hosts.actions import stop_by
 from cluster.roles.vrm.hosts.cancellation import GroupAborted, GroupCancellation, GroupCancelled
 from cluster.roles.vrm.hosts.evacuation import Evacuation
-from cluster.roles.vrm.inventory.records import Host, Vm
+from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.roles.vrm.pools.departures import PoolDepartures
 from cluster.roles.vrm.tasks.tasks import Task
 from cluster.roles.vrm.vms.lifecycle import VmLifecycle
@@ -84,11 +84,18 @@ class VmShutdown:
 
     def _stop(self, vm: Vm, task: Task, limits: ShutdownLimits) -> Task | None:
         """Stop ``vm``, unless it is stopping or another operation has to end first."""
+        was_to_run = vm.desired is Desired.RUNNING
+        with self.core.store.transaction():
+            stop = self._order_stop(vm, limits)
+            if was_to_run and vm.desired is Desired.STOPPED:
+                note_shutdown_with_host(self.core, vm, stop_by(task))
+        return stop
+
+    def _order_stop(self, vm: Vm, limits: ShutdownLimits) -> Task | None:
         is_overdue = limits.overdue_s(vm.spec, vm.state, self.core.clock.now()) >= 0.0
         is_halting = vm.operation is not None and vm.operation.action is VmAction.FORCE_STOP
         if is_halting or vm.recovering:
             return None
-        note_shutdown_with_host(self.core, vm, stop_by(task))
         with suppress(Refused):  # not possible in its present state; the caller retries
             if vm.state is VmState.PAUSED:
                 condition = "frozen" if vm.held else "paused"

@@ -12,6 +12,7 @@ from cluster.roles.vrm.waits.host_boots import HostBoots
 from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.guest_waits import thin_datastores
+from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
 from fusion.vms.boot_needs import vms_of_need
 from fusion.vms.guest_faults.faults import GuestFaultResponse
@@ -66,8 +67,17 @@ class VmConditions:
         if vm.host is not None or not is_shut_down_with_host(self._core, vm):
             return False
         host = self._core.inventory.known_host(vm.last_host)
-        host_returns = host is not None and not host.withdrawn and self._boots.awaited_by([host])
-        return bool(host_returns) or self._core.hooks.awaits_autostart(vm)
+        if host is None or host.withdrawn:
+            return self._core.hooks.awaits_autostart(vm)
+        is_away = not host.reachable or bool(self._boots.awaited_by([host]))
+        return is_away or self._core.hooks.awaits_autostart(vm)
+
+    def _steps_after_order(self, vm: Vm) -> tuple[Step, ...]:
+        """Return the steps of a VM that is stopped with a host that is going out of use."""
+        host = vm.host or self._core.inventory.known_host(vm.last_host)
+        is_leaving = host is not None and (host.withdrawn or not host.reachable)
+        returns = is_leaving and is_shut_down_with_host(self._core, vm)
+        return plan_of(self._core, vm).steps if returns else ()
 
     def _vms_not_running(self) -> list[Vm]:
         inventory = self._core.inventory
@@ -106,8 +116,7 @@ class VmConditions:
             failure = self._core.waits.find(vm.name, Cause.GUEST_FAULT, vm.name)
             if failure is not None and vm.spec.on_guest_fault is GuestFaultResponse.STOP:
                 return failure
-            then = plan_of(self._core, vm).steps if returns_with_host else ()
-            return Wait(vm.name, Cause.ORDER, vm.name, FIRST_SEEN, then=then)
+            return Wait(vm.name, Cause.ORDER, vm.name, FIRST_SEEN, then=self._steps_after_order(vm))
         return None
 
     def _boot_of(self, vm: Vm) -> Wait:
