@@ -39,6 +39,9 @@ _IN_PLACE_OF_RESTARTS = (
     Cause.ORDER,
 )
 
+#: States of a guest that only an operator ends.
+_FOR_OPERATOR = (Cause.ORDER, Cause.MISSED_NEEDS, Cause.DISK_TIMEOUT)
+
 #: Waits of the VRM that explain only the time in which the guest worked.
 _WITH_WORKING_GUEST = (Cause.ISOLATED, Cause.NO_NETWORK)
 
@@ -119,7 +122,7 @@ class VmWaits:
             [unexplained],
         )
         stretches = timeline(sources, silence.from_s, min(silence.to_s, facts.now_s), facts.slack_s)
-        awaited = self._awaited(stretches[-1].wait, decided) if silence.is_open else ()
+        awaited = self._awaited(stretches[-1].wait, decided, of_guest) if silence.is_open else ()
         awaited = _with_coming_needs(awaited, recorded)
         smooth = without_slivers(stretches, facts.slack_s, facts.datacenter.renewal_s)
         return Explanation(smooth, awaited)
@@ -152,7 +155,7 @@ class VmWaits:
         if (spec := self._specs.get(vm)) is None:
             return None
         plan = restart_plan(spec, self._clusters[spec.cluster], self._facts.datacenter)
-        return plan if plan.starter is Starter.HA else None
+        return plan.alone() if plan.starter is Starter.HA else None
 
     def _of_many_vms(
         self, silence: Silence, own: Sequence[Wait], of_guest: Sequence[Wait]
@@ -279,11 +282,17 @@ class VmWaits:
         was_alone = all(it.from_s > first_s and it.cause not in OF_RESTARTS for it in others)
         return [it for it in of_network if was_alone and it.is_open and it.from_s <= first_s]
 
-    def _awaited(self, last: Wait, decided: Sequence[Wait]) -> tuple[Wait, ...]:
-        """Return one open wait of each cause. If the ``last`` has just ended, an answer is due."""
+    def _awaited(
+        self, last: Wait, decided: Sequence[Wait], of_guest: Sequence[Wait]
+    ) -> tuple[Wait, ...]:
+        """Return one open wait of each cause.
+
+        If the ``last`` has just ended, an answer is due, unless the guest now needs an operator.
+        """
         if not last.is_open:
-            is_given_up = last.cause is Cause.ORDER and last.to_s == last.from_s
-            return (last if is_given_up else replace(last, due_s=self._facts.now_s),)
+            stuck = [wait for wait in of_guest if wait.is_open and wait.cause in _FOR_OPERATOR]
+            is_stuck = bool(stuck) and not last.leads_to_boot
+            return (stuck[-1] if is_stuck else replace(last, due_s=self._facts.now_s),)
         spec = self._specs.get(last.vm)
         fails_over = spec is not None and spec.on_guest_fault is GuestFaultResponse.FAILOVER
         if last.cause is Cause.GUEST_FAULT and fails_over and (plan := self._ha_plan(last.vm)):

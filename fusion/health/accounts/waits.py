@@ -68,7 +68,12 @@ class Wait:
         return waits
 
     def end_before(self, *causes: Cause) -> float:
-        """Return its end with that of its steps, up to the first that has one of ``causes``."""
+        """Return when the first step with one of ``causes`` begins, or else when the last ends.
+
+        If the wait itself has such a cause, that has begun already: return minus infinity.
+        """
+        if self.cause in causes:
+            return -math.inf
         ends_s = self.due_s
         for step in takewhile(lambda step: step.cause not in causes, self.then):
             ends_s = step.ends_s(ends_s)

@@ -27,8 +27,8 @@ from fusion.spec import (
 RESTART_TIMEOUT_KEY = "clusters.restart_timeout"
 AUTOSTART_TIMEOUT_KEY = "clusters.autostart_timeout"
 
-#: Longest time for which a restart in steps waits for the step before it, as in vSphere.
-STEP_TIMEOUT_S = 600.0
+#: Longest time for which `restart_in_steps` waits for VMs of a higher priority, as in vSphere.
+PRIORITY_TIMEOUT_S = 600.0
 
 
 class Starter(Enum):
@@ -68,7 +68,7 @@ class RestartPlan:
     delays: tuple[Step, ...] = ()
     #: Steps from the request for a host until the guest works. The last is its boot.
     start: tuple[Step, ...]
-    #: Time for which the start waits for a silent array, and its key. The VM then stays off.
+    #: How long the start waits for an array before it gives up, and the file key that sets this.
     timeout_s: float = math.inf
     timeout_key: str = ""
 
@@ -88,6 +88,11 @@ class RestartPlan:
         """Return the plan with one more delay, unless that takes no time."""
         return replace(self, delays=(*self.delays, delay)) if delay.lasts_s else self
 
+    def alone(self) -> RestartPlan:
+        """Return the plan for the case that no other VM is waiting for its restart."""
+        start = (replace(it, lasts_s=0.0) if it.cause is Cause.QUEUE else it for it in self.start)
+        return replace(self, start=tuple(start))
+
     def lasts_s(self, *, without: Collection[Cause] = ()) -> float:
         """Return the time of all steps, except for those with the causes ``without``."""
         return sum((step.lasts_s for step in self.steps if step.cause not in without), 0.0)
@@ -100,7 +105,7 @@ def restart_plan(
     stop: Stop = Stop.FAILURE,
     host: HostSpec | None = None,
 ) -> RestartPlan:
-    """Return how ``vm`` comes back after ``stop``. Without its ``host``, that boots in no time."""
+    """Return how ``vm`` comes back after ``stop``. Without ``host``, the host boot takes 0 s."""
     host_boot = Step(Cause.HOST_BOOT, host.name if host else "", host.boot_s if host else 0.0)
     fencing = Step(Cause.FENCING, host_boot.subject, datacenter.lease_s)
     cold_start: tuple[Step, ...] = ()
@@ -115,7 +120,8 @@ def restart_plan(
     if _is_managed_by_ha(vm, cluster, stop):
         timeout_s = _limit_s(cluster.restart_timeout_s)
         plan = replace(plan, timeout_s=timeout_s, timeout_key=RESTART_TIMEOUT_KEY)
-    elif starter is Starter.HOST and not vm.belongs_to_host:  # which may provide the storage
+    elif starter is Starter.HOST and not vm.belongs_to_host:
+        # A controller VM may serve the storage itself, so it never times out.
         timeout_s = _limit_s(cluster.autostart_timeout_s)
         plan = replace(plan, timeout_s=timeout_s, timeout_key=AUTOSTART_TIMEOUT_KEY)
         plan = plan.with_delay(Step(Cause.START_DELAY, vm.name, vm.autostart_delay_s))
@@ -201,7 +207,7 @@ def _array_boot(vm: VmSpec, datacenter: Datacenter) -> tuple[Step, ...]:
 def _queue(vm: VmSpec, cluster: ClusterSpec) -> Step:
     """Return the wait for higher priorities. Only the VRM knows how many other VMs are waiting."""
     waits_for_others = cluster.restart_in_steps and vm.restart_priority is not RestartPriority.HIGH
-    return Step(Cause.QUEUE, vm.name, STEP_TIMEOUT_S if waits_for_others else 0.0)
+    return Step(Cause.QUEUE, vm.name, PRIORITY_TIMEOUT_S if waits_for_others else 0.0)
 
 
 def _limit_s(timeout_s: float | None) -> float:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass
 from itertools import chain
 
@@ -11,7 +12,7 @@ from cluster.roles.vrm.inventory.records import Vm
 from cluster.roles.vrm.inventory.wait_log import FIRST_SEEN
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.waits import Wait
-from fusion.policy.availability.restart_plan import STEP_TIMEOUT_S
+from fusion.policy.availability.restart_plan import PRIORITY_TIMEOUT_S
 from fusion.policy.availability.restarts import rank
 
 _KEY = "clusters.restart_in_steps"
@@ -19,7 +20,7 @@ _KEY = "clusters.restart_in_steps"
 
 @dataclass(eq=False)
 class RestartSteps:
-    """Holds restarts back in clusters with ``restart_in_steps``, for ``STEP_TIMEOUT_S`` at most."""
+    """Holds restarts back in clusters with ``restart_in_steps``, for a limited time."""
 
     core: Core
     pending: PendingLosses
@@ -45,7 +46,7 @@ class RestartSteps:
         if not unbooted or _rank(unbooted[0]) >= _rank(vm):
             return None
         now_s = self.core.clock.now()
-        latest_s = self._since_s.setdefault((vm, vm.loss_count), now_s) + STEP_TIMEOUT_S
+        latest_s = self._since_s.setdefault((vm, vm.loss_count), now_s) + PRIORITY_TIMEOUT_S
         if now_s >= latest_s:
             return None
         step = vm.spec.cluster, _rank(vm)
@@ -54,6 +55,10 @@ class RestartSteps:
             self._step_ends_s[step] = max(map(self._booted_s, earlier))
         due_s = min(self._step_ends_s[step], latest_s)
         return Wait(vm.name, Cause.QUEUE, vm.name, FIRST_SEEN, due_s=due_s, other_key=_KEY)
+
+    def latest_s(self, vm: Vm) -> float:
+        """Return when ``vm`` stops waiting for higher priorities; infinity before it has begun."""
+        return self._since_s.get((vm, vm.loss_count), math.inf) + PRIORITY_TIMEOUT_S
 
     def _unbooted_in(self, cluster: str) -> list[Vm]:
         """Return the VMs that others wait for, by priority; none while no host could start any."""

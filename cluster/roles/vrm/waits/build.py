@@ -36,7 +36,8 @@ def build(
         return stopped | dict(availability.silent_hosts.lost_vms())
 
     room = RoomOutlook(core, availability.restarts.placer)
-    outlook = RestartOutlook(core, boots, arrays, availability.given_up, room)
+    priorities = availability.restarts.priorities
+    outlook = RestartOutlook(core, boots, arrays, availability.given_up, room, priorities)
     watch = WaitWatch(core, outlook, lost_vms)
     core.hooks.declare_waits.follow(conditions.declare_waits)
     core.hooks.swept.follow(boots.poll_power)
