@@ -12,7 +12,7 @@ from cluster.roles.vrm.waits.site_power import SitePowerWatch
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.waits import Wait
 
-_NO_WITNESS = "its standby can't take over without the witness"
+_NO_WITNESS = "its remaining node can't continue without the witness"
 
 
 @dataclass(eq=False)

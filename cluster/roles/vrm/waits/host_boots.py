@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import Sequence
 from contextlib import suppress
 from functools import cache
@@ -17,6 +18,8 @@ from cluster.roles.vrm.waits.site_power import SitePowerWatch
 from cluster.runtime.power import Power
 from fusion.arrays import places
 from fusion.errors import FusionError
+from fusion.health.accounts.causes import Cause
+from fusion.health.accounts.steps import Step
 from fusion.hosts.states import HostState
 from fusion.policy.availability.quorum import least_hosts
 
@@ -102,6 +105,29 @@ class HostBoots:
         return (
             None if last is None or lacking > len(boots) or self._is_overdue(last.due_s) else last
         )
+
+    def boot_after_resets(self, cluster: str) -> tuple[Step, ...]:
+        """Return the boot that restores the quorum, if watchdogs will reset hosts before that."""
+        inventory = self._core.inventory
+        quorum, voters = inventory.cluster(cluster).quorum, inventory.hosts_of(cluster)
+        armed = [
+            it for it in voters if it.lacks_quorum and it.last_armed_count[0] == it.incarnation
+        ]
+        if quorum is None or not armed:
+            return ()
+        ready_s = {host: -math.inf for host in voters if host.reachable or host.lacks_quorum}
+        ready_s |= {boot.host: boot.due_s for boot in filter(None, map(self._boot_of, voters))}
+        votes = least_hosts(quorum, len(voters))
+        if len(ready_s) < votes:
+            return ()
+        restored_s = sorted(ready_s.values())[votes - 1]
+        for host in armed:
+            reset_s = inventory.last_report_s(host) + quorum.watchdog_s
+            if reset_s < restored_s and self._boot_of(host) is None:
+                ready_s[host] = reset_s + host.spec.boot_s
+        last = sorted(ready_s, key=ready_s.__getitem__)[votes - 1]
+        is_later = ready_s[last] > restored_s
+        return (Step(Cause.HOST_BOOT, last.name, until_s=ready_s[last]),) if is_later else ()
 
     def poll_power(self) -> None:
         inventory = self._core.inventory

@@ -18,7 +18,7 @@ from fusion.hosts.states import HostState
 from fusion.policy.availability.restart_plan import RestartPlan, Starter, why_no_ha
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class Candidates:
     """Hosts on which a VM could start."""
 
@@ -28,8 +28,8 @@ class Candidates:
     #: The boot that each of them awaits, the first to end first.
     booting: list[Boot]
     without_quorum: list[Host]
-    #: Whether power management could switch one on.
-    has_standby: bool
+    #: Those that power management could switch on.
+    standby: list[Host]
     #: Whether one has power, and may report again at any moment.
     may_report: bool
     are_up_or_booting: bool
@@ -42,6 +42,7 @@ class HostWaits:
     def __init__(self, core: Core, boots: HostBoots) -> None:
         self._core = core
         self._boots = boots
+        self._after_resets = cache(boots.boot_after_resets)
         self._named = cache(self._survey_named)
         self._of_cluster = cache(lambda name: self._survey(core.inventory.hosts_of(name)))
 
@@ -75,7 +76,7 @@ class HostWaits:
         if plan.starter is not Starter.OPERATOR or self.is_bound(vm):
             hosts = self.candidates(vm, plan)
             if fits_nowhere and hosts.booting:
-                hosts = replace(hosts, usable=[], without_quorum=[])
+                hosts = replace(hosts, usable=[])
             absence = self._absence(vm, hosts)
         is_being_started = plan.starter is Starter.HA or self._core.hooks.awaits_autostart(vm)
         if is_being_started or vm.desired is not Desired.RUNNING:
@@ -128,8 +129,10 @@ class HostWaits:
             names = format_names([host.name for host in hosts.without_quorum], 3)
             return Wait(vm.name, Cause.NO_QUORUM, names, since_s)
         if hosts.booting and not hosts.usable:
-            return _for_boot(vm.name, hosts.booting[0])
-        is_down = not (hosts.up or hosts.has_standby)
+            return _for_boot(vm.name, hosts.booting[0]).followed_by(
+                *self._after_resets(vm.spec.cluster)
+            )
+        is_down = not (hosts.up or hosts.standby)
         if vm.awaits_host and not self._core.hooks.awaits_autostart(vm):
             is_down = True  # as in maintenance
         elif not self.is_bound(vm) and hosts.may_report:
@@ -153,7 +156,7 @@ class HostWaits:
             usable=[host for host in up if host.state is HostState.NORMAL],
             booting=sorted(booting, key=lambda boot: boot.due_s),
             without_quorum=self._without_quorum(hosts),
-            has_standby=any(host.standby for host in hosts),
+            standby=[host for host in hosts if host.standby],
             may_report=any(host.state in may_report for host in hosts),
             are_up_or_booting={*up, *awaited} == set(hosts),
             last_report_s=max(reported_s.values(), default=0.0),

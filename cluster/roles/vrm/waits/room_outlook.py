@@ -11,7 +11,7 @@ from cluster.roles.vrm.availability.restart_queue import wait_without_host
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Host, Vm
 from cluster.roles.vrm.placement.placer import Placer
-from cluster.roles.vrm.waits.host_waits import HostWaits
+from cluster.roles.vrm.waits.host_waits import Candidates, HostWaits
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.steps import Step
 from fusion.health.accounts.waits import Wait
@@ -23,8 +23,8 @@ from fusion.policy.placement import NORMAL, HostsSnapshot
 from fusion.spec import ClusterSpec
 from fusion.storage.local_volumes import unbound
 
-#: VMs that start together, and the hosts that will be there for them.
-_Group = tuple[tuple[Vm, ...], tuple[Host, ...]]
+#: VMs that start together, the hosts that will be there for them, and those on standby.
+_Group = tuple[tuple[Vm, ...], tuple[Host, ...], tuple[Host, ...]]
 
 
 @dataclass(eq=False)
@@ -47,7 +47,7 @@ class RoomOutlook:
         lacking: dict[Vm, Step] = {}
         for group in self._groups(waits, hosts):
             key = group, revisions
-            self._known[key] = known[key] if key in known else self._without_room(*group)
+            self._known[key] = known[key] if key in known else self._steps_for_room(*group)
             lacking |= self._known[key]
         return {
             vm: [_ending_with(wait, lacking[vm]) for wait in own] if vm in lacking else own
@@ -56,19 +56,33 @@ class RoomOutlook:
 
     def _groups(self, waits: Mapping[Vm, Sequence[Wait]], hosts: HostWaits) -> list[_Group]:
         """Return the VMs of each cluster that HA will start, and those of each returning host."""
-        groups: dict[tuple[Host, ...], list[Vm]] = {}
+        groups: dict[tuple[Candidates, bool], list[Vm]] = {}
         for vm in (vm for vm, own in waits.items() if vm.pair is None and _awaits_only_timers(own)):
-            plan = plan_of(self.core, vm)
-            if plan.starter is Starter.HA:
-                candidates = hosts.of_cluster(vm.spec.cluster)
+            if plan_of(self.core, vm).starter is Starter.HA:
                 # A booting host counts only if the VM waits for it.
                 awaits_boot = any(wait.cause is Cause.HOST_BOOT for wait in waits[vm])
+                key = hosts.of_cluster(vm.spec.cluster), awaits_boot
             else:
-                candidates, awaits_boot = hosts.own(vm), True
-            booting = (boot.host for boot in candidates.booting if awaits_boot)
+                key = hosts.own(vm), True
             if not (vm.stops_with_host or self.placer.is_custom(self._cluster_of(vm))):
-                groups.setdefault((*candidates.usable, *booting), []).append(vm)
-        return [(tuple(vms), available) for available, vms in groups.items() if available]
+                groups.setdefault(key, []).append(vm)
+        found = []
+        for (candidates, awaits_boot), vms in groups.items():
+            booting = (boot.host for boot in candidates.booting if awaits_boot)
+            if available := (*candidates.usable, *booting):
+                found.append((tuple(vms), available, tuple(candidates.standby)))
+        return found
+
+    def _steps_for_room(
+        self, vms: Sequence[Vm], available: Sequence[Host], standby: Sequence[Host]
+    ) -> dict[Vm, Step]:
+        """Return the step of each VM without room: the boot of a host on standby, or no end."""
+        lacking = self._without_room(vms, available)
+        if not (lacking and standby):
+            return lacking
+        slowest = max(standby, key=lambda host: host.spec.boot_s)
+        boot = Step(Cause.HOST_BOOT, slowest.name, slowest.spec.boot_s)
+        return dict.fromkeys(lacking, boot) | self._without_room(vms, (*available, *standby))
 
     def _without_room(self, vms: Sequence[Vm], available: Sequence[Host]) -> dict[Vm, Step]:
         cluster, hosts = self._cluster_of(vms[0]), self._snapshot(vms, available)
@@ -87,7 +101,9 @@ class RoomOutlook:
 
     def _snapshot(self, vms: Sequence[Vm], available: Sequence[Host]) -> HostsSnapshot:
         """Return the hosts as they will be: only those ``available``, and none with ``vms``."""
-        hosts = self.placer.snapshot(self.placer.kept_back(but_spares=True)).working_copy()
+        kept_back = self.placer.kept_back(but_spares=True)
+        kept_back[[host.row for host in available if host.standby]] = False
+        hosts = self.placer.snapshot(kept_back).working_copy()
         hosts = without_hosts(hosts, range(len(hosts.names)))
         hosts.state[[host.row for host in available]] = NORMAL
         for vm in vms:
@@ -108,6 +124,8 @@ def _awaits_only_timers(waits: Sequence[Wait]) -> bool:
 
 
 def _ending_with(wait: Wait, step: Step) -> Wait:
-    delays = (it for it in wait.then if it.cause not in (Cause.QUEUE, Cause.GUEST_BOOT))
-    boots = (it for it in wait.then if it.cause is Cause.GUEST_BOOT)
-    return replace(wait, then=(*delays, step, *boots))
+    """Return ``wait`` with ``step`` before its start. A step without an end replaces the queue."""
+    of_start = (Cause.QUEUE, Cause.GUEST_BOOT)
+    delays = (it for it in wait.then if it.cause not in of_start)
+    kept = of_start if step.cause is Cause.HOST_BOOT else (Cause.GUEST_BOOT,)
+    return replace(wait, then=(*delays, step, *(it for it in wait.then if it.cause in kept)))
