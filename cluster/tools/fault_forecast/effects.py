@@ -133,11 +133,8 @@ def vm_effects(
             runs_after_s = ran_s - course.began_s
             yield VmEffect(vm, host, restart.to_host, runs_after_s, lost_s, already=already)
             continue
-        if (
-            is_lost
-            and starters[vm] is Starter.HOST
-            and (back_s := _back_s(run, vm)) < course.ended_s
-        ):
+        is_started_by_host = is_lost and (restart is None or starters[vm] is Starter.HOST)
+        if is_started_by_host and (back_s := _back_s(run, vm)) < course.ended_s:
             yield VmEffect(vm, host, host, back_s - course.began_s, lost_s, already=already)
             continue
         yield VmEffect(vm, host, silent_s=lost_s, waits=tuple(waits.get(vm, ())), already=already)

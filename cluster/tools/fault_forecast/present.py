@@ -138,11 +138,11 @@ class _DownHosts:
     joining: set[str]
     #: Hosts whose VMs have not been restarted elsewhere yet.
     with_vms: set[str]
-    #: Hosts that are booting or will return by themselves, and then start VMs.
+    #: Hosts that are booting, and then start VMs.
     awaited: set[str]
     #: All voters, up or down, of the clusters that have lost their quorum.
     without_quorum: set[str]
-    #: Hosts that are stopped for a limited time, and whose disks return then.
+    #: Hosts that are stopped for a limited time. Their room, votes and disks return then.
     returning: set[str]
 
     @property
@@ -161,8 +161,7 @@ class _DownHosts:
             self.with_vms
             | booting_voters
             | missing_voters
-            | self.returning
-            | (self.awaited - self.joining)
+            | ((self.returning | self.awaited) - self.joining)
         )
 
 
@@ -242,7 +241,6 @@ def _down_hosts(running: Datacenter, reading: Reading, active: Sequence[ActiveFa
     silent |= _in_host_state(reading, HostState.BOOTING).intersection(reading.unpowered)
     down = silent | stopped | booting.keys()
     joining = down.intersection(reading.watchdogs.without_vote)
-    ending = _ending_stops(active)
     returning = ReturningVms(running, reading, down)
     awaited = {vm.last_host for vm in reading.status.vms if returning.awaits_host(vm)}
     return _DownHosts(
@@ -252,8 +250,8 @@ def _down_hosts(running: Datacenter, reading: Reading, active: Sequence[ActiveFa
         joining=joining,
         with_vms=down.intersection(_hosts_of_vms(reading, down).values()),
         without_quorum=_hosts_without_quorum(running, down, joining),
-        awaited=awaited & (ending | booting.keys()),
-        returning=ending.intersection(running.hosts_with_disks),
+        awaited=awaited & booting.keys(),
+        returning=_ending_stops(active),
     )
 
 

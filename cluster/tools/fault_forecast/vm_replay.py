@@ -12,7 +12,8 @@ from cluster.roles.vrm.vms.lifecycle import VmLifecycle
 from cluster.simulated.time.party import PARTY
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.fault_forecast.course import LOOK_S, FaultCourse
-from cluster.tools.fault_forecast.vm_changes import Halt, VmChange
+from cluster.tools.fault_forecast.vm_changes import AwaitHa, AwaitHost, Halt, VmChange
+from fusion.availability.guest_record.entries import DownCause
 from fusion.errors import FusionError
 from fusion.health.accounts.waits import Wait
 
@@ -72,7 +73,15 @@ class VmReplay:
         core = vrm.part(VmLifecycle).core
         with suppress(FusionError):  # the comparison of the waits shows what has failed
             change.apply(vrm, core.inventory.vm(change.name), self._present_s(core.clock.now()))
+        if isinstance(change, AwaitHa | AwaitHost):
+            self._record_as_lost(change.name, core.clock.now())
         core.hooks.waits_changed()
+
+    def _record_as_lost(self, vm: str, now_s: float) -> None:
+        """Record the halt as a failure, since forecasts don't list VMs that are off on purpose."""
+        record = self._world.guests.record
+        if (last := record.latest.get(vm)) is not None and last.cause is DownCause.STOPPED:
+            record.add(last._replace(cause=DownCause.HALTED, at_s=now_s, since_s=now_s))
 
     def _read_waits(self) -> None:
         if (vrm := self._world.vrm_facts) is not None:
