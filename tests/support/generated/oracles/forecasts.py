@@ -6,10 +6,12 @@ from typing import TYPE_CHECKING
 
 from cluster.api.errors import SimulationFailed
 from cluster.simulated.invariants.settling import settling_s
+from fusion.chaos.faults.kinds import PartyRole
 from fusion.errors import FusionError
 from tests.support.generated.bounds import BLINDING, DELAYING, disturbed, notice_s, retry_s
 from tests.support.generated.oracles.promises import BY_CHANCE
-from tests.support.generated.periods import longest_s, within
+from tests.support.generated.periods import Period, longest_s, within
+from tests.support.generated.truth import Truth
 
 if TYPE_CHECKING:
     from tests.support.generated.library_run import LibraryRun
@@ -64,11 +66,16 @@ def _compare(run: LibraryRun, host: str, lasts_s: float | None = None) -> None:
             return
     else:
         differences = [note for note in forecast.notes if "the simulation differs" in note]
+        if differences and _has_hidden_state(truth, dc.now):  # the note is all that users can get
+            findings.refused["forecast.present"] = differences[0]
+            return
         findings.expect("forecast.present", not differences, "; ".join(differences))
     began_s, before = dc.now, {it["name"]: it for it in dc.services.to_dicts()}
     dc.fault("host_crash", host, duration=lasts_s)
     # The forecast is the middle one of its tries, so it can be at one end of their spread.
     error_s = 2 * forecast.spread_s + retry_s(truth)
+    # A lease that was not renewed during such a fault is older than in the copy.
+    error_s += longest_s(_just_ended(truth, began_s))
     ends_s = [*(it.runs_after_s for it in forecast.vms), *(it.lost_s for it in forecast.services)]
     ends_s += [it.quorum.watchdog_s for it in truth.world.datacenter.clusters if it.quorum]
     if lasts_s:  # the host boots, and may start VMs
@@ -79,27 +86,52 @@ def _compare(run: LibraryRun, host: str, lasts_s: float | None = None) -> None:
         queued_s = [it["phases"].get("queue_s") or 0.0 for it in dc.failovers.to_dicts()]
         error_s += max(queued_s, default=0.0)
     for vm in (it for it in forecast.vms if it.restarts_on and not it.down_already):
-        real_s = longest_s(within(truth.stops(vm.vm), (began_s, dc.now)))
+        stops = within(truth.stops(vm.vm), (began_s, dc.now))
+        real_s = max(stops, key=lambda it: it[1] - it[0], default=(0, began_s))[1] - began_s
+        own = (it for it in forecast.accounts if it.name == vm.vm and it.kind == "vm")
+        # A guest that runs again may have to wait for its pool or its needs before it works.
+        works_s = max([vm.runs_after_s, *(it.phases[-1].to_s or 0.0 for it in own)])
         state = dc.hosts[vm.restarts_on].state
         # A guest that waits for its needs runs, and does not work yet.
         if vm.silent_until_healed and _has_needs(dc, vm.vm):
             holds = vm.vm not in truth.now.working
         else:
-            works_s = max(vm.runs_after_s, vm.silent_s or 0.0) if _has_needs(dc, vm.vm) else None
-            holds = state != "faulty" and abs((works_s or vm.runs_after_s) - real_s) <= error_s
+            off_by_s = min(abs(at_s - real_s) for at_s in (vm.runs_after_s, works_s))
+            holds = state != "faulty" and off_by_s <= error_s
         findings.expect("forecast.vms", holds, f"{vm.to_dict()}: took {real_s} s, host {state}")
     if any(vm in note for vm in truth.now.elsewhere for note in forecast.notes):
         findings.refused["forecast.services"] = "; ".join(forecast.notes)
         return
+    # A forecast has only the effects of its fault.
+    wanted = (period for vm in truth.vms for period in truth.wanted_periods(vm))
+    has_planned_stop = any(began_s < to_s < dc.now for _, to_s in wanted)
     told = {it.service: it.lost_s for it in forecast.services}
     for row in dc.services.to_dicts():
         name = row["name"]
         is_measured = row["unmeasured_s"] == before[name]["unmeasured_s"]
-        if is_measured and (lasts_s or before[name]["answered_share"] == 1):
+        if (
+            is_measured
+            and not has_planned_stop
+            and (lasts_s or before[name]["answered_share"] == 1)
+        ):
             told_s, real_s = told.get(name, 0.0), row["lost_s"] - before[name]["lost_s"]
             holds = row["state"] == "down" if told_s is None else abs(told_s - real_s) <= error_s
             message = f"{name} without {host}: forecast {told_s}, lost {real_s} s, {row['state']}"
             findings.expect("forecast.services", holds, message)
+
+
+def _has_hidden_state(truth: Truth, now_s: float) -> bool:
+    """Return whether the VRM is catching up after a fault, or an array pair has new leases."""
+    lease_s = truth.world.datacenter.lease_s
+    of_nodes = truth.faults(counts=lambda fault: PartyRole.ARRAY_NODE in fault.kind.spec.targets)
+    return bool(_just_ended(truth, now_s) or within(of_nodes, (now_s - lease_s, now_s)))
+
+
+def _just_ended(truth: Truth, now_s: float) -> list[Period]:
+    """Return the faults of links, arrays or the VRM after which hosts are still reconnecting."""
+    since_s = now_s - notice_s(truth)
+    faults = truth.faults(BLINDING | DELAYING)
+    return [(from_s, to_s) for from_s, to_s in faults if since_s <= to_s <= now_s]
 
 
 def _has_needs(dc, vm: str) -> bool:
