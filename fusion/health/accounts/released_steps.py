@@ -13,7 +13,7 @@ _WITH_OWN_FIELD = (Cause.FENCING, Cause.GUEST_BOOT, Cause.BOOT_NEEDS)
 
 
 class ReleasedSteps(NamedTuple):
-    """All other timed steps count for ``then_queue_s``, so that the sum is still the return."""
+    """The released ``then_*`` fields. Steps without their own field add to ``then_queue_s``."""
 
     then_fencing_s: float
     then_queue_s: float

@@ -89,7 +89,7 @@ class HostChecks:
             self.evacuation.check(host, wakes=not standby, with_disks=with_disks)
 
     def check_management(self, host: Host, vms: VmsOfHost) -> None:
-        """Raise ``Refused`` if the VRM would stop with ``host``, unless VMs are to be stopped."""
+        """Raise ``Refused`` if the VRM would stop with ``host``, unless ``vms`` permits that."""
         if vms in (VmsOfHost.SHUT_DOWN, VmsOfHost.ABANDON) or not self._runs_own_vms(host):
             return
         if why := why_only_vrm(self.core.inventory, host):

@@ -29,7 +29,7 @@ def why_only_vrm(inventory: Inventory, host: Host) -> str:
     remedy = "run a second VRM VM on another host (vrm.vms)"
     text = (
         f"the VRM runs only in {own[0].name}, which stops with host {host.name}, so management "
-        f"would be down; {remedy}"
+        f"would be down; {remedy}, or accept the outage with --shut-down on this host alone"
     )
     return with_brief(blocked_by(ObstacleKind.SETTING, text), "has the only VRM", remedy)
 

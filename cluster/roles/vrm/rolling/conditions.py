@@ -57,7 +57,7 @@ class RollConditions:
         return ""
 
     def vrm_doubt(self, host: Host) -> str:
-        """Return why no VRM could take over from that on ``host``, if no boot will end that."""
+        """Return why no other VRM VM can take over from ``host``; empty if one is booting."""
         inventory = self.core.inventory
         is_coming = any(vm.state in TRANSIENT for vm in successors(inventory, host))
         return "" if is_coming else why_no_takeover(inventory, host)
