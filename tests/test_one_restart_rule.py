@@ -60,9 +60,9 @@ def combines_switches(tree):
 def readers():
     for file in (file for package in SOURCE for file in (ROOT / package).rglob("*.py")):
         name, source = file.relative_to(ROOT).as_posix(), file.read_text(encoding="utf-8")
-        if ".ha" in source and name != PLAN and not name.startswith(INDEPENDENT):
-            if switches_in(tree := ast.parse(source)):
-                yield name, tree
+        may_read = ".ha" in source and name != PLAN and not name.startswith(INDEPENDENT)
+        if may_read and switches_in(tree := ast.parse(source)):
+            yield name, tree
 
 
 def test_no_other_source_decides_whether_ha_restarts_a_vm():

@@ -190,7 +190,7 @@ def fewest_bought(
     ``monthly``, the answers also have ``later`` numbers. Their ``hosts`` count the present hosts.
     """
     present = workloads_only(checked.expand())
-    if len({*own_vrm_rows(present).values()}) > losses:  # one VRM VM survives any losses
+    if len({*own_vrm_rows(present).values()}) > losses:  # a VRM VM survives these losses
         present = replace(present, manager=replace(present.manager, vms=()))
     present_hosts = Counter(host.cluster for host in present.hosts)
     one_of_each = {cluster.name: 1 for cluster in present.clusters}

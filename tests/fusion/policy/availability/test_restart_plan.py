@@ -35,23 +35,22 @@ def site_with(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("of_vm", "of_file", "failure", "reboot", "power_off", "maintenance"),
+    ("of_vm", "of_file", "starters"),
     [
-        ({}, {}, HA, OPERATOR, OPERATOR, OPERATOR),
-        ({}, CONDITIONAL, HA, HOST, HA, OPERATOR),
-        ({}, {"cluster": NO_HA}, OPERATOR, OPERATOR, OPERATOR, OPERATOR),
-        (NO_HA, CONDITIONAL, OPERATOR, OPERATOR, OPERATOR, OPERATOR),
-        (ONBOOT, CONDITIONAL, HOST, HOST, HOST, HOST),
-        ({"autostart": True}, {}, HA, HOST, HOST, HOST),
-        ({"autostart": True}, CONDITIONAL, HA, HOST, HA, HOST),
-        ({"belongs_to_host": True}, CONDITIONAL, HOST, HOST, HOST, HOST),
-        (NO_HA, RUNS_VRM, HOST, HOST, HOST, HOST),
-        ({}, RUNS_VRM, HA, HOST, HOST, HOST),
+        ({}, {}, (HA, OPERATOR, OPERATOR, OPERATOR)),
+        ({}, CONDITIONAL, (HA, HOST, HA, OPERATOR)),
+        ({}, {"cluster": NO_HA}, (OPERATOR, OPERATOR, OPERATOR, OPERATOR)),
+        (NO_HA, CONDITIONAL, (OPERATOR, OPERATOR, OPERATOR, OPERATOR)),
+        (ONBOOT, CONDITIONAL, (HOST, HOST, HOST, HOST)),
+        ({"autostart": True}, {}, (HA, HOST, HOST, HOST)),
+        ({"autostart": True}, CONDITIONAL, (HA, HOST, HA, HOST)),
+        ({"belongs_to_host": True}, CONDITIONAL, (HOST, HOST, HOST, HOST)),
+        (NO_HA, RUNS_VRM, (HOST, HOST, HOST, HOST)),
+        ({}, RUNS_VRM, (HA, HOST, HOST, HOST)),
     ],
 )
-def test_the_starter_depends_on_the_stop(
-    site_with, of_vm, of_file, failure, reboot, power_off, maintenance
-):
+def test_the_starter_depends_on_the_stop(site_with, of_vm, of_file, starters):
+    failure, reboot, power_off, maintenance = starters
     site = site_with(of_vm, **of_file)
     assert {stop: restart_plans(site, stop)["app"].starter for stop in Stop} == {
         Stop.FAILURE: failure,
