@@ -19,7 +19,7 @@
  * @typedef {{ bytes: Uint8Array, columns: number[][] }} Columns of a frame, each with its place and size
  */
 export const STATES = ["runs", "silent", "waits", "boots", "moves", "stopped", "gone", "paused", "hibernated", "protected",
-  "stays off", "frozen", "at other site", "no answer"];
+  "down", "frozen", "at other site", "no answer"];
 export const [RUNS, LOST, WAITS, BOOTS, MOVES, OFF, GONE, PAUSED, HIBERNATED, PROTECTED, ABANDONED, FROZEN, ELSEWHERE, UNREACHABLE] = STATES.keys();
 export const HOST_STATES = ["in use", "silent", "dead", "boots", "off", "in maintenance", "on standby", "cut off",
   "without storage", "absent", "no quorum"];

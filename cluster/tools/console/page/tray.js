@@ -17,7 +17,7 @@ const WORDS = {
   [OFF]: ["is stopped", "are stopped"],
   [HIBERNATED]: ["is hibernated", "are hibernated"],
   [ELSEWHERE]: ["is at the other site", "are at the other site"],
-  [ABANDONED]: ["stays off after a failure", "stay off after a failure"],
+  [ABANDONED]: ["is off after a failure", "are off after a failure"],
   [WAITS]: ["waits for a host", "wait for a host"],
 };
 
