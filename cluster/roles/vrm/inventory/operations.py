@@ -108,11 +108,12 @@ class VmOperations:
     def void(self, vm: Vm) -> None:
         """End the operation on a VM that was taken from its host.
 
-        A stop that was under way fails, so the VM is to run as before. So does a start that the
-        host has never answered, as in ``abandon``.
+        A stop that was under way fails, so the VM is to run as before. An operator's start
+        that the host has never answered fails too, as in ``abandon``.
         """
         if (operation := vm.operation) is not None:
-            if operation.desired_before is Desired.RUNNING or operation.unanswered:
+            is_lost_order = operation.unanswered and operation.task.kind == "vm.start"
+            if operation.desired_before is Desired.RUNNING or is_lost_order:
                 self._inventory.vm_states.set_desired(vm, operation.desired_before)
             self.end(operation)
 
