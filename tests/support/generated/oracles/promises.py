@@ -6,6 +6,7 @@ import math
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from fusion.chaos.faults.schedule import Fault
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 from tests.support.generated.bounds import DELAYING, disturbed, notice_s, retry_s
 from tests.support.generated.findings import Findings
@@ -14,6 +15,10 @@ from tests.support.generated.truth import Truth
 
 #: Faults under which any message can be late or lost.
 BY_CHANCE = ("slow_link", "lossy_link", "bandwidth", "flapping")
+
+
+#: Heartbeats before the VRM misses a host. Until then, a status can't know of room and queues.
+_UNNOTICED = 3
 
 
 class _Promise(NamedTuple):
@@ -39,9 +44,11 @@ class Promises:
         # Each step of a return can be seen a renewal and some heartbeats late.
         error_s = 2 * truth.world.datacenter.renewal_s + 4 * truth.error_s + retry_s(truth)
         for made_s, account in self._made:
-            stops = within(truth.stops(account.name), (made_s, math.inf))
+            stops = [it for it in truth.stops(account.name) if it[1] > made_s]
             if not stops or stops[0][0] > made_s:
                 continue  # its guest works, and only has to answer
+            if made_s < stops[0][0] + _UNNOTICED * truth.world.datacenter.heartbeat_interval_s:
+                continue
             real_s, promised_s = stops[0][1], account.returns_s
             is_overdue = min(real_s, now_s) > promised_s + error_s
             judged_s = promised_s + error_s if is_overdue else real_s
@@ -63,5 +70,11 @@ class Promises:
         changes_s = sorted(at_s for at_s in edges_s if unnoticed_s <= at_s <= judged_s)
         if changes_s and abs(changes_s[0] - began_s) <= truth.error_s and changes_s[0] <= made_s:
             del changes_s[0]
-        by_chance = disturbed(truth, DELAYING, lambda fault: fault.kind.value in BY_CHANCE)
-        return bool(changes_s or within(by_chance, (made_s, judged_s)))
+        unforeseeable = disturbed(truth, DELAYING, self._is_unforeseeable)
+        return bool(changes_s or within(unforeseeable, (made_s, judged_s)))
+
+    def _is_unforeseeable(self, fault: Fault) -> bool:
+        """Return whether chance decides, or the VRM's own view of the arrays is split."""
+        hosts = {host.name for host in self._truth.world.datacenter.hosts}
+        splits_rooms = fault.kind.value == "partition" and not hosts.issuperset(fault.targets)
+        return fault.kind.value in BY_CHANCE or splits_rooms
