@@ -105,7 +105,7 @@ def test_an_import_is_summed_up_by_failure(fusion: Fusion, tmp_path: Path) -> No
     assert [service.name for service in result.services] == ["desk2", "desk1"]
     for output in outputs(result):
         assert "1 VM returned within 3" in output
-        assert "desk2 (no suitable host, until the repair)" in output
+        assert "desk2 (host down, until the repair)" in output
         assert "each running VM counts as one" in output
         assert "assumed to be in one rack" in output
         assert "assumed to be on one array" in output

@@ -114,6 +114,7 @@ def _make_copy(operator, vm):
 
 def _await_host(operator, vm):
     vm.spec = replace(vm.spec, belongs_to_host=True, pinned_to=vm.host.name)
+    vm.stops_with_host = True
     vm.state, vm.host, vm.desired = VmState.STOPPED, None, Desired.RUNNING
 
 

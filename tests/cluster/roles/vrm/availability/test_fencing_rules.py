@@ -13,6 +13,7 @@ import pytest
 
 from cluster.roles.vrm.availability.failover import HighAvailability
 from cluster.roles.vrm.availability.fencing import Fencing
+from cluster.roles.vrm.availability.restart_delays import RestartDelays
 from cluster.roles.vrm.inventory.failover_log import Cause
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from cluster.simulated.time.clock import SimulatedClock
@@ -83,11 +84,13 @@ class Bench:
         self.lost_s: dict[tuple[Host, int], float] = {}
         self.failover = SimpleNamespace(
             vm=self.vm, from_host=LOST, to_host=None, incarnation=2, cause=Cause.DEAD,
-            placed_s=90.0, started_s=-1.0, ended=False, task=None, phases=tuple,
+            fenced_s=80.0, placed_s=90.0, started_s=-1.0, ended=False, task=None, phases=tuple,
         )  # fmt: skip
         self._spawned: list[Any] = []
         core = self.core = Mock(generation=1, spawn=self._spawned.append, store=MagicMock())
         core.clock.now = lambda: 200.0
+        core.store.counter = lambda _, at_first=0: at_first
+        core.inventory.datacenter.manager.vms = ()
         core.hooks.read_copies = AsyncMock()
         core.migrations.active = core.failovers.open_for = lambda _: None
         core.failovers.start.return_value = core.failovers.of_task.return_value = self.failover
@@ -99,6 +102,7 @@ class Bench:
         self.ha = HighAvailability(
             core, fencing=self, restarts=self, power_losses=self, copies=Mock(),
             lost_in_migration=self._step("ask the array"), renewal_s=2.0,
+            delays=RestartDelays(core),
         )  # fmt: skip
 
     def _step(self, name: str) -> Callable[..., None]:
