@@ -18,6 +18,8 @@ from fusion.health.accounts.waits import Wait
 #: A shorter stretch is the latency of a few messages, and counts for its neighbour.
 _LEAST_S = 0.25
 
+_BOOTS = (Cause.HOST_BOOT, Cause.ARRAY_BOOT)
+
 
 class Stretch(NamedTuple):
     """Part of a silence with one wait. It is ``minor`` if the wait only fills a gap."""
@@ -61,6 +63,11 @@ def _decisive(waits: Sequence[Wait], at_s: float, slack_s: float, *, is_last: bo
             due_last = [wait for wait in still_open if _timers_end_s(wait) >= last_s - slack_s]
             return _oldest(due_last, lambda wait: wait.due_s)
         return max(lasting, key=lambda wait: (wait.to_s, wait.due_s, -wait.from_s), default=None)
+    # A boot that was cut short has decided nothing, if another boot ran to its end.
+    boots = [wait for wait in ended if wait.cause in _BOOTS]
+    cut_short = [wait for wait in boots if wait.due_s > at_s + slack_s]
+    if len(cut_short) < len(boots):
+        ended = [wait for wait in ended if wait not in cut_short]
     return _oldest(ended, lambda wait: wait.to_s)
 
 
