@@ -1,6 +1,7 @@
 """A step that is added to the restart plan shows in all answers, without code in any of them."""
 
 import json
+import subprocess
 import sys
 
 import pytest
@@ -22,29 +23,39 @@ from tests.support.availability.cold_starts import (
     vm,
 )
 from tests.support.commands.exports import present_of
+from tests.test_repository import ROOT
 
+ORIGINAL = restart_plan
 LAB = estate("none", vm("app", boot=20))
 DELAY_S = 40
 #: Fencing, the delay and the boot.
 LOST_S = pytest.approx(8 + DELAY_S + 20, abs=3)
 
 
-@pytest.fixture(autouse=True)
-def delay_after_fencing(monkeypatch):
-    def delayed(spec, *others, **options):
-        plan = original(spec, *others, **options)
-        step = Step(Cause.START_DELAY, spec.name, DELAY_S)
-        return plan.with_delay(step) if plan.starter is Starter.HA else plan
+def with_delay(spec, *others, **options):
+    plan = ORIGINAL(spec, *others, **options)
+    step = Step(Cause.START_DELAY, spec.name, DELAY_S)
+    return plan.with_delay(step) if plan.starter is Starter.HA else plan
 
-    original = restart_plan
-    importers = [it for name, it in sys.modules.items() if name.startswith(("fusion", "cluster"))]
-    for module in (it for it in importers if vars(it).get("restart_plan") is original):
-        monkeypatch.setattr(module, "restart_plan", delayed)
-    # A role that a launch imports later takes the function from its module.
+
+def replace_everywhere(old, new):
+    for name, module in list(sys.modules.items()):
+        if name.startswith(("fusion", "cluster")) and vars(module).get("restart_plan") is old:
+            module.restart_plan = new
+
+
+@pytest.fixture(autouse=True)
+def delay_after_fencing():
+    replace_everywhere(ORIGINAL, with_delay)
     yield
-    for module in (it for it in list(sys.modules.values()) if hasattr(it, "__dict__")):
-        if vars(module).get("restart_plan") is delayed:
-            module.restart_plan = original
+    replace_everywhere(with_delay, ORIGINAL)
+
+
+def in_new_process(*arguments):
+    """Return what this file prints. Workers that an earlier test has started lack the delay."""
+    command = [sys.executable, "-m", __name__, *arguments]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True)
+    return float(done.stdout)
 
 
 @pytest.mark.parametrize("after_s", [5, 20, 55])
@@ -59,10 +70,7 @@ def test_status_promises_the_real_return(after_s):
 
 
 def test_a_forecast_has_the_step():
-    with Datacenter.simulate(LAB) as dc:
-        now = present_of(dc)
-    found = forecast(now, Fault(FaultKind.HOST_CRASH, 0.0, 600.0, ("h1",)))
-    assert [service.lost_s for service in found.services] == [LOST_S]
+    assert in_new_process("forecast") == LOST_S
 
 
 def test_an_experiment_has_the_step(tmp_path):
@@ -74,4 +82,17 @@ def test_an_experiment_has_the_step(tmp_path):
 def test_a_survey_has_the_step(tmp_path):
     file = tmp_path / "lab.yaml"
     file.write_text(json.dumps(LAB))
-    assert surveyed_harm(str(file), "host h1 dies").lost_s == LOST_S
+    assert in_new_process("survey", str(file)) == LOST_S
+
+
+def forecast_lost_s():
+    with Datacenter.simulate(LAB) as dc:
+        now = present_of(dc)
+    [shop] = forecast(now, Fault(FaultKind.HOST_CRASH, 0.0, 600.0, ("h1",))).services
+    return shop.lost_s
+
+
+if __name__ == "__main__":
+    replace_everywhere(ORIGINAL, with_delay)
+    is_survey = sys.argv[1] == "survey"
+    print(surveyed_harm(sys.argv[2], "host h1 dies").lost_s if is_survey else forecast_lost_s())
