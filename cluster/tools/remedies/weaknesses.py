@@ -72,9 +72,8 @@ def weaknesses_of(evidence: Evidence, datacenter: Datacenter) -> Iterator[tuple[
             reason = reason_of(phase.wait, begun, datacenter)
             if phase.order and _are_ordered_together(phase, groups, run):
                 reason = replace(reason, remedy=_IN_TURN)
-            elif (
-                phase.order and phase.cause is Cause.HOST_BOOT
-            ):  # HA doesn't fail VMs over during an orderly reboot
+            elif phase.order and phase.cause is Cause.HOST_BOOT:
+                # HA doesn't fail VMs over during an orderly reboot.
                 reason = replace(reason, sort=Sort.ALONE)
             elif reason.sort is Sort.START_ORDER and not _is_started_by_platform(phase.wait, run):
                 reason = replace(reason, sort=Sort.OTHER, remedy=_AFTER_NEEDS)

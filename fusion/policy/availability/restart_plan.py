@@ -1,4 +1,4 @@
-"""How a VM comes back: who starts it after it was lost or stopped, and in which timed steps.
+"""Restart plans: who starts a VM after it was lost or stopped, and in which timed steps.
 
 The VRM follows ``restart_plan``, and status, forecasts, surveys, studies and experiments read the
 same plan. Code that only asks whether HA restarts a VM calls ``ha_restarts``, its first rule.

@@ -111,7 +111,7 @@ class Outlook:
 
     @cached_property
     def starters(self) -> dict[str, Starter]:
-        """Who starts each VM after a host failure."""
+        """Starter of each VM after a host failure."""
         return {vm: plan.starter for vm, plan in restart_plans(self.datacenter).items()}
 
     @cached_property

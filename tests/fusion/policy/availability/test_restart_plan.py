@@ -1,4 +1,4 @@
-"""Who starts a lost or stopped VM, and in which steps."""
+"""Starters and steps of restart plans."""
 
 import json
 import math
