@@ -281,6 +281,8 @@ def failover_answer(failover: Failover) -> vrm_pb2.Failover:
         attempts=failover.attempts,
         outcome=failover.outcome,
         ended_s=failover.task.ended_s,
+        copy_every_s=failover.copy_every_s,
+        copy_age_s=failover.copy_age_s,
     )
 
 

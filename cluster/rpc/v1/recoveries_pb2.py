@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1f\x63luster/rpc/v1/recoveries.proto\x12\tfusion.v1\"&\n\x15ListRecoveriesRequest\x12\r\n\x05group\x18\x01 \x01(\t\"M\n\x13ListRecoveriesReply\x12\'\n\nrecoveries\x18\x01 \x03(\x0b\x32\x13.fusion.v1.Recovery\x12\r\n\x05now_s\x18\x02 \x01(\x01\"\xe5\x01\n\x08Recovery\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\r\n\x05group\x18\x02 \x01(\t\x12\x0c\n\x04kind\x18\x03 \x01(\t\x12\x0c\n\x04seat\x18\x04 \x01(\x04\x12\x0f\n\x07\x62\x65gan_s\x18\x05 \x01(\x01\x12\x10\n\x08served_s\x18\x06 \x01(\x01\x12\x0e\n\x06\x63opy_s\x18\x07 \x01(\x01\x12&\n\x05steps\x18\x08 \x03(\x0b\x32\x17.fusion.v1.RecoveryStep\x12\x0f\n\x07\x65nded_s\x18\t \x01(\x01\x12\x0f\n\x07\x62ound_s\x18\n \x01(\x01\x12\x0f\n\x07problem\x18\x0b \x01(\t\x12\x10\n\x08uncopied\x18\x0c \x03(\t\"B\n\x0cRecoveryStep\x12\x0b\n\x03vms\x18\x01 \x03(\t\x12\x11\n\tstarted_s\x18\x02 \x01(\x01\x12\x12\n\nanswered_s\x18\x03 \x01(\x01\"\xad\x01\n\x13\x46ollowGroupsRequest\x12>\n\x08\x66ollowed\x18\x01 \x03(\x0b\x32,.fusion.v1.FollowGroupsRequest.FollowedEntry\x12\x12\n\nunanswered\x18\x02 \x03(\t\x12\x11\n\telsewhere\x18\x03 \x01(\x08\x1a/\n\rFollowedEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x04:\x02\x38\x01\"c\n\x11\x46ollowGroupsReply\x12&\n\x06groups\x18\x01 \x03(\x0b\x32\x16.fusion.v1.ServedGroup\x12&\n\x08restores\x18\x02 \x03(\x0b\x32\x14.fusion.v1.VmRestore\"H\n\tVmRestore\x12\n\n\x02vm\x18\x01 \x01(\t\x12\x11\n\tvm_number\x18\x02 \x01(\r\x12\r\n\x05\x65poch\x18\x03 \x01(\x04\x12\r\n\x05\x61ge_s\x18\x04 \x01(\x01\"8\n\x0bServedGroup\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0e\n\x06number\x18\x02 \x01(\x04\x12\x0b\n\x03vms\x18\x03 \x03(\t2\xae\x01\n\nRecoveries\x12R\n\x0eListRecoveries\x12 .fusion.v1.ListRecoveriesRequest\x1a\x1e.fusion.v1.ListRecoveriesReply\x12L\n\x0c\x46ollowGroups\x12\x1e.fusion.v1.FollowGroupsRequest\x1a\x1c.fusion.v1.FollowGroupsReplyB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1f\x63luster/rpc/v1/recoveries.proto\x12\tfusion.v1\"&\n\x15ListRecoveriesRequest\x12\r\n\x05group\x18\x01 \x01(\t\"M\n\x13ListRecoveriesReply\x12\'\n\nrecoveries\x18\x01 \x03(\x0b\x32\x13.fusion.v1.Recovery\x12\r\n\x05now_s\x18\x02 \x01(\x01\"\xfb\x01\n\x08Recovery\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\r\n\x05group\x18\x02 \x01(\t\x12\x0c\n\x04kind\x18\x03 \x01(\t\x12\x0c\n\x04seat\x18\x04 \x01(\x04\x12\x0f\n\x07\x62\x65gan_s\x18\x05 \x01(\x01\x12\x10\n\x08served_s\x18\x06 \x01(\x01\x12\x0e\n\x06\x63opy_s\x18\x07 \x01(\x01\x12&\n\x05steps\x18\x08 \x03(\x0b\x32\x17.fusion.v1.RecoveryStep\x12\x0f\n\x07\x65nded_s\x18\t \x01(\x01\x12\x0f\n\x07\x62ound_s\x18\n \x01(\x01\x12\x0f\n\x07problem\x18\x0b \x01(\t\x12\x10\n\x08uncopied\x18\x0c \x03(\t\x12\x14\n\x0c\x63opy_every_s\x18\r \x01(\x01\"B\n\x0cRecoveryStep\x12\x0b\n\x03vms\x18\x01 \x03(\t\x12\x11\n\tstarted_s\x18\x02 \x01(\x01\x12\x12\n\nanswered_s\x18\x03 \x01(\x01\"\xad\x01\n\x13\x46ollowGroupsRequest\x12>\n\x08\x66ollowed\x18\x01 \x03(\x0b\x32,.fusion.v1.FollowGroupsRequest.FollowedEntry\x12\x12\n\nunanswered\x18\x02 \x03(\t\x12\x11\n\telsewhere\x18\x03 \x01(\x08\x1a/\n\rFollowedEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\x04:\x02\x38\x01\"c\n\x11\x46ollowGroupsReply\x12&\n\x06groups\x18\x01 \x03(\x0b\x32\x16.fusion.v1.ServedGroup\x12&\n\x08restores\x18\x02 \x03(\x0b\x32\x14.fusion.v1.VmRestore\"H\n\tVmRestore\x12\n\n\x02vm\x18\x01 \x01(\t\x12\x11\n\tvm_number\x18\x02 \x01(\r\x12\r\n\x05\x65poch\x18\x03 \x01(\x04\x12\r\n\x05\x61ge_s\x18\x04 \x01(\x01\"8\n\x0bServedGroup\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0e\n\x06number\x18\x02 \x01(\x04\x12\x0b\n\x03vms\x18\x03 \x03(\t2\xae\x01\n\nRecoveries\x12R\n\x0eListRecoveries\x12 .fusion.v1.ListRecoveriesRequest\x1a\x1e.fusion.v1.ListRecoveriesReply\x12L\n\x0c\x46ollowGroups\x12\x1e.fusion.v1.FollowGroupsRequest\x1a\x1c.fusion.v1.FollowGroupsReplyB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -39,19 +39,19 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_LISTRECOVERIESREPLY']._serialized_start=86
   _globals['_LISTRECOVERIESREPLY']._serialized_end=163
   _globals['_RECOVERY']._serialized_start=166
-  _globals['_RECOVERY']._serialized_end=395
-  _globals['_RECOVERYSTEP']._serialized_start=397
-  _globals['_RECOVERYSTEP']._serialized_end=463
-  _globals['_FOLLOWGROUPSREQUEST']._serialized_start=466
-  _globals['_FOLLOWGROUPSREQUEST']._serialized_end=639
-  _globals['_FOLLOWGROUPSREQUEST_FOLLOWEDENTRY']._serialized_start=592
-  _globals['_FOLLOWGROUPSREQUEST_FOLLOWEDENTRY']._serialized_end=639
-  _globals['_FOLLOWGROUPSREPLY']._serialized_start=641
-  _globals['_FOLLOWGROUPSREPLY']._serialized_end=740
-  _globals['_VMRESTORE']._serialized_start=742
-  _globals['_VMRESTORE']._serialized_end=814
-  _globals['_SERVEDGROUP']._serialized_start=816
-  _globals['_SERVEDGROUP']._serialized_end=872
-  _globals['_RECOVERIES']._serialized_start=875
-  _globals['_RECOVERIES']._serialized_end=1049
+  _globals['_RECOVERY']._serialized_end=417
+  _globals['_RECOVERYSTEP']._serialized_start=419
+  _globals['_RECOVERYSTEP']._serialized_end=485
+  _globals['_FOLLOWGROUPSREQUEST']._serialized_start=488
+  _globals['_FOLLOWGROUPSREQUEST']._serialized_end=661
+  _globals['_FOLLOWGROUPSREQUEST_FOLLOWEDENTRY']._serialized_start=614
+  _globals['_FOLLOWGROUPSREQUEST_FOLLOWEDENTRY']._serialized_end=661
+  _globals['_FOLLOWGROUPSREPLY']._serialized_start=663
+  _globals['_FOLLOWGROUPSREPLY']._serialized_end=762
+  _globals['_VMRESTORE']._serialized_start=764
+  _globals['_VMRESTORE']._serialized_end=836
+  _globals['_SERVEDGROUP']._serialized_start=838
+  _globals['_SERVEDGROUP']._serialized_end=894
+  _globals['_RECOVERIES']._serialized_start=897
+  _globals['_RECOVERIES']._serialized_end=1071
 # @@protoc_insertion_point(module_scope)

@@ -60,6 +60,8 @@ class Failover(VmRecord):
     attempts: int = 0
     incarnation: int = 0  # of ``from_host``, in which it had the VM; 0 where that is not known
     is_backdated: bool = False  # the VM had waited for its storage before its host was lost
+    copy_every_s: float = 0.0  # interval of the copy from which it restarts; 0 without one
+    copy_age_s: float | None = None  # time from that copy to the end of the VM, if known
 
     def phases(self) -> Iterator[tuple[str, float]]:
         """Yield each phase after the last sign of life, with its seconds.
@@ -168,6 +170,11 @@ class FailoverLog(History[Failover, tuple[str, str]]):
             failover.queued_s = failover.placed_s
         failover.to_host = host
         failover.attempts += 1
+        self._table.put(failover)
+
+    def mark_from_copy(self, failover: Failover, every_s: float, age_s: float | None) -> None:
+        """Record that the VM continues from a periodic copy of its volumes."""
+        failover.copy_every_s, failover.copy_age_s = every_s, age_s
         self._table.put(failover)
 
     def mark_started(self, failover: Failover) -> None:

@@ -35,7 +35,14 @@ class RecoveryLog:
         return last if last is not None and last.ended_s < 0 else None
 
     def open(
-        self, group: str, kind: RecoveryKind, seat: int, *, began_s: float, copy_s: float
+        self,
+        group: str,
+        kind: RecoveryKind,
+        seat: int,
+        *,
+        began_s: float,
+        copy_s: float,
+        copy_every_s: float = 0.0,
     ) -> Recovery:
         """Record a new recovery, which ends any earlier one of the group."""
         before = self.under_way(group, test=kind is RecoveryKind.TEST)
@@ -50,6 +57,7 @@ class RecoveryLog:
                 began_s=began_s,
                 served_s=self._core.clock.now(),
                 copy_s=copy_s,
+                copy_every_s=copy_every_s,
                 ended_s=-1.0,
             )
             self._records.append(recovery)

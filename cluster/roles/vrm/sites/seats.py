@@ -172,7 +172,10 @@ class SeatExchange:
             kind = RecoveryKind.PLANNED
         began_s = now_s if kind is RecoveryKind.RESUMED else group.ordered_s
         copy_s = 0.0 if copy is None else copy.instant_s
-        self.recoveries.open(group.name, kind, seat.number, began_s=began_s, copy_s=copy_s)
+        every_s = group.settings.interval_s if by_force else 0.0
+        self.recoveries.open(
+            group.name, kind, seat.number, began_s=began_s, copy_s=copy_s, copy_every_s=every_s
+        )
         if kind is RecoveryKind.PLANNED:
             group.copied_s = now_s
         group.starts = group.urgent = True

@@ -328,4 +328,9 @@ CREATE TABLE takeovers (
     paused_s REAL
 );
 """,
+    # Restarts from copies of local volumes.
+    """
+ALTER TABLE failovers ADD COLUMN copy_every_s REAL NOT NULL DEFAULT 0;
+ALTER TABLE failovers ADD COLUMN copy_age_s REAL;
+""",
 )

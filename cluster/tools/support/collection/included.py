@@ -52,7 +52,8 @@ TABLES: Mapping[str, Mapping[str, str]] = {
         "events": "number time_s severity kind message cluster host vm task about vm_name",
         "doomed_volumes": "array vm_number",
         "failovers": "number vm_number vm_name from_host to_host cause task last_seen_s detected_s "
-        "fenced_s queued_s placed_s started_s running_s attempts outcome incarnation is_backdated",
+        "fenced_s queued_s placed_s started_s running_s attempts outcome incarnation is_backdated "
+        "copy_every_s copy_age_s",
         "migrations": "number vm_number vm_name source destination task settings:MigrationSettings "
         "queued_s evacuates named source_incarnation destination_incarnation epoch epoch_there "
         "epoch_back forecast:MigrationForecast started_s ended_s progress:MigrationProgress "
