@@ -83,12 +83,6 @@ def event_of_copy(title: str, host: str, lost_s: float | None) -> str:
     return f"VM {title} restarts from its copy on {host}, without its last {lost}"
 
 
-def copy_of_event(message: str) -> tuple[str, str]:
-    """Return the name of the VM in an ``event_of_copy``, and the age; empty if it is unknown."""
-    _, vm, *_, lost = message.split()
-    return vm, "" if lost == "writes" else lost
-
-
 def datastores_on(vm: VmSpec, host: str) -> list[str]:
     """Return the datastores on which ``host`` has its copy of each volume of ``vm``."""
     return [f"{entry}.{host}" for entry in _entries_of(vm)]

@@ -33,7 +33,6 @@ from cluster.tools.fault_forecast.present import ActiveFault
 from cluster.tools.fault_forecast.returning_vms import HeldGuest
 from cluster.tools.fault_forecast.vm_changes import VmChange
 from cluster.tools.fault_forecast.vm_replay import VmReplay
-from fusion.chaos.experiment.copy_ages import restarted_from_copies
 from fusion.chaos.experiment.evidence import Measurement, Run
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector
 from fusion.chaos.faults.parameters import LinkFault
@@ -180,7 +179,7 @@ class Attempt:
             "" if struck.observed else f"the fault has no effect now: {struck.unseen}",
             causes=tuple(side_effects(run, datacenter, fault, instants)),
             accounts=tuple(accounts_of(run, instants)),
-            from_copies=tuple(restarted_from_copies(run)),
+            from_copies=tuple(dict.fromkeys(each.vm for each in run.from_local_copies)),
             why_extrapolated=course.skips.why_extrapolated,
             unfinished=course.unfinished,
             wait_readings=tuple(replay.readings),

@@ -29,7 +29,7 @@ from fusion.chaos.experiment.cold_starts import (
     hasty_give_up,
     unordered_boots,
 )
-from fusion.chaos.experiment.copy_ages import restarted_from_copies, young_copies
+from fusion.chaos.experiment.copy_ages import copy_age, held_up_copies
 from fusion.chaos.experiment.deciding import account_for, deciding_finding
 from fusion.chaos.experiment.downtime_figure import figure_of, is_of_vms
 from fusion.chaos.experiment.evidence import Evidence, Finding, Judgement, Remark, Run
@@ -145,17 +145,14 @@ def _scope(evidence: Evidence, site: Datacenter) -> Scope:
     return replace(scope, hosts=scope.hosts | hosts, storage=scope.storage | datastores)
 
 
-def _young_copies(findings: Sequence[Finding], run: Run, site: Datacenter) -> list[str]:
-    """Return the ages of the copies that ``run`` has met, first of all for the VMs in question."""
-    of_data: list[str] = []
-    for condition in (it.condition for it in findings if it.condition.figure in _OF_DATA):
-        vms = {it.vm for it in run.clients if fnmatchcase(it.vm, condition.pattern or "*")}
-        of_data += young_copies(vms, run, site)
-    restarted = set(restarted_from_copies(run))
-    if of_data or not restarted:
-        return of_data
-    asked = restarted & _vms_behind(findings, site)
-    return list(young_copies(asked or restarted, run, site))
+def _young_copies(findings: Sequence[Finding], run: Run, site: Datacenter) -> Iterator[str]:
+    """Yield the ages of the copies that ``run`` has met, first of all for the VMs in question."""
+    vms = _vms_behind(findings, site)
+    asked = [restart for restart in run.copy_restarts if restart.vm in vms]
+    yield copy_age(asked or run.copy_restarts)
+    for finding in findings:
+        if finding.judgement is Judgement.PASS:
+            yield from held_up_copies(finding.condition, run)
 
 
 def _best_cases(finding: Finding, run: Run, site: Datacenter) -> Iterator[str]:

@@ -1,49 +1,121 @@
-"""Restarts from copies of local volumes, and the ages of these copies."""
+"""Data loss in the worst phase of a periodic copy, which is just before the next one is due.
+
+Copies count from the launch, and an experiment begins soon after that. So the measured loss of an
+early fault is nearly the best case, with every seed.
+"""
 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Set
+from collections.abc import Iterator, Sequence
+from fnmatch import fnmatchcase
+from typing import NamedTuple
 
-from fusion.chaos.experiment.evidence import Run
-from fusion.spec import Datacenter
-from fusion.storage.local_copies import FROM_COPY, Replicas, copy_of_event
-from fusion.units import format_duration, parse_duration
+from fusion.chaos.experiment.evidence import CopyRestart, ObservedFault, Run
+from fusion.chaos.experiment.formatting import format_seconds
+from fusion.chaos.experiment.line_loads import RPO, stops_site_copies
+from fusion.chaos.experiment.missing_requests import OF_LEDGERS
+from fusion.chaos.experiment.spec import Condition
+from fusion.chaos.faults.kinds import FaultKind, PartyRole, spec_of
+from fusion.health.accounts.words import format_span
 
 
-def restarted_from_copies(run: Run) -> dict[str, str]:
-    """Return the VMs that have restarted from a copy, each with the age of its last one."""
-    return dict(copy_of_event(event.message) for event in run.events if event.kind == FROM_COPY)
+class WorstPhase(NamedTuple):
+    """Loss in the unit of a figure, and the restart that contributes most to it."""
+
+    loss: float
+    restart: CopyRestart
+
+    @property
+    def reason(self) -> str:
+        return f"{self.restart.vm} is copied every {format_seconds(self.restart.every_s)}"
 
 
-def lost_spans(run: Run) -> Iterator[tuple[float, float]]:
-    """Yield the times of the run whose writes restarts from copies took from VMs with clients."""
+def worst_phase(condition: Condition, run: Run) -> WorstPhase | None:
+    """Return the possible loss under an upper limit; None if no VM restarted from a copy."""
+    restarts = _limited_restarts(condition, run)
+    if not restarts:
+        return None
     asked = {client.vm for client in run.clients}
-    for event in run.events:
-        if event.kind != FROM_COPY:
-            continue
-        vm, age = copy_of_event(event.message)
-        if vm in asked:
-            ends_s = (it.began_s for it in run.recoveries if it.vm == vm)
-            ended_s = max((at_s for at_s in ends_s if at_s <= event.at_s), default=event.at_s)
-            yield ended_s - (parse_duration(age) if age else math.inf), ended_s
+    slowest = max(restarts, key=lambda restart: _lost_s(restart, has_client=restart.vm in asked))
+    if condition.figure == RPO:
+        return WorstPhase(_lost_s(slowest, has_client=slowest.vm in asked), slowest)
+    return WorstPhase(_lost_entries(condition, restarts, run), slowest)
 
 
-def young_copies(vms: Set[str], run: Run, site: Datacenter) -> Iterator[str]:
-    """Yield a clause on the copy of the one of ``vms`` whose copies can be the oldest."""
-    age_of = {vm: age for vm, age in restarted_from_copies(run).items() if vm in vms}
-    age_s = {vm: parse_duration(age) if age else 0.0 for vm, age in age_of.items()}
-    replicas = Replicas(site)
-    specs = (vm.spec for vm in site.vms if vm.spec.name in age_of)
-    every_s = {spec.name: replicas.interval_s(spec) for spec in specs}
-    if not every_s:
+def held_up_copies(condition: Condition, run: Run) -> Iterator[str]:
+    """Yield a clause if faults kept a copy from being renewed for long enough to break a limit."""
+    if condition.figure != RPO:
         return
-    vm = max(every_s, key=lambda name: (max(every_s[name], age_s[name]), age_s[name]))
-    interval = format_duration(every_s[vm])
-    if not age_of[vm]:
+    held = [(_held_up_s(it, run.faults), it) for it in _limited_restarts(condition, run)]
+    if not held:
+        return
+    held_s, restart = max(held, key=lambda each: each[0] + each[1].every_s)
+    worst_s = restart.every_s + held_s
+    if held_s >= 1.0 and worst_s > condition.bound:
+        yield (
+            f"the copy of {restart.vm} was recent when a fault stopped copying for "
+            f"{format_span(held_s)}; up to {format_span(worst_s)} can be lost ({restart.key})"
+        )
+
+
+def copy_age(restarts: Sequence[CopyRestart]) -> str:
+    """Return a clause on the copy that can be the oldest; empty without ``restarts``."""
+    if not restarts:
+        return ""
+    restart = max(restarts, key=lambda it: (max(it.every_s, it.age_s or 0.0), it.age_s or 0.0))
+    interval = format_seconds(restart.every_s)
+    if restart.age_s is None:
         clause = f"can be {interval} old"
-    elif age_s[vm] <= every_s[vm]:
-        clause = f"was {age_of[vm]} old; it can be {interval} old"
+    elif (age_s := round(restart.age_s)) <= restart.every_s:
+        clause = f"was {format_seconds(age_s)} old; it can be {interval} old"
     else:
-        clause = f"was {age_of[vm]} old; one is due every {interval}, but needs both hosts"
-    yield f"the copy of {vm} {clause} (storage.local.replication)"
+        clause = f"was {format_seconds(age_s)} old; one is due every {interval}"
+        clause += "" if restart.is_at_other_site else ", but needs both hosts"
+    return f"the copy of {restart.vm} {clause} ({restart.key})"
+
+
+def _limited_restarts(condition: Condition, run: Run) -> list[CopyRestart]:
+    if condition.figure not in OF_LEDGERS or not condition.is_upper_limit:
+        return []
+    return [each for each in run.copy_restarts if fnmatchcase(each.vm, condition.pattern or "*")]
+
+
+def _lost_s(restart: CopyRestart, *, has_client: bool) -> float:
+    """Return the interval. The age of an overdue copy counts where no client measures the loss."""
+    return restart.every_s if has_client else max(restart.every_s, round(restart.age_s or 0.0))
+
+
+def _lost_entries(condition: Condition, restarts: Sequence[CopyRestart], run: Run) -> float:
+    """Return the entries that clients write in one interval, with the losses of other VMs."""
+    every_s = {restart.vm: restart.every_s for restart in restarts}
+    only_durable = condition.figure == "lost_durable_entries"
+    total = 0
+    for client in run.clients:
+        is_counted = client.acknowledged and (client.durable or not only_durable)
+        if is_counted and fnmatchcase(client.vm, condition.pattern or "*"):
+            measured = client.lost_durable if only_durable else client.lost
+            is_copied = client.vm in every_s and client.every_s > 0
+            possible = math.floor(every_s[client.vm] / client.every_s) if is_copied else 0
+            total += max(measured or 0, possible)
+    return total
+
+
+def _held_up_s(restart: CopyRestart, faults: Sequence[ObservedFault]) -> float:
+    """Return for how long a VM went on writing while a fault could stop its copies."""
+    stops = stops_site_copies if restart.is_at_other_site else _stops_local_copies
+    copied_s = restart.ended_s - (restart.age_s or 0.0)
+    began_s = (
+        fault.began_s
+        for fault in faults
+        if copied_s <= fault.began_s <= restart.ended_s <= fault.ended_s and stops(fault)
+    )
+    return restart.ended_s - min(began_s, default=restart.ended_s)
+
+
+def _stops_local_copies(fault: ObservedFault) -> bool:
+    spec = spec_of(fault.kind)
+    cuts_management = fault.kind == FaultKind.PARTITION and "management" in fault.planes
+    return cuts_management or (
+        spec.stops_target and spec.strikes_only(PartyRole.HOST, PartyRole.VRM)
+    )

@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
+from fusion.chaos.experiment.copy_ages import worst_phase
 from fusion.chaos.experiment.downtime_figure import whose_downtime, why_no_downtime
 from fusion.chaos.experiment.evidence import (
     Finding,
@@ -51,7 +52,7 @@ PASS, FAIL, INCONCLUSIVE = Judgement.PASS, Judgement.FAIL, Judgement.INCONCLUSIV
 
 
 def judge_expectation(condition: Condition, control: Run, run: Run) -> Finding:
-    finding = _judge_figure(condition, control, run)
+    finding = _in_worst_phase(_judge_figure(condition, control, run), run)
     if left_out := left_out_vms(condition.figure, run):
         return replace(finding, sentence=f"{finding.sentence.removesuffix('.')}; {left_out}.")
     return finding
@@ -96,6 +97,23 @@ def _judge_figure(condition: Condition, control: Run, run: Run) -> Finding:
         sentence += f", but {format_measured(beside, condition)} without faults."
         return Finding(condition, INCONCLUSIVE, sentence, value, beside)
     return Finding(condition, FAIL, f"{sentence}.", value, beside)
+
+
+def _in_worst_phase(measured: Finding, run: Run) -> Finding:
+    """Judge a limit on data loss by the worst phase of the copies from which VMs have restarted."""
+    condition = measured.condition
+    worst = worst_phase(condition, run)
+    if worst is None or worst.loss <= (measured.value or 0.0):
+        return measured
+    # A loss stays just below the interval, so a limit that equals it holds, also a strict one.
+    is_broken = worst.loss > condition.bound
+    if not is_broken and measured.judgement is INCONCLUSIVE:
+        return measured
+    shown = f"up to {format_measured(worst.loss, condition)} possible, as {worst.reason}"
+    if measured.value is not None:
+        shown = f"{format_measured(measured.value, condition)} measured, {shown}"
+    judgement = FAIL if is_broken else measured.judgement
+    return replace(measured, judgement=judgement, sentence=f"{format_outcome(shown, condition)}.")
 
 
 def _failure_by_endless_outage(undecided: Finding, run: Run) -> Finding | None:

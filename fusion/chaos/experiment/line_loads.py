@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from fusion.availability.sites import RecoveryKind
 from fusion.base.names import some_of
-from fusion.chaos.experiment.evidence import LineLoad, Run
+from fusion.chaos.experiment.evidence import LineLoad, ObservedFault, Run
 from fusion.chaos.experiment.spec import Condition
 from fusion.chaos.faults.kinds import PartyRole, spec_of
 from fusion.health.accounts.words import format_span
@@ -71,6 +71,11 @@ def why_copies_fall_behind(condition: Condition, run: Run) -> str:
     return f"the copies fall behind, since {describe_load(load.change_bps, load.line_bps)}"
 
 
+def stops_site_copies(fault: ObservedFault) -> bool:
+    spec = spec_of(fault.kind)
+    return spec.cuts_site_line or (spec.stops_target and spec.strikes_only(*_COPYING))
+
+
 def _ageing_during_faults(condition: Condition, run: Run) -> Iterator[str]:
     """Yield a clause on each fault of a part that copies need, while the oldest copy aged."""
     period = _longest_period(condition, run)
@@ -80,10 +85,8 @@ def _ageing_during_faults(condition: Condition, run: Run) -> Iterator[str]:
     if condition.figure == RPO:  # nothing is written between the loss of a site and its recovery
         until_s = min(until_s, copied_s + run.outcomes.get(RPO, math.inf))
     for fault in run.faults:
-        spec = spec_of(fault.kind)
-        stops_copying = spec.cuts_site_line or (spec.stops_target and spec.strikes_only(*_COPYING))
         aged_s = min(fault.ended_s, until_s) - max(fault.began_s, copied_s)
-        if stops_copying and aged_s > _NAMED_SHARE * (until_s - copied_s):
+        if stops_site_copies(fault) and aged_s > _NAMED_SHARE * (until_s - copied_s):
             of_targets = f" of {some_of(fault.targets)}" if fault.targets else ""
             yield f"the copy aged by {format_span(aged_s)} during the {fault.kind}{of_targets}"
 

@@ -2,7 +2,6 @@
 
 import pytest
 
-from fusion.chaos.experiment.copy_ages import restarted_from_copies
 from fusion.units import parse_duration
 from tests.support.availability.cold_starts import account_of, simulate
 from tests.support.plugins.seeded_tests import rest_at_night
@@ -162,5 +161,7 @@ def test_disks_with_a_copy_are_no_empty_target(tmp_path, host, is_empty):
 def test_the_event_has_the_time_until_the_last_write(tmp_path, fault):
     datacenter = replicated("2m", platform="vsphere", clusters=[{"name": "main"}])
     run = simulate(tmp_path, datacenter, [fault | {"at": 110}], 220).run
-    told_s = parse_duration(restarted_from_copies(run)["app"])
+    (event,) = (each for each in run.events if each.kind == "vm.failover.from-copy")
+    told_s = parse_duration(event.message.split()[-1])
+    assert told_s == round(run.copy_restarts[0].age_s)
     assert told_s == pytest.approx(run.outcomes["rpo_s"], abs=4)

@@ -147,13 +147,13 @@ def test_writes_that_were_lost_before_a_save_violate_nothing_after_the_resume(tm
         assert there.finish() == []
 
 
-def test_a_pass_on_lost_data_says_how_old_the_copy_can_be(tmp_path):
+def test_a_limit_below_the_interval_fails_with_both_losses(tmp_path):
     file = write_experiment(
         tmp_path, replicated("15m"), [crash("h1", 10)], 200, expectations=["rpo_s <= 5m"]
     )
     code, output = fusion("chaos", "run", file)
-    assert code == 0
-    assert "s old; it can be 15m old (storage.local.replication)" in " ".join(output.split())
+    assert code == 1
+    assert "s measured, up to 15m possible, as app is copied every 15m" in " ".join(output.split())
 
 
 def test_the_interval_is_no_limit_for_a_copy_whose_host_was_away(tmp_path):

@@ -116,6 +116,7 @@ def _result_of(
         pending=turns.pending if is_overdue else 0,
         fails_after_s=spec.every_s + float(waits_s.max(initial=0.0)),
         members=spec.members,
+        every_s=spec.every_s,
     )
 
 

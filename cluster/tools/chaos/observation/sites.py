@@ -208,6 +208,7 @@ def _observed(recovery: recoveries_pb2.Recovery, site: str, zero_s: float) -> Si
             for step in recovery.steps
         ),
         problem=recovery.problem,
+        copy_every_s=recovery.copy_every_s,
     )
 
 

@@ -26,6 +26,7 @@ from cluster.tools.chaos.results.balancing_outcomes import (
     recommendation_of,
     woken_hosts,
 )
+from cluster.tools.chaos.results.copy_restarts import copy_restarts_in
 from cluster.tools.chaos.results.downtimes import downtimes_in, switched_off_in
 from cluster.tools.chaos.results.latencies import RunLatencies
 from cluster.tools.chaos.results.outcomes import (
@@ -155,6 +156,7 @@ async def collect_run(
         downtimes=tuple(each for each in downtimes if each.periods),
         switched_off=switched_off_in(run, guests, downtimes, observer.datacenter),
     )
+    run = replace(run, copy_restarts=copy_restarts_in(run, failovers, zero_s, observer.datacenter))
     return with_accounts(run, observer, record, waits)
 
 

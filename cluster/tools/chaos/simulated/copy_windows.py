@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable
 
-from fusion.chaos.experiment.copy_ages import lost_spans
 from fusion.chaos.experiment.evidence import Run
 from fusion.spec import Datacenter
 from fusion.storage.local_copies import Replicas, last_turn_s
@@ -43,7 +42,10 @@ class CopyWindows:
 
         They do not if a copy was older than its interval, or if a VM ended long after a fault.
         """
-        for lost_from_s, lost_to_s in lost_spans(run):
+        asked = {client.vm for client in run.clients}
+        for restart in (each for each in run.from_local_copies if each.vm in asked):
+            lost_to_s = restart.ended_s
+            lost_from_s = -math.inf if restart.age_s is None else lost_to_s - restart.age_s
             covered_s = max(run.began_s + lost_from_s, exact_until_s)
             for from_s, to_s in self._windows:
                 if from_s <= covered_s:

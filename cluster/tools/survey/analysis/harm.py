@@ -26,7 +26,6 @@ from enum import IntEnum
 from cluster.tools.survey.analysis.failures import Failure
 from fusion.availability.guest_record.entries import DownCause
 from fusion.availability.services.outages import Outage, OutagePeriod
-from fusion.chaos.experiment.copy_ages import restarted_from_copies
 from fusion.chaos.experiment.evidence import UNDER_WAY, ObservedFailover, ObservedFault, Run
 from fusion.chaos.experiment.quorum_losses import QuorumLosses
 from fusion.chaos.experiment.spec import PlannedFault
@@ -320,7 +319,7 @@ class TrialResult:
         # Whether a failover after the end is read depends on a race with the repair.
         failovers = (each for each in run.recoveries if each.began_s <= run.lasted_s)
         timed_out_s = _timeouts(run)
-        from_copies = frozenset(restarted_from_copies(run))
+        from_copies = frozenset(each.vm for each in run.from_local_copies)
         return TrialResult(
             case=case,
             harms={
