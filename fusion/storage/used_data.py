@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Set
 from dataclasses import replace
 from functools import cache
 
@@ -28,14 +28,17 @@ def densities(estate: Datacenter) -> dict[tuple[str, bool], float]:
     }
 
 
-def with_data_in_volumes(datacenter: Datacenter) -> Datacenter:
-    """Give each thin volume of the launch its share of the data, at most its size."""
+def with_data_in_volumes(datacenter: Datacenter, stated: Set[str]) -> Datacenter:
+    """Give each thin volume of the launch its share of the data, at most its size.
+
+    A thick volume counts as full of data if its datastore is among those that have ``stated`` any.
+    """
     density = densities(datacenter)
 
     @cache  # VMs of a group have equal volumes
     def with_share(volume: VolumeSpec) -> VolumeSpec:
         if not volume.thin:
-            return volume
+            return replace(volume, data_bytes=volume.size_bytes * (volume.datastore in stated))
         filled = min(density.get((volume.datastore, True), 0), 1)
         return replace(volume, data_bytes=int(volume.size_bytes * filled))
 
@@ -51,7 +54,7 @@ def data_in_volumes(datacenter: Datacenter) -> Counter[str]:
     """Return the part of the other data of each datastore that volumes have at the launch."""
     found = Counter[str]()
     for volume in first_volumes(datacenter):
-        found[volume.datastore] += volume.data_bytes
+        found[volume.datastore] += volume.thin_data_bytes
     return found
 
 

@@ -45,7 +45,7 @@ from fusion.hosts.devices.cards import VnicKind
 from fusion.hosts.gpus.spec import HostGpus
 from fusion.hosts.numa.spec import HostNuma, VmNuma
 from fusion.networks.traffic.specification import Traffic
-from fusion.storage.used_data import with_data_in_volumes
+from fusion.storage.used_data import first_volumes, with_data_in_volumes
 from fusion.vms.hot_plug.spec import GuestSystem
 from fusion.vms.properties import PLAIN
 
@@ -110,14 +110,16 @@ def expand(file: schema.DatacenterFile, hosts: Sequence[HostPlan], vms: VmPlans)
         # on, which a client that writes elsewhere would miss. So the clients are kept, and services
         # get further ones, or theirs are made to wait for all volumes.
         datacenter = replace(datacenter, clients=measuring_clients(datacenter))
-    if not _has_used_space(datacenter):
-        return datacenter
+    stated = {it.name for array in datacenter.arrays for it in array.datastores if it.other_bytes}
+    datacenter = with_data_counted_once(datacenter)
     # The data that is left after thick volumes and swap files is divided among the thin volumes.
-    return with_data_in_volumes(with_data_counted_once(datacenter))
+    return with_data_in_volumes(datacenter, stated) if stated else datacenter
 
 
-def _has_used_space(datacenter: spec.Datacenter) -> bool:
-    return any(store.other_bytes for array in datacenter.arrays for store in array.datastores)
+def _takes_space_at_launch(datacenter: spec.Datacenter) -> bool:
+    stores = (store for array in datacenter.arrays for store in array.datastores)
+    has_thick_volumes = any(not volume.thin for volume in first_volumes(datacenter))
+    return has_thick_volumes or any(store.other_bytes for store in stores)
 
 
 def with_data_counted_once(datacenter: spec.Datacenter) -> spec.Datacenter:
@@ -127,7 +129,7 @@ def with_data_counted_once(datacenter: spec.Datacenter) -> spec.Datacenter:
     thick volumes and swap files, which the launch allocates itself, and which would count twice.
     Afterwards, it is only the other data, such as the content of thin volumes.
     """
-    if not _has_used_space(datacenter):
+    if not _takes_space_at_launch(datacenter):
         return datacenter
     from fusion.policy.swap_room import swap_needs
 

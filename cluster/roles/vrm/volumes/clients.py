@@ -123,7 +123,7 @@ class VolumeArrays(ArrayCalls[volumes_pb2_grpc.ArrayVolumesStub]):
             datastore=spec.datastore,
             size_bytes=spec.size_bytes,
             thin=spec.thin,
-            data_bytes=spec.data_bytes,
+            data_bytes=spec.thin_data_bytes,
         )
         await self._call(spec.array, lambda stub: stub.ReceiveVolume, request)
 
