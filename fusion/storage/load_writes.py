@@ -99,13 +99,6 @@ class LoadWrites:
         )
         return min((time_s for time_s in times_s if time_s >= 0.0), default=math.inf)
 
-    def without_room(self, vm_numbers: Collection[int]) -> Iterator[Volume]:
-        """Yield the volumes of some VMs to which no load can write, as their datastore is full."""
-        for vm_number in np.intersect1d(list(vm_numbers), self._snapshots.owners()).tolist():
-            for volume in self._volumes.of_vm(vm_number):
-                if volume.datastore.free_bytes <= 0 and growth_left_bytes(volume):
-                    yield volume
-
     def _rates(self, now_s: float) -> Iterator[tuple[Volume, float]]:
         for volume in self._writers:
             bytes_s = self.bytes_s(volume, now_s)
@@ -123,7 +116,9 @@ class LoadWrites:
 def write_load(volume: Volume, size_bytes: int) -> None:
     """Count written bytes. A snapshot grows by them, as far as its datastore has room."""
     free_bytes = max(volume.datastore.free_bytes, 0)
-    growth_bytes = min(size_bytes, growth_left_bytes(volume), free_bytes)
+    wanted_bytes = min(size_bytes, growth_left_bytes(volume))
+    growth_bytes = min(wanted_bytes, free_bytes)
+    volume.datastore.is_full_as_launched &= wanted_bytes <= free_bytes
     volume.datastore.take(growth_bytes)
     volume.grown_bytes += growth_bytes
     volume.changed_bytes = min(volume.changed_bytes + size_bytes, volume.disk.size_bytes)

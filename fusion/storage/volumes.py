@@ -86,6 +86,11 @@ class Volume:
     def allocated_bytes(self) -> int:
         return allocated_bytes(self)
 
+    @property
+    def grows(self) -> bool:
+        """Whether writes take space: it is thin, has a snapshot, or is a linked clone."""
+        return self.disk.thin or self.parent is not None
+
 
 class Volumes:
     """Volumes of an array, by VM and index, and its datastores.
@@ -169,6 +174,17 @@ class Volumes:
     def attached_to(self, vm_number: int) -> dict[int, Volume]:
         """Return the volumes that a VM has here by index, including shared ones."""
         return self._of_vm.get(vm_number, {}) | self.shares.get(vm_number, {})
+
+    def without_room(self, vm_numbers: Iterable[int]) -> Iterator[tuple[int, int]]:
+        """Yield VM number and index of each growing volume on a datastore that has filled up.
+
+        Every real guest writes a little all the time, so it does not matter whether a client does.
+        """
+        filled = [datastore for datastore in self.datastores if datastore.has_filled_up]
+        for vm_number in vm_numbers if filled else ():
+            for index, volume in self.attached_to(vm_number).items():
+                if volume.grows and volume.datastore in filled:
+                    yield vm_number, index
 
     def first_datastore(self, vm_number: int) -> str:
         """Return the datastore of the first volume that a VM has here."""

@@ -6,7 +6,6 @@ from collections.abc import Collection
 
 from cluster.roles.storage.controller import Controller
 from cluster.roles.storage.store import ArrayStore
-from cluster.rpc.v1 import storage_pb2 as pb
 from cluster.runtime.clock import Clock
 from cluster.runtime.quiet import Skip, SkipConditions
 from fusion.storage.conditions import NEARLY_FULL
@@ -28,19 +27,13 @@ class GuestWrites:
         self._renewal_s = renewal_s
         self._snapshots.before_freeze = self._count_until_now
 
-    def renew(self, served: Wanted, vm_numbers: Collection[int], reply: pb.RenewReply) -> None:
-        """Count what the guests of a renewal get, and name their volumes without room."""
+    def renew(self, served: Wanted) -> None:
+        """Count what the guests of a renewal get."""
         if not self._snapshots:
             return
         written = self._model.report(served, self._clock.now())
         with self._store.transaction():
             self._store.layers.write_counts(written)
-        del reply.no_room_vm[:]  # an answer is used several times
-        del reply.no_room_index[:]
-        if reply.full or any(volume.datastore.full for volume in written):
-            for volume in self._model.without_room(vm_numbers):
-                reply.no_room_vm.append(volume.owner)
-                reply.no_room_index.append(volume.index)
 
     def bytes_s(self, volume: Volume) -> float:
         return self._model.bytes_s(volume, self._clock.now())

@@ -669,8 +669,9 @@ class FaultKind(StrEnum):
                 state="filled",
             ),
             effect="a datastore is filled to `percent` of its capacity",
-            details="VMs whose writes need more space are frozen until there is some. New thick "
-            "volumes are refused; thin volumes can still be created.",
+            details="Once it is full, each running VM with a thin volume, a snapshot or a linked "
+            "clone on it is frozen until there is space. New thick volumes are refused; thin "
+            "volumes can still be created.",
             targets=(PartyRole.DATASTORE,),
             parameters=DatastoreFill,
         ),

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
+import pytest
+
 from cluster.rpc.v1 import registry_pb2, vrm_pb2, vrm_pb2_grpc
 from cluster.runtime.parties import VRM
 from cluster.simulated.world.world import SimulatedWorld
@@ -17,6 +19,7 @@ from fusion.spec import (
     PlannedVm,
     VolumeSpec,
 )
+from tests.support.availability import cold_starts
 from tests.support.worlds.vrm_world import host, vm
 
 MIB = 1 << 20
@@ -80,3 +83,37 @@ def test_its_writers_pause_until_there_is_room_and_nothing_is_lost() -> None:
         array = world.arrays["san-1"].facts
         assert array is not None
         assert len(array.offsets(1, 0)) >= len(entries)
+
+
+THIN, THICK = {"size": "10GiB"}, {"size": "10GiB", "thin": False}
+ARRAY = {"arrays": [{"datastores": [{"name": "ds", "capacity": "100GiB"}]}]}
+POOL = {"pools": [{"name": "ds", "like": "ceph", "hosts": "h*", "disks": "100GiB"}]}
+FULL = {"kind": "full_datastore", "at": 10, "lasts": 40, "targets": "ds"}
+
+
+def downtimes(folder, storage, faults, **keys):
+    volumes = {"thin": THIN, "thick": THICK, "snapped": THICK}
+    vms = [cold_starts.vm(name, 2, volumes=[volume]) for name, volume in volumes.items()]
+    file = cold_starts.estate("none", *vms, storage=storage, services=[], **keys)
+    orders = [{"at": 1, "do": "vm snapshot create snapped before"}]
+    run = cold_starts.simulate(folder, file, faults, 60, orders=orders, expectations=[]).run
+    assert not run.violations
+    assert not any(order.problem for order in run.orders)
+    return {each.vm: each.total_s(run.lasted_s) for each in run.downtimes if each.outages}
+
+
+@pytest.mark.parametrize("storage", [ARRAY, POOL])
+@pytest.mark.parametrize("clients", [[], [{"vms": "all", "every": "1s"}]])
+def test_growing_volumes_freeze_their_vms_with_or_without_clients(tmp_path, storage, clients):
+    found = downtimes(tmp_path, storage, [FULL], clients=clients)
+    assert found == pytest.approx({"thin": 40, "snapped": 40}, abs=4)
+
+
+def test_a_datastore_that_keeps_some_space_freezes_nobody(tmp_path):
+    assert downtimes(tmp_path, ARRAY, [FULL | {"percent": 99}]) == {}
+
+
+@pytest.mark.parametrize(("faults", "frozen"), [([], set()), ([FULL], {"thin", "snapped"})])
+def test_a_datastore_that_starts_full_waits_for_a_fault(tmp_path, faults, frozen):
+    store = {"name": "ds", "capacity": "100GiB", "used": "100GiB"}
+    assert set(downtimes(tmp_path, {"arrays": [{"datastores": [store]}]}, faults)) == frozen

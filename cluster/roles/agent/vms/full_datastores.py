@@ -1,10 +1,12 @@
-"""Freezes of guests whose disk loads cannot write, because a snapshot has no room to grow."""
+"""Freezes of guests whose volumes cannot grow, because their datastore has filled up."""
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Set
 from dataclasses import dataclass
 
 from cluster.roles.agent.host.host_group import HostGroup
+from cluster.roles.agent.vms.ledgers.memories import ANSWERING
 from cluster.roles.agent.vms.ledgers.refusals import ArrayRefusals
 from cluster.roles.agent.vms.vm_copies import VmCopies
 from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
@@ -21,35 +23,33 @@ class FullDatastores:
     refusals: ArrayRefusals
 
     def apply(self, array: str, reply: storage_pb2.RenewReply, _sent_s: float) -> None:
-        without_room = set(zip(reply.no_room_vm, reply.no_room_index, strict=True))
+        index_of = dict(zip(reply.no_room_vm, reply.no_room_index, strict=True))
         for copy in list(self.copies.frozen()):
-            if copy.full_volume is not None and copy.host in reply.host:
-                self._resume_with_room(copy, array, without_room)
-        if without_room and array in self.host_group.disks.arrays:
-            self._freeze_writers(array, without_room)
+            if copy.full_arrays and copy.host in reply.host and copy.vm not in index_of:
+                still_used = {volume.array for volume in copy.volumes}
+                copy.full_arrays = (copy.full_arrays & still_used) - {array}
+                self.refusals.unfreeze_unless_full(copy)
+        if index_of:
+            self._freeze(array, index_of, frozenset(reply.host))
 
-    def _resume_with_room(self, copy: VmCopy, array: str, full: set[tuple[int, int]]) -> None:
-        assert copy.full_volume is not None
-        volume = dict(indexed(copy.volumes)).get(copy.full_volume)
-        if volume is None or (volume.array == array and (copy.vm, copy.full_volume) not in full):
-            copy.full_volume = None
-            self.refusals.unfreeze_unless_full(copy)
-
-    def _freeze_writers(self, array: str, full: set[tuple[int, int]]) -> None:
-        wanted = self.host_group.disks.wanted(array)
-        writes = wanted.write_bytes_s > 0.0
-        written = zip(
-            wanted.vm_number[writes].tolist(), wanted.volume[writes].tolist(), strict=True
-        )
-        index_of = dict(volume for volume in written if volume in full)
-        if not index_of:
-            return
-        writers = [copy for copy in self.copies.active() if copy.vm in index_of]
-        for copy in writers:
-            copy.full_volume = index_of[copy.vm]
+    def _freeze(self, array: str, index_of: Mapping[int, int], hosts: Set[str]) -> None:
+        datastore_of: dict[VmCopy, str] = {}
+        for copy in self.copies.active():
+            is_new = copy.vm in index_of and array not in copy.full_arrays
+            if is_new and copy.host in hosts and self._would_write(copy):
+                volume = dict(indexed(copy.volumes)).get(index_of[copy.vm])
+                if volume is not None and volume.array == array:  # or else it has just left
+                    copy.full_arrays |= {array}
+                    datastore_of[copy] = volume.datastore
 
         def why(copy: VmCopy) -> str:
-            volume = dict(indexed(copy.volumes))[index_of[copy.vm]]
-            return f"datastore {volume.datastore} on storage {array} is full, and a snapshot grows"
+            return f"datastore {datastore_of[copy]} on storage {array} is full"
 
-        self.copies.freeze(writers, FreezeCause.SPACE, why)
+        self.copies.freeze(datastore_of, FreezeCause.SPACE, why)
+
+    def _would_write(self, copy: VmCopy) -> bool:
+        """Return whether a guest runs, or would do so if its storage let it."""
+        if copy.causes:
+            return FreezeCause.HAND_OVER not in copy.causes
+        state, _ = self.host_group.guest(copy.host, copy.vm)
+        return state in ANSWERING

@@ -52,7 +52,7 @@ class VmCopy:
     beginning: Beginning = Beginning.BOOT
     written_s: float = -math.inf  # last write of its guest that an array has acknowledged
     disk_wait: DiskWait | None = None  # while a guest with a disk timeout waits for storage
-    full_volume: int | None = None  # index of a volume for which its disk load awaits room
+    full_arrays: frozenset[str] = frozenset()  # on which one of its volumes has no room to grow
     lease_until_s: float = field(init=False)  # end of the first lease, or infinity
 
     def __post_init__(self) -> None:

@@ -89,12 +89,8 @@ class ArrayRefusals:
         self.unfreeze_unless_full(copy)
 
     def unfreeze_unless_full(self, copy: VmCopy) -> None:
-        """End a freeze for lack of room, unless any write of the guest still waits for room.
-
-        Besides its ledgers, a guest has a modelled disk load, which can fill a datastore too.
-        """
-        disk_load_awaits_room = copy.full_volume is not None
-        if disk_load_awaits_room or copy.causes is NOT_FROZEN:
+        """End a freeze for lack of room, unless a volume or a write still waits for room."""
+        if copy.full_arrays or copy.causes is NOT_FROZEN:
             return
         ledgers = self.memories.of_guest(copy.host, copy.vm)
         if not any(ledger.full for ledger in ledgers):
