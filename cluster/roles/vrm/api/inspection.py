@@ -136,8 +136,12 @@ class VrmInspection:
 
     @property
     def changes(self) -> object:
-        """Something that differs after each change of the inventory or a task, and each event."""
-        return self.generation, self.revision, self._tasks.changes, self._events.last
+        """Something that differs after each change of the inventory or a task, and each event.
+
+        The mere progress of a task is no change, or else no long task would ever be quiet.
+        """
+        task_changes = self._tasks.changes - self._tasks.progress_changes
+        return self.generation, self.revision, task_changes, self._events.last
 
     @property
     def configurations(self) -> int:

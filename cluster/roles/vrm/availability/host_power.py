@@ -49,10 +49,12 @@ class HostPower:
         self._ready = defaultdict[str, Broadcast](Broadcast)
         self._boots: list[tuple[str, float]] = []  # awaited hosts, each with the end of the wait
         self.core.hooks.add_skip_conditions.follow(self._add_skip_conditions)
-        self.core.hooks.awaits_boot.answer_with(self._awaits_boot)
+        self.core.hooks.declare_timed_tasks.follow(self._declare_timed_tasks)
 
-    def _awaits_boot(self, task: Task) -> bool:
-        return task.kind in _BOOTING and any(task.entity == host for host, _ in self._boots)
+    def _declare_timed_tasks(self, tasks: set[Task]) -> None:
+        booting = {host for host, _ in self._boots}
+        under_way = self.core.tasks.under_way()
+        tasks.update(it for it in under_way if it.kind in _BOOTING and it.entity in booting)
 
     def _add_skip_conditions(self, conditions: SkipConditions) -> None:
         every_s = RETURN_INTERVALS * self.core.interval_s  # between two looks at the power

@@ -104,6 +104,8 @@ class Tasks:
         self._last_order: dict[str, int] = {}  # number of the task, by its entity
         #: Counter of all changes of tasks.
         self.changes = 0
+        #: Number of those that have only changed the progress.
+        self.progress_changes = 0
         self.totals: Counter[tuple[str, TaskStatus]] = Counter()  # (kind, status)
         self._table = Table(store, "tasks", Task, _STORED)
         for task in self._table.read("ORDER BY number"):
@@ -223,7 +225,13 @@ class Tasks:
         percent = int(100 * share)
         if percent != task.progress_percent and not task.ended:
             task.progress_percent = percent
+            self.progress_changes += 1
             self._notify(task)
+
+    def advance(self, task: Task, share: float) -> None:
+        """Publish the share of ``task`` that is done, unless it has already shown more."""
+        if int(100 * share) > task.progress_percent:
+            self.progress(task, share)
 
     def progress_migration(
         self, task: Task, share: float, figures: agent_pb2.MigrationProgress
