@@ -10,6 +10,7 @@ from cluster.roles.vrm.tasks.tasks import Task
 from cluster.rpc.pauses import highest_throttle, paused_s
 from cluster.rpc.rolling import ROLL, duration_s, entity_of, highest
 from cluster.rpc.v1 import rolling_pb2 as pb
+from cluster.runtime.quiet import SkipConditions
 
 #: Number of ended rolls that are kept.
 KEPT = 100
@@ -44,6 +45,14 @@ class RollRecord:
     @property
     def host(self) -> Host:
         return self._core.inventory.recorded_host(self.turn.host)
+
+    @property
+    def work_left_s(self) -> float:
+        """Time until the work on the present host is over; 0 in other phases."""
+        if self.turn.phase != pb.ROLL_PHASE_WORKING:
+            return 0.0
+        uncounted_s = self._core.clock.now() - self.state.counted_s
+        return max(self.order.work_s - self.turn.work_s - uncounted_s, 0.0)
 
     def save(self) -> None:
         self.message.task.CopyFrom(messages.task_answer(self.task))
@@ -111,6 +120,16 @@ class RollLog:
         #: Ended and running rolls, by the numbers of their tasks.
         self._messages = {number: pb.Roll.FromString(data) for number, data in rows}
         self.under_way: dict[Task, RollRecord] = {}
+        core.hooks.add_skip_conditions.follow(self._add_skip_conditions)
+        core.hooks.declare_timed_tasks.follow(self._declare_timed_tasks)
+
+    def _declare_timed_tasks(self, tasks: set[Task]) -> None:
+        tasks.update(task for task, record in self.under_way.items() if record.work_left_s)
+
+    def _add_skip_conditions(self, conditions: SkipConditions) -> None:
+        for record in self.under_way.values():
+            if left_s := record.work_left_s:
+                conditions.expect("a host is being worked on", left_s)
 
     def add(self, order: pb.RollOrder, plan: pb.RollPlan) -> RollRecord:
         core, hosts = self._core, entity_of(order)
