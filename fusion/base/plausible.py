@@ -108,6 +108,7 @@ WRITES = Plausible(
     lambda rate_bytes_s: f"{format_size(rate_bytes_s)}/s",
 )
 REBUILD = replace(WRITES, what="a rebuild")
+MOVE = replace(WRITES, what="a move")
 CORE = Plausible(
     "a core",
     100,

@@ -54,7 +54,8 @@ from fusion.chaos.faults.scope import scope_of_faults
 from fusion.chaos.splits.ends import besides_hosts
 from fusion.health.accounts.words import format_span
 from fusion.spec import Datacenter
-from fusion.units import format_duration
+from fusion.storage.data_copies import COPYING, USUAL_MOVE_BYTES_S
+from fusion.units import format_duration, format_size
 from fusion.unknowns.scope import Scope, all_unknowns, unknowns_in
 from fusion.unknowns.sentences import unknown_sentences
 from fusion.vms.guest_faults.disk_wait import USUAL_DISK_TIMEOUT_S
@@ -107,6 +108,7 @@ def with_caveats(evidence: Evidence, site: Datacenter) -> Evidence:
     else:
         account = account_for(deciding_finding(evidence), evidence.run)
         assumed.append(hasty_give_up(account, evidence.run, site))
+    assumed.append(_usual_move_rate(evidence.run, site))
     assumed += _young_copies(verdict.findings, evidence.run, site)
     caveats = [Remark("assumed", text) for text in dict.fromkeys(assumed) if text]
     caveats += (Remark("not tested", gap) for gap in dict.fromkeys(gaps))
@@ -153,6 +155,12 @@ def _young_copies(findings: Sequence[Finding], run: Run, site: Datacenter) -> It
     for finding in findings:
         if finding.judgement is Judgement.PASS:
             yield from held_up_copies(finding.condition, run)
+
+
+def _usual_move_rate(run: Run, site: Datacenter) -> str:
+    if site.move_bytes_s or not any(event.kind == COPYING for event in run.events):
+        return ""
+    return f"volumes move at {format_size(USUAL_MOVE_BYTES_S)}/s (storage.move_rate)"
 
 
 def _best_cases(finding: Finding, run: Run, site: Datacenter) -> Iterator[str]:

@@ -20,6 +20,7 @@ from fusion.chaos.experiment.shortage_causes import explain_shortages, poor_link
 from fusion.chaos.experiment.spec import Condition, Hypothesis
 from fusion.health.accounts.words import MOST_NAMES, format_span
 from fusion.hosts.states import HostState
+from fusion.storage.data_copies import COPYING
 
 
 def observed_behind(finding: Finding, run: Run) -> str:
@@ -119,8 +120,9 @@ def _migrations(_: Condition, run: Run) -> str:
 
 
 def _longest_order(_: Condition, run: Run) -> str:
+    copies = [event.message for event in run.events if event.kind == COPYING]
     if not run.orders or any(order.problem for order in run.orders):
-        return ""  # the finding has the reason
+        return copies[0] if len(copies) == 1 else ""  # the finding has any other reason
     order = max(run.orders, key=lambda order: least_duration_s(order, run.lasted_s))
     return "; ".join(filter(None, (f"the longest order was {order}", order.summary)))
 

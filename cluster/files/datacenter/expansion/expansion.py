@@ -81,6 +81,7 @@ def expand(file: schema.DatacenterFile, hosts: Sequence[HostPlan], vms: VmPlans)
         arrays=arrays(file.storage, hosts),
         lease_s=lease_s,
         renewal_s=renewal_s,
+        move_bytes_s=file.storage.move_rate or 0.0,
         clients=with_service_clients(clients(file.clients, vms), services, planned),
         sample=file.data_plane.sample,
         starts_at=file.starts_at,

@@ -229,6 +229,7 @@ Rate = Annotated[float, Parsed(quantity(parse_rate, positive=True), RateText)]
 LinkRate = Annotated[float, _plausible(plausible.LINK, RateText)]
 Proportion = Annotated[float, Parsed(quantity(parse_share), ShareText)]
 ByteRate = Annotated[float, _plausible(plausible.WRITES, ByteRateText)]
+MoveRate = Annotated[float, _plausible(plausible.MOVE, ByteRateText)]
 RebuildRate = Annotated[float, _plausible(plausible.REBUILD, ByteRateText)]
 
 

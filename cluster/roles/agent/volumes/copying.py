@@ -22,11 +22,9 @@ from fusion.base.reasons import caused_by
 from fusion.errors import NotFound, Refused
 from fusion.spec import VolumeSpec, indexed
 from fusion.storage.attached_volumes import id_of
+from fusion.storage.data_copies import PATIENCE_LEASES
 
 Reply = TypeVar("Reply")
-
-#: Time without an answer of an array after which the copy is given up, in leases.
-PATIENCE = 3
 
 
 class VolumeCopier:
@@ -103,7 +101,7 @@ class VolumeCopier:
     async def _call(self, array: str, call: Callable[..., Awaitable[Reply]]) -> Reply:
         """Repeat a call until ``array`` answers, for a limited time."""
         clock, surroundings = self._context.clock, self._context.surroundings
-        until_s = clock.now() + PATIENCE * surroundings.lease_s
+        until_s = clock.now() + PATIENCE_LEASES * surroundings.lease_s
         while True:
             try:
                 return await call(timeout=surroundings.lease_s)

@@ -36,6 +36,7 @@ from cluster.roles.vrm.volumes.snapshot_log import VolumeSnapshotLog
 from cluster.roles.vrm.volumes.snapshots import VolumeSnapshots
 from cluster.roles.vrm.volumes.sources import CopySources
 from cluster.roles.vrm.volumes.unlinking import Unlinking
+from cluster.roles.vrm.volumes.used_data import UsedDataCopies
 from cluster.roles.vrm.volumes.volume_log import VolumeLog
 from cluster.runtime.network import Network
 from fusion.spec import LaunchedDatacenter
@@ -101,6 +102,8 @@ def build(
         repetition=repetition,
         procedure=procedure,
     )
+    live = build_live_moves(core, datacenter, network, lost=lost, speed=speed)
+    room = Room(core, arrays=arrays, datastores=agents.arrays)
     moves = VolumeMoves(
         core,
         log=log,
@@ -108,8 +111,9 @@ def build(
         snapshots=snapshots,
         copies=copies,
         checks=MoveChecks(checks),
-        live=build_live_moves(core, datacenter, network, lost=lost, speed=speed),
-        room=Room(core, arrays=arrays, datastores=agents.arrays),
+        live=live,
+        used_data=UsedDataCopies(core, room=room, live=live),
+        room=room,
         plugging=plugging,
         arrays=arrays,
         repetition=repetition,

@@ -96,6 +96,13 @@ class Evacuations:
     def __post_init__(self) -> None:
         self._under_way: dict[str, _Evacuation] = {}
         self.core.kinds.register(EVACUATE, self._resume, self.cancel)
+        self.core.hooks.declare_timed_tasks.follow(self._declare_timed_tasks)
+
+    def _declare_timed_tasks(self, tasks: set[Task]) -> None:
+        is_copying = self.orders.moves.used_data.is_running
+        for evacuation in self._under_way.values():
+            if evacuation.moves and all(map(is_copying, evacuation.moves.values())):
+                tasks.add(evacuation.task)
 
     def volumes_left(self) -> dict[tuple[str], int]:
         """Return the number of volumes on each datastore that is being emptied."""
@@ -321,17 +328,19 @@ class Evacuations:
         copied = sum(move.progress_percent / 100 for move in moving if move is not None)
         total = max(EvacuationOrder.of(task).volumes, len(left), 1)
         share = min((total - len(left) + copied) / total, 0.99)
-        self.core.tasks.progress(task, max(share, (task.progress_percent + 0.5) / 100))
+        self.core.tasks.advance(task, share)
         idle = evacuation.waits and all(move.reason for move in evacuation.moves.values())
         self.core.tasks.set_wait_reason(task, f"waits: {evacuation.waits[0]}" if idle else "")
 
     def _succeed(self, task: Task, name: str) -> None:
         catalog = self.datastores.catalog
-        if datastore_of(catalog.arrays[catalog.find(name)], name).other_bytes:
-            text = f"datastore {name} has no volumes left; its 'used' data took no time to copy"
-            left_bytes = data_of_no_volume(self.core.inventory.datacenter)[name]
-            if left_bytes >= MIB:  # less is left by the rounding of shares
-                text += f", and {format_size(left_bytes)} of it belong to no volume and stay"
+        datastore = datastore_of(catalog.arrays[catalog.find(name)], name)
+        left_bytes = data_of_no_volume(self.core.inventory.datacenter)[name]
+        if datastore.other_bytes and left_bytes >= MIB:  # less is left by the rounding of shares
+            text = (
+                f"datastore {name} has no volumes left; {format_size(left_bytes)} of its 'used' "
+                "data belong to no volume, and stay"
+            )
             self.core.tasks.succeed(task, text)
             self.core.events.emit_about(None, Severity.INFO, task.kind, text, task=task)
         else:

@@ -96,10 +96,15 @@ class LiveMoves:
     async def carry_out(self, vm: Vm, task: Task, there: VolumeSpec) -> LiveMoveResult:
         """Have the host move a volume to ``there``, which is attached to ``vm`` and empty."""
         order = MoveOrder.of(task)
-        if self._is_lost(vm, order) or vm.being_fenced or vm.epoch != order.epoch:
-            return LiveMoveResult(order.epoch, _lost(vm, order))
+        if lost := self.why_lost(vm, order):
+            return LiveMoveResult(order.epoch, lost)
         self.expect(vm)
         return await self.outcome(vm, task, there)
+
+    def why_lost(self, vm: Vm, order: MoveOrder) -> str:
+        """Return why the host of ``order`` can no longer begin it; empty if it can."""
+        is_lost = self._is_lost(vm, order) or vm.being_fenced or vm.epoch != order.epoch
+        return _lost(vm, order) if is_lost else ""
 
     async def outcome(self, vm: Vm, task: Task, there: VolumeSpec | None = None) -> LiveMoveResult:
         """Return the outcome of a move; with ``there``, the host has yet to be asked."""
@@ -171,7 +176,7 @@ class LiveMoves:
         if progress.deciding:
             tasks.lock(task)
         if progress.total_bytes:
-            tasks.progress(task, min(progress.done_bytes / progress.total_bytes, 0.99))
+            tasks.advance(task, min(progress.done_bytes / progress.total_bytes, 0.99))
         self.longest_pause_s = max(self.longest_pause_s, progress.paused_s)
 
     async def _ask_home(

@@ -38,6 +38,8 @@ class MoveOrder:
     epoch: int = 0
     epoch_moved: int = 0
     to_host: str = ""  # of a local datastore
+    data_left_bytes: int = 0  # data of ``used`` that has yet to be copied
+    has_room: bool = False  # the copy of that data has begun, after a check of the target
 
     @staticmethod
     def of(task: Task) -> MoveOrder:
@@ -48,7 +50,8 @@ class MoveOrder:
 
     def packed(self) -> str:
         """Return the order as text, for ``of``."""
-        fields = {name: it for name, it in asdict(self).items() if it or name != "to_host"}
+        optional = "to_host", "data_left_bytes", "has_room"
+        fields = {name: it for name, it in asdict(self).items() if it or name not in optional}
         if is_lack_of_room(self.failure):
             fields["lacks_room"] = True
         return f"{self.volume} {json.dumps(fields)}"

@@ -3,7 +3,7 @@
 An array moves a volume among its own datastores in one step, with its snapshots, whatever its VM
 does. Another array gets a copy first: from the host if the VM runs (``live_moves.py``), or else
 from the VRM. Once the outcome is stored, the original or the copy is deleted, however long that
-takes.
+takes. Either move begins with the time for the data of ``used`` (``used_data.py``).
 """
 
 from __future__ import annotations
@@ -29,6 +29,7 @@ from cluster.roles.vrm.volumes.repetition import Repetition
 from cluster.roles.vrm.volumes.room import Room
 from cluster.roles.vrm.volumes.snapshot_log import VolumeSnapshotLog
 from cluster.roles.vrm.volumes.snapshots import VolumeSnapshots
+from cluster.roles.vrm.volumes.used_data import UsedDataCopies
 from cluster.roles.vrm.volumes.volume_log import FoundVolume, LooseVolume, VolumeLog, VolumeState
 from cluster.runtime.hooks import Event
 from cluster.runtime.interruption import Interruption
@@ -56,6 +57,7 @@ class VolumeMoves:
     copies: VolumeCopies
     checks: MoveChecks
     live: LiveMoves
+    used_data: UsedDataCopies
     room: Room
     plugging: VolumePlugging
     arrays: VolumeArrays
@@ -79,6 +81,7 @@ class VolumeMoves:
             datastore=target.datastore,
             to_host=target.host,
             content=self.core.store.raise_counter("snapshot", by=2) - 1,
+            data_left_bytes=found.spec.data_bytes,
         )
         if order.across and vm is not None and vm.host is not None:
             order = self.live.reserve(order, vm, vm.host)
@@ -88,7 +91,10 @@ class VolumeMoves:
             order = replace(order, snapshot=snapshot.number)
         self.core.tasks.set_mode(task, order.packed())
         self._hold(found, order, task)
-        if order.across:
+        self._start(found, order, task)
+
+    def _start(self, found: FoundVolume, order: MoveOrder, task: Task) -> None:
+        if order.across or order.data_left_bytes:
             self._allow_cancelling(found, task)
         move = self._move_across if order.across else self._move_within
         self.core.spawn(move(found, order, task))
@@ -116,6 +122,10 @@ class VolumeMoves:
         self._copying[task] = found, Interruption()
         self.core.tasks.unlock(task)
 
+    def _end_cancelling(self, task: Task) -> None:
+        self._copying.pop(task, None)
+        self.core.tasks.lock(task)
+
     def _update(self, task: Task, order: MoveOrder) -> MoveOrder:
         self.core.tasks.set_mode(task, order.packed())
         return order
@@ -124,6 +134,9 @@ class VolumeMoves:
 
     async def _move_within(self, found: FoundVolume, order: MoveOrder, task: Task) -> None:
         """Have one array move a volume to another of its datastores."""
+        if order.data_left_bytes and (failure := await self._copy_within(found, order, task)):
+            self._end(found, replace(MoveOrder.of(task), failure=failure), task)
+            return
         while True:
             try:
                 await self.arrays.move(found.id, order.array, order.datastore, order.content)
@@ -142,6 +155,24 @@ class VolumeMoves:
         for vm in found.vms:
             await self.plugging.settle(vm, vm.epoch)
         self._end(found, order, task)
+
+    async def _copy_within(self, found: FoundVolume, order: MoveOrder, task: Task) -> str:
+        """Wait for the data of ``used``; return the reason if the volume has to stay."""
+        try:
+            with self._copying[task][1]:
+                await self._check_room(found, order)
+                await self.used_data.copy(found, task)
+        except FusionError as failure:
+            return str(failure)
+        finally:
+            self._end_cancelling(task)
+        return ""
+
+    async def _check_room(self, found: FoundVolume, order: MoveOrder) -> None:
+        """Check the target, unless the copy has taken its space before a restart of the VRM."""
+        if not order.has_room:
+            check = partial(self.room.check, found, order.to_array, order.datastore)
+            await self.repetition.attempt(check)
 
     # To another array
 
@@ -167,9 +198,10 @@ class VolumeMoves:
         It has all content then, unless its VM runs.
         """
         attempt = self.repetition.attempt
-        await attempt(partial(self.room.check, found, order.to_array, order.datastore))
+        await self._check_room(found, order)
         copy = LooseVolume(found.id, order.placed(found, order.content), VolumeState.CREATING)
         await attempt(partial(self.arrays.receive, copy))
+        await self.used_data.copy(found, task)
         snapshot = self.snapshot_log.get(order.snapshot)
         if snapshot is not None:
             await self.snapshots.take(snapshot)
@@ -184,8 +216,7 @@ class VolumeMoves:
     def _decide(self, found: FoundVolume, task: Task, reason: str = "", epoch: int = 0) -> None:
         """Store the new place or the ``reason`` against it, and the ``epoch`` of a running VM."""
         order = replace(MoveOrder.of(task), committed=not reason, failure=reason)
-        self._copying.pop(task, None)
-        self.core.tasks.lock(task)
+        self._end_cancelling(task)
         with self.core.store.transaction():
             if found.vm is not None:
                 self.core.inventory.epochs.note_epoch(found.vm, epoch)
@@ -231,7 +262,7 @@ class VolumeMoves:
     # After a restart of the VRM
 
     def _resume(self, task: Task) -> None:
-        """Continue a move. A copy by the VRM that was not committed is undone."""
+        """Continue a move. A copy of blocks by the VRM that was not committed is undone."""
         order = MoveOrder.of(task)
         snapshot = self.snapshot_log.get(order.snapshot)
         if snapshot is not None:
@@ -243,6 +274,10 @@ class VolumeMoves:
                 self.core.spawn(self._finish(None, task))
             else:
                 self.core.tasks.fail(task, f"{RESTARTED}, and volume {order.volume} is gone")
+            return
+        if order.data_left_bytes and not order.decided:
+            self._hold(found, order, task)
+            self._start(found, order, task)
             return
         if order.across and not (order.host or order.decided):
             order = self._update(task, replace(order, failure=f"{RESTARTED}; repeat the request"))

@@ -55,7 +55,7 @@ class Room:
 
         Raises ``Refused`` if that and ``taken_bytes`` would fill it, and freeze its VMs.
         """
-        self._check_served(found, datastore)
+        self.check_served(found, datastore)
         needed_bytes = self.needed_bytes(found, await self.uses(found.spec.array))
         for space in await self.spaces(array):
             free_bytes = space.free_bytes - taken_bytes
@@ -68,7 +68,7 @@ class Room:
                 )
         return needed_bytes
 
-    def _check_served(self, found: FoundVolume, datastore: str) -> None:
+    def check_served(self, found: FoundVolume, datastore: str) -> None:
         """Check that disks of hosts serve both ends of a copy. A stall or a block may pass."""
         hooks = self.core.hooks
         if condition := hooks.volume_conditions().get((found.spec.array, str(found.id))):

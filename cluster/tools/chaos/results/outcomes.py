@@ -20,12 +20,14 @@ from fusion.chaos.experiment.evidence import (
 )
 from fusion.chaos.experiment.formatting import FigureKey
 from fusion.policy.availability.overfilled_hosts import OVERFILLED
+from fusion.storage.data_copies import COPYING
 
 MOVED = "moved"
 
 #: Limit of the events in the evidence. Those of severity info are dropped first, except
-#: for those on overfilled hosts, which every answer names.
+#: for the kinds that answers rest on.
 MOST_EVENTS = 2_000
+_ALWAYS_KEPT = (OVERFILLED, COPYING)
 
 _SEVERITIES = {
     vrm_pb2.SEVERITY_INFO: "info",
@@ -137,7 +139,7 @@ def events_of(events: Sequence[vrm_pb2.Event], zero_s: float) -> tuple[ObservedE
     kept = set(range(len(events)))
     if len(events) > MOST_EVENTS:
         by_weight = sorted(
-            kept, key=lambda k: (events[k].kind != OVERFILLED, -events[k].severity, k)
+            kept, key=lambda k: (events[k].kind not in _ALWAYS_KEPT, -events[k].severity, k)
         )
         kept = set(by_weight[:MOST_EVENTS])
     return tuple(

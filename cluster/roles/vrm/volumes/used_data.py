@@ -1,0 +1,137 @@
+"""First phase of a move: the time in which the data of ``used`` would be copied.
+
+No byte is sent. The VRM counts the time, since only its clock follows skips of quiet time, and
+checks at every renewal that a real copy could go on.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import KW_ONLY, dataclass, replace
+
+from cluster.roles.vrm.agents.array_client import ArrayUnavailable
+from cluster.roles.vrm.core import Core
+from cluster.roles.vrm.tasks.events import Severity
+from cluster.roles.vrm.tasks.tasks import Task
+from cluster.roles.vrm.volumes.copies import CANCELLED
+from cluster.roles.vrm.volumes.live_moves import LiveMoves
+from cluster.roles.vrm.volumes.move_order import MoveOrder
+from cluster.roles.vrm.volumes.room import Room
+from cluster.roles.vrm.volumes.volume_log import FoundVolume
+from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
+from cluster.runtime.quiet import SkipConditions
+from fusion.errors import Refused
+from fusion.storage.data_copies import (
+    COPYING,
+    PATIENCE_LEASES,
+    USUAL_MOVE_BYTES_S,
+    DataCopies,
+    DataCopy,
+)
+from fusion.units import format_duration, format_size
+
+#: Time that is left of a copy only by the rounding of instants.
+_ROUNDING_S = 1e-6
+
+
+@dataclass(eq=False)
+class UsedDataCopies:
+    """Waits out the copies of all moves, and publishes their progress."""
+
+    core: Core
+    _: KW_ONLY
+    room: Room
+    live: LiveMoves
+
+    def __post_init__(self) -> None:
+        datacenter = self.core.inventory.datacenter
+        self._check_s = datacenter.renewal_s
+        self._patience_s = PATIENCE_LEASES * datacenter.lease_s
+        self._model = DataCopies(datacenter.move_bytes_s or USUAL_MOVE_BYTES_S)
+        self._under_way: dict[Task, DataCopy] = {}
+        self.core.hooks.add_skip_conditions.follow(self._add_skip_conditions)
+        self.core.hooks.declare_timed_tasks.follow(self._declare_timed_tasks)
+
+    def is_running(self, task: Task) -> bool:
+        """Return whether the move of ``task`` only waits for the end of its copy."""
+        return task in self._under_way and not self._under_way[task].is_stalled
+
+    async def copy(self, found: FoundVolume, task: Task) -> None:
+        """Return once the rest of the data is copied. Raises ``Refused`` if the move is undone."""
+        left_bytes = MoveOrder.of(task).data_left_bytes
+        if not left_bytes:
+            return
+        self._announce(found, task, left_bytes)
+        self._store(task, left_bytes)
+        copy = DataCopy(found.spec.host or found.spec.array, left_bytes, is_stalled=True)
+        self._under_way[task] = copy
+        self._model.copies.append(copy)
+        try:
+            await self._follow(found, task, copy)
+        finally:
+            self._model.advance(self.core.clock.now())
+            self._model.copies.remove(copy)
+            del self._under_way[task]
+        self._store(task, 0)
+
+    async def _follow(self, found: FoundVolume, task: Task, copy: DataCopy) -> None:
+        clock = self.core.clock
+        stalled_s = math.inf
+        while True:
+            asked_s = clock.now()
+            why_stalled = await self._why_stalled(found, MoveOrder.of(task))
+            self._model.advance(clock.now())
+            copy.is_stalled = bool(why_stalled)
+            stalled_s = min(stalled_s, asked_s) if why_stalled else math.inf
+            if clock.now() - stalled_s >= self._patience_s:
+                raise Refused(why_stalled)
+            self.core.tasks.set_wait_reason(task, why_stalled and f"waits: {why_stalled}")
+            self._publish(found, task, copy)
+            ends_s = self._model.ends_s(copy)
+            if ends_s - clock.now() <= _ROUNDING_S:
+                return
+            await clock.sleep(max(min(ends_s, asked_s + self._check_s) - clock.now(), 0.0))
+
+    async def _why_stalled(self, found: FoundVolume, order: MoveOrder) -> str:
+        """Return why no data can flow now; else empty. Raises ``Refused`` if none ever will."""
+        if order.cancelled:
+            raise Refused(CANCELLED)
+        if order.host and found.vm is not None:
+            if lost := self.live.why_lost(found.vm, order):
+                raise Refused(lost)
+            if found.vm.frozen and found.vm.held != HOLD_CAUSE_SPACE:
+                return f"host {order.host} does not reach the storage of VM {found.vm.title}"
+        try:
+            self.room.check_served(found, order.datastore)
+            for array in dict.fromkeys((order.array, order.to_array)):
+                await self.room.spaces(array)
+        except ArrayUnavailable as silence:
+            return str(silence)
+        return ""
+
+    def _announce(self, found: FoundVolume, task: Task, left_bytes: int) -> None:
+        text = (
+            f"volume {found.title} has {format_size(left_bytes)} to copy, which takes at least "
+            f"{format_duration(math.ceil(left_bytes / self._model.bytes_s))}"
+        )
+        self.core.events.emit_about(found.vm, Severity.INFO, COPYING, text, task=task)
+
+    def _publish(self, found: FoundVolume, task: Task, copy: DataCopy) -> None:
+        """Show the progress, and store each further per cent for a restart of the VRM."""
+        before_percent = task.progress_percent
+        self.core.tasks.advance(task, min(1.0 - copy.left_bytes / found.spec.data_bytes, 0.99))
+        if task.progress_percent > before_percent:
+            self._store(task, max(round(copy.left_bytes), 1))
+
+    def _store(self, task: Task, left_bytes: int) -> None:
+        order = replace(MoveOrder.of(task), data_left_bytes=left_bytes, has_room=True)
+        self.core.tasks.set_mode(task, order.packed())
+
+    def _declare_timed_tasks(self, tasks: set[Task]) -> None:
+        tasks.update(filter(self.is_running, self._under_way))
+
+    def _add_skip_conditions(self, conditions: SkipConditions) -> None:
+        for copy in self._under_way.values():
+            if not copy.is_stalled:
+                ends_in_s = self._model.ends_s(copy) - self.core.clock.now()
+                conditions.expect("a volume is being copied", ends_in_s)
