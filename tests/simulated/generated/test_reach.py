@@ -38,6 +38,7 @@ PLANS = {
     "present": (Check.NONE, Step(3, order="vm reboot db-1"), Step(2, forecast=1)),
     "shortcuts": (Check.SHORTCUTS, Step(3, fault="vrm_crash", lasts_s=20)),
     "tools": (Check.TOOLS,),
+    "watchers": (Check.WATCHERS, CRASH),
     "split": (Check.NONE, Step(3, "partition", "h1", lasts_s=3, options={"peers": "san-1-a"})),
 }
 #: Keys that the files of some plans have in addition.
@@ -60,6 +61,7 @@ REACHED = {
     "present": ("forecast.present",),
     "shortcuts": ("shortcuts.*",),
     "tools": ("tools.*",),
+    "watchers": ("watchers.*",),
     "split": ("split.*",),
 }
 

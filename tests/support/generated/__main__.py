@@ -38,7 +38,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument(
         "--compare",
         type=Check,
-        choices=[Check.SHORTCUTS, Check.TOOLS, Check.FORECAST],
+        choices=[Check.SHORTCUTS, Check.TOOLS, Check.FORECAST, Check.WATCHERS],
         help="give the plans of all seeds this check",
     )
     given = parser.parse_args(arguments)

@@ -31,6 +31,7 @@ from fusion.chaos.splits.pools import SplitPool
 from fusion.health.accounts import accounting
 from fusion.health.accounts.causes import Cause
 from fusion.health.vm_fates import downtime
+from fusion.storage.volumes import Volumes
 from tests.simulated.bugs.replacing import replaced
 
 Bug = AbstractContextManager[object]
@@ -236,6 +237,10 @@ def account_drops_a_phase() -> Bug:
     return replaced(accounting, "_merged", lambda merged: lambda phases: merged(phases)[-1:])
 
 
+def only_clients_need_space() -> Bug:
+    return replaced(Volumes, "without_room", lambda _: lambda self, vm_numbers: iter(()))
+
+
 BUGS: dict[str, Callable[[], Bug]] = {
     bug.__name__: bug
     for bug in (
@@ -264,6 +269,7 @@ BUGS: dict[str, Callable[[], Bug]] = {
         promise_leaves_out_a_delay,
         forecast_forgets_boots,
         account_drops_a_phase,
+        only_clients_need_space,
     )
 }
 

@@ -406,6 +406,7 @@ pools:
   file:
     unknown: {rack: [rack-1], array: [san-2], type: [ds-2], vsan: [tank], replication: [ssd.h1], other_clusters: [rest], cluster_vms: [main], shared_datastores: {tank: 1GiB}, shared_vcenter: [db-1], shared_services: [web-1]}
     storage:
+      move_rate: !one [100MiB/s, 400MiB/s]
       arrays: [{name: san-2, datastores: [{name: ds-2, used: 100GiB, not_modelled: [an unknown type]}]}]
       pools:
         - !one

@@ -19,6 +19,7 @@ from tests.support.generated.oracles.records import check_record
 from tests.support.generated.oracles.skipping import check_exact_run
 from tests.support.generated.oracles.splits import check_splits, recording_writes
 from tests.support.generated.oracles.tools import check_shortcuts, check_tools
+from tests.support.generated.oracles.watchers import check_watchers
 from tests.support.generated.plans import Check, Plan
 from tests.support.generated.truth import Truth, recording
 from tests.support.worlds.quiet_audit import auditing
@@ -58,6 +59,9 @@ def _run(plan: Plan, truths: dict[SimulatedWorld, Truth]) -> Findings:
             return findings
         if plan.check is Check.TOOLS:
             check_tools(plan, findings, Path(folder))
+            return findings
+        if plan.check is Check.WATCHERS:
+            check_watchers(plan, findings, Path(folder))
             return findings
         if plan.check is Check.LONGER_RUN:
             check_longer_run(plan, findings, Path(folder))

@@ -59,6 +59,7 @@ ORACLES = {
     "shortcuts.verdict": "an experiment has the verdict of its exact run",
     "shortcuts.figures": "it has its counts and events, and its times within one interval",
     "tools.agree": "an experiment, a forecast, a survey and a branch agree with the plain fault",
+    "watchers.outages": "the same VMs go down, for as long, with and without clients",
     "export": "an export starts with the same hosts and VMs",
 }
 

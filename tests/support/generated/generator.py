@@ -35,8 +35,8 @@ _FIRST_FAILURES = (
 )
 
 
-#: Shares of the plans that compare an experiment with its exact run, and the tools with each other.
-_COMPARISONS = {Check.SHORTCUTS: 0.08, Check.TOOLS: 0.03}
+#: Shares of the plans that compare several runs with each other.
+_COMPARISONS = {Check.SHORTCUTS: 0.08, Check.TOOLS: 0.03, Check.WATCHERS: 0.03}
 
 
 def generate(seed: int, *wanted: str, comparison: Check | None = None) -> Plan:
@@ -46,7 +46,7 @@ def generate(seed: int, *wanted: str, comparison: Check | None = None) -> Plan:
     if comparison is Check.TOOLS:
         return _question_for_tools(random, wanted)
     ((_, check, further_steps),) = random.choices(_SORTS, [weight for weight, *_ in _SORTS])
-    if comparison is Check.SHORTCUTS:
+    if comparison in (Check.SHORTCUTS, Check.WATCHERS):
         check, further_steps = Check.EXPERIMENT, ()
     if comparison is Check.FORECAST:
         check, further_steps = Check.FORECAST, ()

@@ -25,6 +25,7 @@ class Check(StrEnum):
     EXACT_RUN = "exact-run"
     SHORTCUTS = "shortcuts"
     TOOLS = "tools"
+    WATCHERS = "watchers"
 
 
 @dataclass(frozen=True)

@@ -1,0 +1,55 @@
+"""An experiment without clients and services against the same one with a client for each VM."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+from cluster.tools.chaos.simulated.simulated_experiment import run_in_new_world
+from fusion.base.periods import within
+from fusion.chaos.experiment.evidence import Run
+from tests.support.generated.experiment_run import loaded_experiment
+from tests.support.generated.findings import Findings
+from tests.support.generated.plans import Plan, Step
+
+_WATCHING_KEYS = ("clients", "services", "traffic")
+_CLIENTS = [{"name": "user", "vms": "all", "every": "1s"}]
+
+#: A client meets a full datastore up to a renewal before its host does, and shifts all messages.
+_ERROR_S = 6.0
+
+
+def check_watchers(plan: Plan, findings: Findings, folder: Path) -> None:
+    file = {key: it for key, it in plan.file.items() if key not in _WATCHING_KEYS}
+    script = tuple(step for step in plan.script if not _needs_watchers(step))
+    runs = []
+    for each in (file, file | {"clients": _CLIENTS}):
+        loaded = loaded_experiment(replace(plan, file=each, script=script), findings, folder)
+        if loaded is None:
+            return
+        runs.append(run_in_new_world(loaded, disturbed=True).run)
+    findings.reached.add("experiment")
+    unwatched, watched = map(_outages, runs)
+    for vm in sorted(unwatched.keys() | watched.keys()):
+        without, with_clients = unwatched.get(vm, []), watched.get(vm, [])
+        agrees = _are_within(without, with_clients) and _are_within(with_clients, without)
+        message = f"{vm} was down {without} without clients, and {with_clients} with them"
+        findings.expect("watchers.outages", agrees, message)
+
+
+def _needs_watchers(step: Step) -> bool:
+    return bool(step.leader_of) or "gateway" in f"{step.fault} {step.target} {step.options}"
+
+
+def _outages(run: Run) -> dict[str, list[tuple[float, float]]]:
+    return {
+        each.vm: [(round(a, 1), round(b, 1)) for a, b in within(each.outages, 0.0, run.lasted_s)]
+        for each in run.downtimes
+    }
+
+
+def _are_within(outages: list[tuple[float, float]], others: list[tuple[float, float]]) -> bool:
+    """Return whether ``others`` cover each of ``outages``, except for the allowed error."""
+    covered_s = (sum(b - a for a, b in within(others, *outage)) for outage in outages)
+    lengths_s = (to_s - from_s for from_s, to_s in outages)
+    return all(s - covered <= _ERROR_S for s, covered in zip(lengths_s, covered_s, strict=True))
