@@ -13,6 +13,7 @@ from tests.support.generated.checking import check
 from tests.support.generated.files import draw_file
 from tests.support.generated.plans import Check, Plan, Step
 from tests.support.generated.scripts import fault_step
+from tests.support.plugins.seeded_tests import rest_at_night
 
 
 def _plan_of(kind: FaultKind) -> Plan:
@@ -46,3 +47,11 @@ def test_status_library_report_console_and_metrics_have_the_same_lost_time(kind:
     findings = check(_plan_of(kind))
     assert not findings.failures
     assert not {kind, "views.services", "report.lost", "console.lost"} - findings.reached
+
+
+@pytest.mark.parametrize("kind", rest_at_night([it for it in FaultKind if "gateway" not in it]))
+def test_a_fault_has_the_same_effect_without_clients(kind: FaultKind) -> None:
+    plan = _plan_of(kind)
+    findings = check(replace(plan, check=Check.WATCHERS))
+    assert not findings.failures
+    assert "watchers.outages" in findings.reached

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
 
 from cluster.tools.chaos.simulated.simulated_experiment import run_in_new_world
 from fusion.base.periods import within
 from fusion.chaos.experiment.evidence import Run
+from fusion.spec import VmSpec
 from tests.support.generated.experiment_run import loaded_experiment
 from tests.support.generated.findings import Findings
 from tests.support.generated.plans import Plan, Step
@@ -17,11 +19,12 @@ _CLIENTS = [{"name": "user", "vms": "all", "every": "1s"}]
 
 #: A client meets a full datastore up to a renewal before its host does, and shifts all messages.
 _ERROR_S = 6.0
+_SETTLES_S = 30.0
 
 
 def check_watchers(plan: Plan, findings: Findings, folder: Path) -> None:
     file = {key: it for key, it in plan.file.items() if key not in _WATCHING_KEYS}
-    script = tuple(step for step in plan.script if not _needs_watchers(step))
+    script = tuple(_spread(step for step in plan.script if not _needs_watchers(step)))
     runs = []
     for each in (file, file | {"clients": _CLIENTS}):
         loaded = loaded_experiment(replace(plan, file=each, script=script), findings, folder)
@@ -30,11 +33,25 @@ def check_watchers(plan: Plan, findings: Findings, folder: Path) -> None:
         runs.append(run_in_new_world(loaded, disturbed=True).run)
     findings.reached.add("experiment")
     unwatched, watched = map(_outages, runs)
-    for vm in sorted(unwatched.keys() | watched.keys()):
+    exempt = {vm.spec.name for vm in loaded.datacenter.vms if _follows_its_users(vm.spec)}
+    for vm in sorted((unwatched.keys() | watched.keys()) - exempt):
         without, with_clients = unwatched.get(vm, []), watched.get(vm, [])
         agrees = _are_within(without, with_clients) and _are_within(with_clients, without)
         message = f"{vm} was down {without} without clients, and {with_clients} with them"
         findings.expect("watchers.outages", agrees, message)
+
+
+def _spread(steps: Iterable[Step]) -> Iterator[Step]:
+    """Keep each step away from the end of a fault, where a shift of a second decides a race."""
+    lasts_s = 0.0
+    for step in steps:
+        yield replace(step, after_s=lasts_s + _SETTLES_S if lasts_s else step.after_s)
+        lasts_s = step.lasts_s
+
+
+def _follows_its_users(vm: VmSpec) -> bool:
+    """Return whether a VM hibernates when idle, or counts with its host only if it is named."""
+    return vm.belongs_to_host or bool(vm.hibernation.idle_s)
 
 
 def _needs_watchers(step: Step) -> bool:
