@@ -8,7 +8,6 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Iterator, Sequence, Set
-from dataclasses import dataclass
 
 from fusion.availability.assumed_values import (
     ARRAY_BOOT_KEY,
@@ -19,6 +18,7 @@ from fusion.availability.guest_record.entries import DownCause
 from fusion.availability.written_keys import written_key
 from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import ObservedFault, Run
+from fusion.chaos.experiment.limits.question import Question
 from fusion.chaos.faults.kinds import Extent, spec_of
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.outage_account import OutageAccount
@@ -41,28 +41,17 @@ _FOR_ARRAYS = (Cause.NO_STORAGE, Cause.ARRAY_BOOT)
 _FOR_HOSTS = (Cause.SITE_DOWN, Cause.HOST_BOOT, Cause.START_DELAY)
 
 
-@dataclass(frozen=True, slots=True)
-class PassedCondition:
-    """The VMs that a condition is about, and the further downtime that it allows, if known."""
-
-    vms: Set[str]
-    spare_s: float | None
-
-    def could_fail_after(self, more_s: float) -> bool:
-        return self.spare_s is None or self.spare_s <= more_s
-
-
-def best_cases(passed: PassedCondition, run: Run, site: Datacenter) -> Iterator[str]:
+def best_cases(question: Question) -> Iterator[str]:
     """Yield a clause on each optimistic phase on which a pass rests."""
-    vms = [vm.spec for vm in site.vms if vm.spec.name in passed.vms]
+    vms, run, site = question.specs, question.run, question.site
     used = {volume.array for vm in vms for volume in site.volumes_of(vm)}
     arrays = [array for array in site.arrays if array.name in used and not array.on_hosts]
-    if passed.could_fail_after(_LONGEST_ARRAY_BOOT_S):
+    if question.could_fail_after(_LONGEST_ARRAY_BOOT_S):
         yield from _instant_boots(arrays, run, site)
-    if passed.could_fail_after(_LONGEST_TAKEOVER_S):
+    if question.could_fail_after(_LONGEST_TAKEOVER_S):
         yield from _quick_takeovers(arrays, run)
-    if passed.could_fail_after(_LONGEST_STORM_S):
-        yield from _boots_without_reads(passed.vms, arrays, run, site)
+    if question.could_fail_after(_LONGEST_STORM_S):
+        yield from _boots_without_reads(question.vms, arrays, run, site)
     yield from _patient_starts(vms, run, site)
 
 

@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from fnmatch import fnmatchcase
 from typing import NamedTuple
 
-from fusion.chaos.experiment.evidence import CopyRestart, ObservedFault, Run
+from fusion.chaos.experiment.evidence import CopyRestart, Finding, ObservedFault, Run
 from fusion.chaos.experiment.formatting import format_seconds
 from fusion.chaos.experiment.line_loads import RPO, stops_site_copies
 from fusion.chaos.experiment.missing_requests import OF_LEDGERS
@@ -31,7 +31,7 @@ class WorstPhase(NamedTuple):
         return f"{self.restart.vm} is copied every {format_seconds(self.restart.every_s)}"
 
 
-def worst_phase(condition: Condition, run: Run) -> WorstPhase | None:
+def _worst_phase(condition: Condition, run: Run) -> WorstPhase | None:
     """Return the possible loss under an upper limit; None if no VM restarted from a copy."""
     restarts = _limited_restarts(condition, run)
     if not restarts:
@@ -41,6 +41,12 @@ def worst_phase(condition: Condition, run: Run) -> WorstPhase | None:
     if condition.figure == RPO:
         return WorstPhase(_lost_s(slowest, has_client=slowest.vm in asked), slowest)
     return WorstPhase(_lost_entries(condition, restarts, run), slowest)
+
+
+def worse_phase(finding: Finding, run: Run) -> WorstPhase | None:
+    """Return the worst phase behind ``finding`` if it loses more than was measured."""
+    worst = _worst_phase(finding.condition, run)
+    return worst if worst is not None and worst.loss > (finding.value or 0.0) else None
 
 
 def held_up_copies(condition: Condition, run: Run) -> Iterator[str]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import replace
 
-from fusion.chaos.experiment.copy_ages import worst_phase
+from fusion.chaos.experiment.copy_ages import worse_phase
 from fusion.chaos.experiment.downtime_figure import whose_downtime, why_no_downtime
 from fusion.chaos.experiment.evidence import (
     Finding,
@@ -102,8 +102,8 @@ def _judge_figure(condition: Condition, control: Run, run: Run) -> Finding:
 def _in_worst_phase(measured: Finding, run: Run) -> Finding:
     """Judge a limit on data loss by the worst phase of the copies from which VMs have restarted."""
     condition = measured.condition
-    worst = worst_phase(condition, run)
-    if worst is None or worst.loss <= (measured.value or 0.0):
+    worst = worse_phase(measured, run)
+    if worst is None:
         return measured
     # A loss stays just below the interval, so a limit that equals it holds, also a strict one.
     is_broken = worst.loss > condition.bound

@@ -3,17 +3,17 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence, Set
+from collections.abc import Iterator
 from itertools import permutations
 
 from fusion.availability.sites import LineSpec
 from fusion.base.names import some_of
-from fusion.chaos.experiment.evidence import ObservedFault, ObservedMigration, Run
+from fusion.chaos.experiment.evidence import ObservedFault, ObservedMigration
+from fusion.chaos.experiment.limits.question import Question
 from fusion.chaos.experiment.line_loads import load_behind
-from fusion.chaos.experiment.spec import Condition, PlannedFault
 from fusion.chaos.faults.parameters import BandwidthLimit, LinkImpairment
 from fusion.chaos.splits.lanes import STORAGE
-from fusion.spec import Datacenter, VmSpec
+from fusion.spec import VmSpec
 from fusion.units import format_percent, format_rate
 
 #: Payload of a TCP segment on Ethernet.
@@ -28,9 +28,9 @@ def tcp_rate_bps(line: LineSpec) -> float:
     return _SEGMENT_BITS / round_trip_s * math.sqrt(1.5 / line.loss)
 
 
-def copies_over_lossy_line(condition: Condition, run: Run, site: Datacenter) -> Iterator[str]:
-    """Yield a remark if the copies behind ``condition`` need more than TCP gets from the line."""
-    load = load_behind(condition, run)
+def copies_over_lossy_line(question: Question) -> Iterator[str]:
+    """Yield a remark if the copies behind a condition need more than TCP gets from the line."""
+    load, site = load_behind(question.condition, question.run), question.site
     if load is None or site.second_site is None:
         return
     line = site.second_site.line
@@ -42,16 +42,16 @@ def copies_over_lossy_line(condition: Condition, run: Run, site: Datacenter) -> 
         )
 
 
-def loads_over_narrow_links(
-    faults: Sequence[PlannedFault], vms: Set[str], site: Datacenter
-) -> Iterator[str]:
-    """Yield a remark if a fault leaves storage links less than the disk loads of ``vms`` need."""
+def loads_over_narrow_links(question: Question) -> Iterator[str]:
+    """Yield a remark if a fault leaves storage links less than the disk loads in question need."""
+    if not (question.limits_downtime or question.limits_answers):
+        return
+    faults = question.faults
     limits = (it.parameters for it in faults if isinstance(it.parameters, BandwidthLimit))
     least_bps = min((it.bandwidth_bps for it in limits if STORAGE in it.planes), default=None)
     if least_bps is None:
         return
-    specs = (vm.spec for vm in site.vms if vm.spec.name in vms)
-    rates_bps = {spec.name: _one_way_bps(spec) for spec in specs if spec.disk_loads()}
+    rates_bps = {spec.name: _one_way_bps(spec) for spec in question.specs if spec.disk_loads()}
     total_bps = sum(rates_bps.values())
     if total_bps > least_bps:
         yield (
@@ -60,9 +60,10 @@ def loads_over_narrow_links(
         )
 
 
-def migrations_over_poor_links(faults: Sequence[PlannedFault], run: Run) -> Iterator[str]:
-    """Yield a remark on each fault that would have slowed down a migration of ``run``."""
-    slowing = {fault.name for fault in faults if _lowers_throughput(fault.parameters)}
+def migrations_over_poor_links(question: Question) -> Iterator[str]:
+    """Yield a remark on each fault that would have slowed down a migration."""
+    run = question.run
+    slowing = {fault.name for fault in question.faults if _lowers_throughput(fault.parameters)}
     for fault in run.faults:
         if fault.name not in slowing or "migration" not in fault.planes:
             continue

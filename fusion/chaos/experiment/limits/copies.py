@@ -1,0 +1,141 @@
+"""Copies of memory and disks that are quicker here than on real platforms."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from fusion.base.names import some_of
+from fusion.base.periods import joined
+from fusion.chaos.experiment.evidence import OperatorRequest
+from fusion.chaos.experiment.limits.question import Question
+from fusion.chaos.experiment.line_loads import RPO
+from fusion.health.accounts.words import format_span
+from fusion.hosts.states import HostState
+from fusion.spec import VmSpec
+from fusion.storage.data_copies import USUAL_MOVE_BYTES_S
+from fusion.units import format_size
+
+#: Rate of one migration, and its time beside the copy, in published task logs of Proxmox VE.
+SLOW_STREAM_BPS, SLOW_OVERHEAD_S = 2.7e9, 9.0
+
+#: Waits of Proxmox VE before each further attempt of a failed copy. The last one repeats.
+RETRIES_S = (300.0, 600.0, 900.0, 1800.0)
+
+#: Commands whose copies lack the data of ``used``.
+_WITHOUT_USED_DATA = (
+    *("vm clone", "template create", "template update", "template deploy"),
+    *("volume copy", "site protect"),
+)
+_MOVING = ("volume migrate", "datastore evacuate")
+
+#: States of a host in which no copy reaches it.
+_WITHOUT_COPIES = {state.value for state in HostState} - {HostState.NORMAL, HostState.MAINTENANCE}
+
+
+def quick_migrations(question: Question) -> Iterator[str]:
+    """Yield a remark if migrations with the values of real logs could break a limit on orders."""
+    site = question.site
+    specs = {vm.spec.name: vm.spec for vm in site.vms}
+    moved = [it for it in question.run.migrations if it.outcome == "moved" and it.vm in specs]
+    if not (question.limits_orders and moved):
+        return
+    settings_of = {cluster.name: cluster.migration for cluster in site.clusters}
+    lasted_s = slower_s = 0.0
+    missing: dict[str, None] = {}
+    for migration in moved:
+        spec = specs[migration.vm]
+        settings, is_measured = settings_of[spec.cluster], spec.memory.has_memory_used
+        keys = {"vms.memory_used": is_measured, "clusters.migration.stream": settings.stream_bps}
+        missing |= {key: None for key, is_stated in keys.items() if not is_stated}
+        sent_bytes = spec.memory.used_bytes(spec.memory_bytes) if is_measured else spec.memory_bytes
+        real_s = 8 * sent_bytes / (settings.stream_bps or SLOW_STREAM_BPS)
+        real_s += settings.overhead_s or SLOW_OVERHEAD_S
+        lasted_s += migration.ended_s - migration.began_s
+        slower_s += max(real_s, migration.ended_s - migration.began_s)
+    elapsed_s = sum(
+        to_s - from_s for from_s, to_s in joined((it.began_s, it.ended_s) for it in moved)
+    )
+    more_s = elapsed_s * (slower_s / lasted_s - 1.0) if lasted_s else 0.0
+    if missing and more_s and question.could_fail_after(more_s):
+        yield f"Real migrations can take {format_span(more_s)} longer ({', '.join(missing)})."
+
+
+def copies_without_used_data(question: Question) -> Iterator[str]:
+    for order in question.run.orders:
+        copies = order.command.name in _WITHOUT_USED_DATA or _copies_a_volume(order)
+        is_linked = "--linked" in order.command.arguments
+        if (
+            copies
+            and not (order.refused or is_linked)
+            and (data_bytes := _data_behind(order, question))
+        ):
+            amount = f"the {format_size(data_bytes)}" if order.vm else "the data"
+            yield f"'{order.command.name}' takes no time or space for {amount} of 'used'."
+
+
+def moves_beside_disk_loads(question: Question) -> Iterator[str]:
+    """Yield a remark if a move and disk loads would have slowed each other down."""
+    orders = [order for order in question.run.orders if order.command.name in _MOVING]
+    if not any(_data_behind(order, question) for order in orders):
+        return
+    if question.limits_latency:
+        yield "A volume move slows no guest down; a real one loads both arrays."
+    moved = [spec for order in orders for spec in _vms_of(order, question)]
+    writers = {spec.name: _written_bytes_s(spec) for spec in moved if _written_bytes_s(spec)}
+    busy_share = sum(writers.values()) / (question.site.move_bytes_s or USUAL_MOVE_BYTES_S)
+    lasted_s = question.finding.value or 0.0
+    is_endless = busy_share >= 1.0
+    is_in_doubt = is_endless or question.could_fail_after(lasted_s / (1.0 - busy_share) - lasted_s)
+    if question.limits_orders and writers and is_in_doubt:
+        yield f"The writes of {some_of([*writers])} don't prolong the move; real ones do."
+
+
+def early_retry_of_copies(question: Question) -> Iterator[str]:
+    """Yield a remark if Proxmox VE could still have been waiting to repeat a failed copy."""
+    if question.site.platform != "proxmox" or question.condition.figure != RPO:
+        return
+    away = (it for it in question.run.states if it.state in _WITHOUT_COPIES)
+    absences = joined((span.from_s, span.to_s) for span in away)
+    for restart in (it for it in question.run.from_local_copies if it.vm in question.vms):
+        for left_s, back_s in absences:
+            is_waiting = back_s <= restart.ended_s < left_s + _retried_after_s(back_s - left_s)
+            worst_s = restart.every_s + restart.ended_s - left_s
+            if is_waiting and worst_s > question.condition.bound:
+                yield (
+                    f"Proxmox VE retries a failed copy after 5 to 30 minutes, so up to "
+                    f"{format_span(worst_s)} can be lost."
+                )
+                return
+
+
+def _retried_after_s(absent_s: float) -> float:
+    """Return the latest time after a host has left at which a copy to it succeeds again."""
+    waited_s = 0.0
+    for wait_s in RETRIES_S:
+        waited_s += wait_s
+        if waited_s > absent_s:
+            return absent_s + wait_s
+    return absent_s + RETRIES_S[-1]
+
+
+def _copies_a_volume(order: OperatorRequest) -> bool:
+    has_source = any(word.startswith("--from") for word in order.command.arguments)
+    return order.command.name == "volume create" and has_source
+
+
+def _vms_of(order: OperatorRequest, question: Question) -> list[VmSpec]:
+    """Return the VMs that ``order`` is about; all of them if its words name none."""
+    specs = [vm.spec for vm in question.site.vms]
+    words = {order.vm, *(word.rpartition("=")[2] for word in order.command.arguments)}
+    named = [spec for spec in specs if spec.name in words]
+    stored = [it for it in specs if any(each.datastore == order.datastore for each in it.volumes)]
+    return named or stored or specs
+
+
+def _data_behind(order: OperatorRequest, question: Question) -> int:
+    return sum(volume.data_bytes for spec in _vms_of(order, question) for volume in spec.volumes)
+
+
+def _written_bytes_s(spec: VmSpec) -> float:
+    rates = (load.works for _, _, load in spec.disk_loads())
+    return sum(rate.bytes_s * (1.0 - rate.read_share) for rate in rates)

@@ -1,0 +1,106 @@
+"""A judged condition, with the VMs that it is about and the harm that it would still allow."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from fnmatch import fnmatchcase
+from functools import cached_property
+
+from fusion.availability.services.spec import ServiceGroup, groups_of
+from fusion.chaos.experiment.deciding import account_for
+from fusion.chaos.experiment.downtime_figure import figure_of
+from fusion.chaos.experiment.evidence import Finding, Run
+from fusion.chaos.experiment.figures import FIGURES, Downtime, FigureScope
+from fusion.chaos.experiment.margins import Margin, margin_s, margins_of
+from fusion.chaos.experiment.missing_requests import OF_LATENCY, OF_LEDGERS
+from fusion.chaos.experiment.spec import Condition, PlannedFault
+from fusion.spec import Datacenter, VmSpec
+
+ORDERS = "orders_s"
+
+_OF_ANSWERS = ("answered_share", "latency_p95_s", "longest_gap_s", "availability", "errors")
+
+
+@dataclass(frozen=True)
+class Question:
+    """A ``finding`` of ``run``. An experiment without conditions asks about any downtime."""
+
+    finding: Finding
+    run: Run
+    site: Datacenter
+    faults: Sequence[PlannedFault] = ()
+
+    @property
+    def condition(self) -> Condition:
+        return self.finding.condition
+
+    @property
+    def limits_downtime(self) -> bool:
+        return FIGURES[self.condition.figure].downtime is not None
+
+    @property
+    def limits_outage_length(self) -> bool:
+        """Whether a longer outage could break it, and not only a VM that stays down."""
+        counted = FIGURES[self.condition.figure].downtime
+        return counted not in (None, Downtime.UNFINISHED_FAILOVERS)
+
+    @property
+    def limits_data_loss(self) -> bool:
+        return self.condition.figure in OF_LEDGERS
+
+    @property
+    def limits_answers(self) -> bool:
+        return self.condition.figure in _OF_ANSWERS
+
+    @property
+    def limits_latency(self) -> bool:
+        return self.condition.figure in OF_LATENCY and self.condition.is_upper_limit
+
+    @property
+    def limits_orders(self) -> bool:
+        return self.condition.figure == ORDERS and self.condition.is_upper_limit
+
+    @cached_property
+    def services(self) -> list[str]:
+        condition = self.condition
+        if FIGURES[condition.figure].by is not FigureScope.SERVICE:
+            return []
+        names = (service.name for service in self.site.services)
+        return [name for name in names if fnmatchcase(name, condition.pattern or "*")]
+
+    @cached_property
+    def groups(self) -> list[ServiceGroup]:
+        return [group for name in self.services for group in groups_of(name, self.site.services)]
+
+    @cached_property
+    def vms(self) -> set[str]:
+        """Names of the VMs that it is about, and of their guest clusters."""
+        site, condition = self.site, self.condition
+        if figure_of(condition, site.services).by is FigureScope.SERVICE:
+            asked = {vm for group in self.groups for vm in group.vms}
+        else:
+            names = [*(vm.spec.name for vm in site.vms), *(it.name for it in site.guest_clusters)]
+            asked = {name for name in names if fnmatchcase(name, condition.pattern or "*")}
+        return asked.union(*(it.vms for it in site.guest_clusters if it.name in asked))
+
+    @cached_property
+    def specs(self) -> list[VmSpec]:
+        return [vm.spec for vm in self.site.vms if vm.spec.name in self.vms]
+
+    @cached_property
+    def datastores(self) -> set[str]:
+        return {volume.datastore for spec in self.specs for volume in self.site.volumes_of(spec)}
+
+    @cached_property
+    def spare_s(self) -> float | None:
+        """Time by which the deciding outage or order could be longer; None if that is unknown."""
+        return margin_s(self.finding, account_for(self.finding, self.run), self.run)
+
+    @cached_property
+    def margins(self) -> list[Margin]:
+        """The same for each outage that could take the place of the deciding one."""
+        return list(margins_of(self.finding, self.run, self.site))
+
+    def could_fail_after(self, more_s: float) -> bool:
+        return self.spare_s is None or self.spare_s <= more_s

@@ -1,0 +1,38 @@
+"""Storage arrays, which stand in no rack."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from fusion.chaos.experiment.limits.question import Question
+from fusion.chaos.faults.kinds import FaultKind, PartyRole
+from fusion.units import format_duration
+
+_MIRRORED = (
+    " An array that is mirrored between rooms has standby: true; see "
+    "'fusion docs array-pairs#stretched-clusters'."
+)
+
+
+def spared_arrays(question: Question) -> Iterator[str]:
+    """Yield a remark if a rack fails without an array, which a real room may well contain."""
+    if not (question.limits_downtime or question.limits_data_loss):
+        return
+    faults, datastores, site = question.faults, question.datastores, question.site
+    used = (each for each in site.arrays if any(it.name in datastores for it in each.datastores))
+    arrays = [each for each in used if not each.on_hosts]
+    loss = next((it for it in faults if it.targets.rack and it.kind.spec.keeps_hosts_off), None)
+    roles = (PartyRole.ARRAY, PartyRole.ARRAY_NODE)
+    strikes_arrays = any(each.kind.spec.strikes_only(*roles) for each in faults)
+    if loss is None or not arrays or strikes_arrays:
+        return
+    kind, target, more = FaultKind.ARRAY_CRASH, arrays[0].name, _MIRRORED
+    if arrays[0].standby:
+        kind, target = FaultKind.ARRAY_NODE_CRASH, arrays[0].nodes[0]
+        more = f" Its other node is {arrays[0].nodes[1]}."
+    lasts = "" if loss.to_the_end else f", lasts: {format_duration(loss.lasts_s)}"
+    yield (
+        f"Storage arrays are in no rack, so all stayed up. If {target} stands in "
+        f"{loss.targets.rack}, add the fault "
+        f"{{kind: {kind}, at: {format_duration(loss.at_s)}{lasts}, targets: {target}}}.{more}"
+    )

@@ -1,0 +1,179 @@
+"""Each known limit has an experiment whose pass says ``not tested``, and one whose doesn't."""
+
+from typing import NamedTuple
+
+import pytest
+
+from cluster.files.datacenter import load
+from fusion.chaos.experiment.limits import copies, pools, restarts, space
+from fusion.chaos.experiment.limits.question import Question
+from fusion.chaos.experiment.limits.table import KNOWN_LIMITS
+from tests.support.availability.cold_starts import CUT, H1_DIES, ONBOOT, estate, simulate, vm
+from tests.support.storage.small_estates import crash, replicated
+
+
+class Case(NamedTuple):
+    """``clear`` has the arguments that differ in the experiment which does not meet the limit."""
+
+    file: dict
+    condition: str
+    duration: float
+    clear: dict
+    faults: tuple = ()
+    orders: tuple = ()
+
+
+def on_ceph(like="ceph", **keys):
+    pool = {"name": "tank", "like": like, "hosts": "h*", "disks": "1TiB"} | keys
+    hosts = [{"name": "h{}", "count": 4, "cores": 8, "memory": "32GiB", "boot": 10}]
+    return estate("none", vm("app", 2), storage={"pools": [pool]}, hosts=hosts, clients=USERS)
+
+
+def on_arrays(*, capacity="1TiB", used="10GiB", storage=None, **of_vm):
+    old = {"name": "old", "capacity": capacity} | ({"used": used} if used else {})
+    arrays = [{"name": "nas", "datastores": [old, {"name": "new", "capacity": "1TiB"}]}]
+    app = vm("app", 2, volumes=[{"size": "100GiB"}], **of_vm)
+    return estate("none", app, storage={"arrays": arrays} | (storage or {}), services=[])
+
+
+def order(command, at=5):
+    return {"at": at, "do": command}
+
+
+def fill(target, percent, **keys):
+    return {"kind": "full_datastore", "at": 5, "targets": target, "percent": percent} | keys
+
+
+USERS = [{"vms": "all", "every": "1s"}]
+WRITES = {"iops": 100, "rate": "200MiB/s", "reads": "0%"}
+MANY_ONBOOT = [vm(name, 2, **ONBOOT) for name in ("app", *(f"vm{n}" for n in range(10)))]
+MEASURED = estate(
+    "none", vm("app", 2, memory_used="1GiB"), cluster={"migration": {"stream": "10Gbit/s"}}
+)
+
+CASES = {
+    restarts.lost_ha_master: Case(
+        estate("vsphere", vm("app", 2)),
+        "downtime_s <= 40s",
+        60,
+        {"condition": "downtime_s <= 50s"},
+        [H1_DIES],
+    ),
+    restarts.sequential_autostarts: Case(
+        estate("proxmox", *MANY_ONBOOT),
+        "downtime_s <= 140s",
+        170,
+        {"condition": "downtime_s <= 160s"},
+        [CUT],
+    ),
+    pools.clean_ceph_stop: Case(
+        on_ceph(),
+        "downtime_s <= 15s",
+        40,
+        {"condition": "downtime_s <= 17s"},
+        (),
+        [order("host reboot h2")],
+    ),
+    pools.instant_catch_up: Case(
+        on_ceph(),
+        "downtime_s <= 5m",
+        140,
+        {"faults": [crash("h2", 5, lasts=20), crash("h2", 70, lasts=20)]},
+        [crash("h2", 5, lasts=20), crash("h3", 70, lasts=20)],
+    ),
+    pools.free_rebuild: Case(
+        on_ceph(rebuild_after="30s"),
+        "latency_p95_s <= 1m",
+        600,
+        {"file": on_ceph(rebuild_after="1h")},
+        [crash("h4", 5)],
+    ),
+    pools.ceph_full_ratio: Case(
+        on_ceph(), "downtime_s <= 1s", 20, {"faults": [fill("tank", 94)]}, [fill("tank", 95)]
+    ),
+    space.full_at_launch: Case(
+        on_arrays(capacity="50GiB", used="50GiB"),
+        "downtime_s <= 1m",
+        40,
+        {"file": on_arrays(capacity="50GiB", used="49GiB")},
+        [H1_DIES],
+    ),
+    space.thin_growth: Case(
+        on_arrays(capacity="20GiB", disk=WRITES),
+        "downtime_s <= 1s",
+        60,
+        {"duration": 45},
+        [crash("h3", 5)],
+    ),
+    space.late_freeze: Case(
+        on_arrays(storage={"renewal": "11s"}),
+        "downtime_s <= 30s",
+        60,
+        {"file": on_arrays(storage={"renewal": "10s"})},
+        [fill("old", 100, lasts=20)],
+    ),
+    copies.quick_migrations: Case(
+        estate("none", vm("app", 2)),
+        "orders_s <= 10s",
+        20,
+        {"file": MEASURED},
+        (),
+        [order("vm migrate app")],
+    ),
+    copies.copies_without_used_data: Case(
+        on_arrays(),
+        "orders_s <= 1m",
+        20,
+        {"file": on_arrays(used=None)},
+        (),
+        [order("vm clone app twin")],
+    ),
+    copies.moves_beside_disk_loads: Case(
+        on_arrays(disk=WRITES),
+        "orders_s <= 45s",
+        60,
+        {"condition": "orders_s <= 55s"},
+        (),
+        [{"at": 5, "move_volume": "app", "to": "new"}],
+    ),
+    copies.early_retry_of_copies: Case(
+        replicated("1m", 2),
+        "rpo_s <= 2m",
+        420,
+        {"condition": "rpo_s <= 5m"},
+        [crash("h2", 10, lasts=10), crash("h1", 240)],
+    ),
+}
+
+#: Limits of the files and faults themselves, which the tests of answers and transfers cover.
+TESTED_ELSEWHERE = ("racks", "storage_controllers", "unlimited_transfers", "users")
+
+
+def sentences(folder, limit, case):
+    evidence = simulate(
+        folder,
+        case.file,
+        case.faults,
+        case.duration,
+        orders=case.orders,
+        expectations=[case.condition],
+    )
+    assert evidence.verdict.judgement == "pass", evidence.verdict.why
+    (finding,) = evidence.verdict.findings
+    site = load(str(folder / "dc.yaml"))
+    found = list(limit(Question(finding, evidence.run, site, evidence.experiment.faults)))
+    assert {*found} <= {each.text for each in evidence.caveats if each.label == "not tested"}
+    return found
+
+
+@pytest.mark.parametrize("limit", CASES, ids=lambda limit: limit.__name__)
+def test_only_a_pass_that_meets_a_limit_names_it(tmp_path, limit):
+    case = CASES[limit]
+    (sentence,) = sentences(tmp_path, limit, case)
+    assert len(sentence.split()) <= 20
+    assert not sentences(tmp_path, limit, case._replace(**case.clear))
+
+
+def test_every_limit_has_a_case():
+    modules = {limit.__module__.rpartition(".")[2] for limit in {*KNOWN_LIMITS} - {*CASES}}
+    assert modules == {*TESTED_ELSEWHERE}
