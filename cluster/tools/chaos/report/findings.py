@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from cluster.files.reports.charts.elements import Markup, element
-from cluster.tools.chaos.report.left_out import approximation_of
 from cluster.tools.chaos.report.order_reasons import OrderReasons
 from cluster.tools.chaos.report.relevant_findings import relevant_findings
 from fusion.base.names import capitalised
@@ -44,8 +43,7 @@ def findings(evidence: Evidence) -> list[Markup]:
     for finding in ordered:
         has_sentence = finding is not deciding and _says_more(finding)  # the lead has the other
         sentence = reasons.once(finding.sentence) if has_sentence else ""
-        error = approximation_of(FigureKey.of(finding.condition), evidence.run)
-        items.append(_finding(finding, sentence, error))
+        items.append(_finding(finding, sentence))
     return [
         element("ol", items, class_="findings"),
         *(element("p", note) for note in notes),
@@ -68,7 +66,7 @@ def _says_more(finding: Finding) -> bool:
     return finding.sentence not in {"Held.", f"{outcome}."}
 
 
-def _finding(finding: Finding, sentence: str, error: str) -> Markup:
+def _finding(finding: Finding, sentence: str) -> Markup:
     is_hypothesis = isinstance(finding.of, Hypothesis)
     condition = finding.condition
     key = FigureKey.of(condition)
@@ -91,7 +89,7 @@ def _finding(finding: Finding, sentence: str, error: str) -> Markup:
             "div",
             element("h3", name, element("small", "hypothesis" if is_hypothesis else "expectation")),
             element("p", sentence) if sentence else None,
-            element("p", capitalised(f"{note}; {error}" if error else note), class_="note"),
+            element("p", capitalised(note), class_="note"),
         ),
         element(
             "dl",

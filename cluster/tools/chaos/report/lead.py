@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import groupby
+from textwrap import dedent
 
 from cluster.files.reports.charts.elements import Child, Markup, element
 from cluster.tools.chaos.report.account_lanes import account_bar
@@ -26,6 +28,9 @@ from fusion.chaos.experiment.recovery_times import left_out_vms
 from fusion.health.accounts.words import format_need
 from fusion.health.vm_fates.words import format_returned
 
+#: Beginning of the line on a remedy that has passed its test.
+PASSES = "passes with"
+
 _MOST_WARNINGS = 6  # the others are folded
 
 
@@ -46,17 +51,30 @@ def lead(answer: Answer, remedies: Sequence[str] = ()) -> list[Child]:
         need = element("h3", f"Why: {format_need(account)}")
         bar = element("div", need, account_bar(account), class_="account")
         why = why[-1:] if account.is_open else ()  # the bar has all but the outlook
-    remarks = (*why, *answer.faults, *answer.caveats, *answer.other_services)
+    caveats = (caveat for caveat in answer.caveats if not caveat.is_detail)
+    remarks = (*why, *answer.faults, *caveats, *answer.other_services)
     pairs = [[element("dt", each.label), element("dd", each.text)] for each in remarks]
-    code = element("code", "\n".join(remedies))
     return [
         verdict,
         effects,
         bar,
         element("dl", pairs, class_="remarks") if pairs else None,
-        element("pre", code, tabindex="0") if remedies else None,
+        _remedies(remedies) if remedies else None,
         _warnings(answer.notices) if answer.notices else None,
     ]
+
+
+def _remedies(lines: Sequence[str]) -> Markup:
+    """Return sentences as text, and the indented lines for the datacenter file as code."""
+    parts = [
+        element("pre", element("code", dedent("\n".join(group))), tabindex="0")
+        if is_code
+        else [element("p", line if line.startswith("-") else capitalised(line)) for line in group]
+        for is_code, group in groupby(lines, key=lambda line: line.startswith(" "))
+    ]
+    is_tested = any(line.startswith(PASSES) for line in lines)
+    heading = element("h2", "Tested fix" if is_tested else "What may help")
+    return element("div", heading, parts, class_="remedies")
 
 
 def _sentence(clause: str) -> str:

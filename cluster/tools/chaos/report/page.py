@@ -10,14 +10,14 @@ from cluster.tools.chaos.report.answer import answer_of
 from cluster.tools.chaos.report.blast import blast_radius
 from cluster.tools.chaos.report.findings import findings, summary
 from cluster.tools.chaos.report.lead import lead, measures
-from cluster.tools.chaos.report.left_out import notes_on_shortcuts
+from cluster.tools.chaos.report.left_out import approximation_of, notes_on_shortcuts
 from cluster.tools.chaos.report.programs import checks, logs
 from cluster.tools.chaos.report.site_recoveries import site_recoveries
 from cluster.tools.chaos.report.tables import tables
 from cluster.tools.chaos.report.timeline import axis_of, timeline
 from cluster.tools.chaos.report.user_outages import outage_table, outages_of
 from fusion.chaos.experiment.evidence import Evidence
-from fusion.chaos.experiment.formatting import JUDGEMENTS, format_count, format_seconds
+from fusion.chaos.experiment.formatting import JUDGEMENTS, FigureKey, format_count, format_seconds
 from fusion.chaos.experiment.verdict import explain_waits
 
 
@@ -54,17 +54,32 @@ def page(evidence: Evidence, shown: str = "", remedies: Sequence[str] = ()) -> M
         section("To repeat it", provenance(evidence.command, _facts(evidence))),
         timers_note(evidence.timers),
         _notes(evidence),
+        _simulation_details(evidence),
     )
 
 
 def _notes(evidence: Evidence) -> Markup | None:
     run = evidence.run
     notes = [*(run.programs.remarks() if run.programs else ()), explain_waits(run)]
-    notes += notes_on_shortcuts(evidence)
     if run.alerts is None and run.faults and not run.why_no_alerts:
         notes.append("Without Prometheus, alerts are unknown.")
     text = " ".join(filter(None, notes))
     return element("p", text, class_="note explained") if text else None
+
+
+def _simulation_details(evidence: Evidence) -> Markup | None:
+    """Return the shortcuts and the minor assumptions, folded."""
+    keys = dict.fromkeys(FigureKey.of(finding.condition) for finding in evidence.verdict.findings)
+    errors = ((key, approximation_of(key, evidence.run)) for key in keys)
+    notes = [
+        *(str(caveat) for caveat in evidence.caveats if caveat.is_detail),
+        *notes_on_shortcuts(evidence),
+        *(f"{key.title}: {error}." for key, error in errors if error),
+    ]
+    if not notes:
+        return None
+    items = element("ul", [element("li", note) for note in notes])
+    return element("details", element("summary", "Simulation details"), items, class_="note")
 
 
 def _link(address: str) -> Markup | None:
