@@ -22,6 +22,7 @@ from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.status_line import StatusLine
 from cluster.files.datacenter.loader import has_groups
 from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.report.lead import PASSES
 from cluster.tools.chaos.runner import ExperimentProgress
 from cluster.tools.remedies.candidates import Candidate, advice_for, candidates_for
 from cluster.tools.remedies.sorts import Sort
@@ -75,11 +76,11 @@ class Remedies:
             return
         if self._candidates and not self._are_wanted:
             changes = format_count(len(self._candidates), "change")
-            yield f"--remedies tests {changes} of the datacenter file"
+            yield f"--remedies tests {changes}"
             return
         passed = [trial for trial in self._trials if trial.outcome is TrialOutcome.PASSED]
         for trial in passed:
-            yield f"passes with {trial.candidate.title} ({_tested_text(trial)}):"
+            yield f"{PASSES} {trial.candidate.title} ({_tested_text(trial)}):"
             yield from _edit_lines(trial)
         for trial in self._trials:
             if trial.helps:

@@ -72,7 +72,9 @@ def whose_downtime(condition: Condition, run: Run) -> str:
         vms = matching_vms(run.downtimes, condition.pattern)
         lost_s = {each.vm: each.total_s(run.lasted_s) for each in vms}
     if condition.pattern and not WILDCARD.search(condition.pattern):
-        return f"for the {kind}"  # the title of the figure has its name
+        # The title of the figure has its name, which a VM may share with the service.
+        is_ambiguous = kind == "service" and matching_vms(run.downtimes, condition.pattern)
+        return "for the service" if is_ambiguous else ""
     if not any(lost_s.values()):
         return f"for every {kind}"
     return f"for {kind} {max(lost_s, key=lambda name: lost_s[name])}"

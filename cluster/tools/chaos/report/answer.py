@@ -50,6 +50,9 @@ from fusion.health.vm_fates.words import format_fates, format_still_down
 #: Limit of the faults, targets and services that an answer names.
 MOST_NAMED = 4
 
+#: Difference up to which two outages count as equally long.
+_SAME_S = 2.0
+
 
 @dataclass(frozen=True, slots=True)
 class Answer:
@@ -144,7 +147,8 @@ def _still_down(account: OutageAccount) -> Remark:
     """Return the outlook of an open account, without the wait that its last row has."""
     ahead = outlook(account, account.phases[-1].to_s)
     last = format_wait(cause_rows(account)[-1].phase.wait)
-    clauses = [*(wait for wait in ahead.now if wait != last), ahead.end]
+    end = ahead.end.partition(";")[0]  # the advice has what to do
+    clauses = [*(wait for wait in ahead.now if wait != last), end]
     if ahead.then:
         clauses.append(f"then: {ahead.then}")
     return Remark("still down", "; ".join(clauses))
@@ -217,9 +221,21 @@ def _faults(evidence: Evidence, account: OutageAccount | None) -> Iterator[Remar
     shown = sorted(faults, key=lambda it: (it.kind, it.began_s) not in blamed)[:MOST_NAMED]
     for fault in faults:
         if fault in shown:
-            yield Remark("fault", format_fault(fault, planned.get(fault.name)))
+            text = format_fault(fault, planned.get(fault.name))
+            is_known = len(faults) == 1 and _is_known(fault, planned.get(fault.name), account)
+            yield Remark("fault", text, is_known and evidence.verdict.judgement is Judgement.PASS)
     if more := len(faults) - len(shown):
         yield Remark("", f"and {format_count(more, 'more fault')}")
+
+
+def _is_known(
+    fault: ObservedFault, planned: PlannedFault | None, account: OutageAccount | None
+) -> bool:
+    """Return whether readers know the targets of ``fault``: from their file, or from ``why``."""
+    if planned is None or planned.targets.count or planned.targets.share:
+        return False
+    is_explained = account is not None and _subjects(account).issuperset(fault.targets)
+    return is_explained or not planned.targets.depends_on_run
 
 
 def _why(finding: Finding, account: OutageAccount | None, run: Run) -> Iterator[Remark]:
@@ -257,8 +273,18 @@ def _also_down(run: Run, deciding: OutageAccount | None) -> Iterator[Remark]:
         f"{account.name} {format_span(account.lost_s)}{' (still down)' if account.is_open else ''}"
         for account in services
     ]
+    # They tell nothing new if they fared no worse than what the answer is about.
+    is_detail = deciding is not None and all(_is_no_worse(it, deciding) for it in services)
     if texts:
-        yield Remark("also down" if deciding else "down", format_names(texts, MOST_NAMED))
+        yield Remark(
+            "also down" if deciding else "down", format_names(texts, MOST_NAMED), is_detail
+        )
+
+
+def _is_no_worse(account: OutageAccount, deciding: OutageAccount) -> bool:
+    if account.is_open or deciding.is_open:
+        return deciding.is_open
+    return account.lost_s <= deciding.lost_s + _SAME_S
 
 
 def _budgets(run: Run) -> Iterator[Remark]:
