@@ -38,7 +38,7 @@ def failure_headline(result: SurveyResult) -> str:
 def worst_failure(result: SurveyResult) -> str:
     """Return a sentence on the failure that does most harm to VMs; empty if none does any."""
     worst = next((single for single in by_harm_to_vms(result.singles) if single.vms), None)
-    return f"The worst: {worst.failure}. {format_fates(worst.vms)}." if worst else ""
+    return f"The worst for VMs: {worst.failure}. {format_fates(worst.vms)}." if worst else ""
 
 
 def with_equals(single: SingleFailure) -> str:

@@ -67,8 +67,9 @@ def assumptions_of_deaths(datacenter: Datacenter) -> tuple[str, ...]:
         *_single_parts(datacenter),
         *_switches(datacenter),
         *_rare_samples(datacenter),
-        "Not tried: hangs, power cuts, faults of links and of single VMs, full datastores, the "
-        "loss of the VRM, and two failures at once. A survey without --quick tries them.",
+        "Not tried: hangs, site-wide power cuts, faults of links and of single VMs, full "
+        "datastores, the loss of the VRM, and two failures at once. A survey without --quick "
+        "tries them.",
     )
 
 
