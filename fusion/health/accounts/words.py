@@ -31,6 +31,11 @@ class CauseRow(NamedTuple):
     #: Subjects of all its phases, those with the most downtime first.
     subjects: tuple[str, ...]
 
+    @property
+    def words(self) -> str:
+        """Its words without any remark: ``fencing of h1``."""
+        return _words(self.phase.wait, format_names(self.subjects, MOST_NAMES))
+
     def text(self, *, with_key: bool = True) -> str:
         """Return its words: ``fencing of h1 (storage.lease)``."""
         subjects = format_names(self.subjects, MOST_NAMES)
@@ -47,9 +52,13 @@ def format_wait(wait: Wait, *, with_key: bool = True) -> str:
     return _format(wait, wait.subject, with_key)
 
 
-def _format(wait: Wait, subject: str, with_key: bool) -> str:
+def _words(wait: Wait, subject: str) -> str:
     form = "shutdown of {} by order" if wait.key == SHUTDOWN_KEY else wait.cause.spec.words
-    words = form.format(subject, vm=wait.vm)
+    return form.format(subject, vm=wait.vm)
+
+
+def _format(wait: Wait, subject: str, with_key: bool) -> str:
+    words = _words(wait, subject)
     remark = wait.detail or (wait.key if with_key else "")
     return f"{words} ({remark})" if remark else words
 
@@ -93,10 +102,13 @@ def format_need(account: OutageAccount) -> str:
     return f"{account.name} needs {needed}; {format_names(phase.silent, MOST_NAMES)} did not answer"
 
 
-def format_causes(account: OutageAccount) -> str:
+def format_causes(account: OutageAccount, *, with_details: bool = True) -> str:
     """Return all causes on one line: ``6s fencing of h1, 31s boot of dns-2``."""
     rows = cause_rows(account)
-    return ", ".join(f"{format_span(row.seconds)} {row.text(with_key=False)}" for row in rows)
+    texts = (row.text(with_key=False) if with_details else row.words for row in rows)
+    return ", ".join(
+        f"{format_span(it.seconds)} {text}" for it, text in zip(rows, texts, strict=True)
+    )
 
 
 def causes_of_outages(

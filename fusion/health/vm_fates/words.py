@@ -144,4 +144,4 @@ def _format_paused(fates: Sequence[VmFate]) -> str:
     if not paused:
         return ""
     count = format_count(len(paused), "VM")
-    return f"migrations or snapshots paused {count} for up to {format_longest(paused)}"
+    return f"{count} paused for up to {format_longest(paused)}"

@@ -41,7 +41,7 @@ def test_json_has_the_trials(fusion):
 
 
 def test_a_failure_names_the_option_or_marks_its_advice(fusion, tmp_path):
-    assert "--remedies tests 1 change of the datacenter file" in fusion(*RUN).out
+    assert "--remedies tests 1 change\n" in fusion(*RUN).out
     written(tmp_path, {"platform": "proxmox"})
     assert "may help (not tested): add a second VM that answers meanwhile" in fusion(*RUN).out
 

@@ -62,7 +62,7 @@ def test_an_observation_names_stopped_vms_and_the_services_that_need_them(fusion
 def test_a_vrm_that_dies_after_an_order_leaves_an_observation(fusion, tmp_path):
     orders = [{"at": 2, "do": "vm migrate db"}]
     why = observed(fusion, tmp_path, {}, [fault("vrm_crash", 20, "vrm")], orders)
-    assert why.startswith("No VM went down; migrations or snapshots paused 1 VM")
+    assert why.startswith("No VM went down; 1 VM paused for up to")
 
 
 def test_a_vm_is_down_after_a_start_that_fails(fusion, tmp_path):

@@ -214,7 +214,7 @@ CONTINUED = VmFate("b", FateKind.CONTINUED, 50, 12)
         ),
         (
             [VmFate("m", FateKind.PAUSED, 0.1, 0.1)],
-            "no VM went down; migrations or snapshots paused 1 VM for up to 100ms",
+            "no VM went down; 1 VM paused for up to 100ms",
         ),
     ],
 )

@@ -216,26 +216,18 @@ def _faults(evidence: Evidence, account: OutageAccount | None) -> Iterator[Remar
     """Yield the first faults; of many, those that the account names."""
     faults = shown_faults(evidence.run)
     planned = {fault.name: fault for fault in evidence.experiment.faults}
+    has_passed = evidence.verdict.judgement is Judgement.PASS
     phases = account.phases if account else ()
     blamed = {(it.fault.kind, it.fault.from_s) for it in phases if it.fault}
     shown = sorted(faults, key=lambda it: (it.kind, it.began_s) not in blamed)[:MOST_NAMED]
     for fault in faults:
         if fault in shown:
-            text = format_fault(fault, planned.get(fault.name))
-            is_known = len(faults) == 1 and _is_known(fault, planned.get(fault.name), account)
-            yield Remark("fault", text, is_known and evidence.verdict.judgement is Judgement.PASS)
+            plan = planned.get(fault.name)
+            is_drawn = plan is None or bool(plan.targets.count or plan.targets.share)
+            # A fault as the file has it tells nothing new, unless a failure has to be explained.
+            yield Remark("fault", format_fault(fault, plan), is_detail=has_passed and not is_drawn)
     if more := len(faults) - len(shown):
         yield Remark("", f"and {format_count(more, 'more fault')}")
-
-
-def _is_known(
-    fault: ObservedFault, planned: PlannedFault | None, account: OutageAccount | None
-) -> bool:
-    """Return whether readers know the targets of ``fault``: from their file, or from ``why``."""
-    if planned is None or planned.targets.count or planned.targets.share:
-        return False
-    is_explained = account is not None and _subjects(account).issuperset(fault.targets)
-    return is_explained or not planned.targets.depends_on_run
 
 
 def _why(finding: Finding, account: OutageAccount | None, run: Run) -> Iterator[Remark]:
@@ -252,7 +244,8 @@ def _short_why(finding: Finding, account: OutageAccount | None, run: Run) -> str
             return observed_behind(finding, run)
         return explain_shortages(finding, run)  # it may also fail without faults
     is_named = account.name in {finding.condition.pattern, *_subjects(account)}
-    return format_causes(account) if is_named else f"{account.name}: {format_causes(account)}"
+    causes = format_causes(account, with_details=finding.judgement is not Judgement.PASS)
+    return causes if is_named else f"{account.name}: {causes}"
 
 
 def _subjects(account: OutageAccount) -> set[str]:
@@ -269,16 +262,16 @@ def _also_down(run: Run, deciding: OutageAccount | None) -> Iterator[Remark]:
         it for it in run.accounts if it.kind is AccountKind.SERVICE and it.name != explained
     ]
     services.sort(key=lambda account: (not account.is_open, -account.lost_s))
-    texts = [
-        f"{account.name} {format_span(account.lost_s)}{' (still down)' if account.is_open else ''}"
-        for account in services
-    ]
-    # They tell nothing new if they fared no worse than what the answer is about.
-    is_detail = deciding is not None and all(_is_no_worse(it, deciding) for it in services)
-    if texts:
-        yield Remark(
-            "also down" if deciding else "down", format_names(texts, MOST_NAMED), is_detail
-        )
+    minor = [it for it in services if deciding is not None and _is_no_worse(it, deciding)]
+    worse = [it for it in services if it not in minor]
+    for accounts in filter(None, (worse, minor)):
+        texts = [f"{it.name} {format_span(it.lost_s)}{_still(it)}" for it in accounts]
+        label = "also down" if deciding else "down"
+        yield Remark(label, format_names(texts, MOST_NAMED), is_detail=accounts is minor)
+
+
+def _still(account: OutageAccount) -> str:
+    return " (still down)" if account.is_open else ""
 
 
 def _is_no_worse(account: OutageAccount, deciding: OutageAccount) -> bool:
