@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import OperatorRequest, OrderOutcome
+from fusion.chaos.experiment.ordered_snapshots import growing_snapshots
 from fusion.chaos.experiment.spec import ROLL_HOSTS
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.facts import Facts
@@ -18,8 +19,6 @@ from fusion.policy.availability.restart_plan import stops_with_host
 from fusion.policy.rules import matches
 
 _REBOOT = "vm reboot"
-_SNAPSHOT = "vm snapshot create"
-_SNAPSHOT_DELETION = "vm snapshot delete"
 
 #: Commands that take guests down, by their kind of target.
 _OF_VMS = (_REBOOT, "vm stop", "vm pause", "vm hibernate", "vm snapshot restore")
@@ -32,6 +31,7 @@ class OrderedPhases:
 
     def __init__(self, orders: Sequence[OperatorRequest], facts: Facts) -> None:
         self._facts = facts
+        self._all_orders = orders
         self._specs = {vm.spec.name: vm.spec for vm in facts.datacenter.vms}
         #: Accepted orders by the VM that they name, which is empty for most kinds.
         self._orders: dict[str, list[OperatorRequest]] = {}
@@ -52,15 +52,7 @@ class OrderedPhases:
 
     def _snapshots_behind(self, wait: Wait) -> str:
         """Return a clause on the ordered snapshots that grew on the datastores of a frozen VM."""
-        frozen = self._specs.get(wait.vm)
-        datastores = {volume.datastore for volume in frozen.volumes} if frozen else set()
-        growing = []
-        for vm in sorted(self._orders.keys() & self._specs):
-            commands = [it.command.name for it in self._orders[vm] if it.at_s < wait.from_s]
-            has_snapshot = commands.count(_SNAPSHOT) > commands.count(_SNAPSHOT_DELETION)
-            loaded = {volume.datastore for _, volume, _ in self._specs[vm].disk_loads()}
-            if has_snapshot and loaded & datastores:
-                growing.append(vm)
+        growing = growing_snapshots(self._all_orders, wait, self._facts.datacenter)
         return f"growing snapshot of {some_of(growing)}" if growing else ""
 
     def _order_of(self, wait: Wait) -> str:
