@@ -32,6 +32,7 @@ from fusion.chaos.experiment.open_questions import ANY_DOWNTIME, what_became_of_
 from fusion.chaos.experiment.service_figures import budget_use
 from fusion.chaos.experiment.shortage_causes import explain_shortages
 from fusion.chaos.experiment.spec import Comparison, PlannedFault
+from fusion.chaos.experiment.unseen_causes import unseen_causes
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.parameters import PLANES, Direction, LinkFault
 from fusion.health.accounts.causes import Cause
@@ -234,6 +235,7 @@ def _why(finding: Finding, account: OutageAccount | None, run: Run) -> Iterator[
     if account is not None and (account.is_open or finding.judgement is not Judgement.PASS):
         yield Remark("why", format_need(account))
         yield from account_rows(account)
+        yield from unseen_causes(account, run)
     elif why := _short_why(finding, account, run):
         yield Remark("why", why)
 
