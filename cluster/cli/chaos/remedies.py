@@ -26,6 +26,7 @@ from cluster.tools.chaos.report.lead import PASSES
 from cluster.tools.chaos.runner import ExperimentProgress
 from cluster.tools.remedies.candidates import Candidate, advice_for, candidates_for
 from cluster.tools.remedies.sorts import Sort
+from cluster.tools.remedies.table import OF_FAILED_PARTS
 from cluster.tools.remedies.trial import Trial, TrialOutcome, try_candidate
 from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import Evidence, Judgement, World
@@ -33,6 +34,8 @@ from fusion.chaos.experiment.formatting import FigureKey
 from fusion.chaos.experiment.spec import Hypothesis
 from fusion.errors import FusionError, InvalidInput
 from fusion.units import format_count
+
+_UNTESTED = "may help (not tested)"
 
 
 def check_options(*, is_live: bool, has_seeds: bool, is_dry_run: bool) -> None:
@@ -77,6 +80,9 @@ class Remedies:
         if self._candidates and not self._are_wanted:
             changes = format_count(len(self._candidates), "change")
             yield f"--remedies tests {changes}"
+            sort, advice = advice_for(self._evidence, self._loaded.datacenter)
+            if sort in OF_FAILED_PARTS:
+                yield f"{_UNTESTED}: {advice}"
             return
         passed = [trial for trial in self._trials if trial.outcome is TrialOutcome.PASSED]
         for trial in passed:
@@ -91,7 +97,7 @@ class Remedies:
         if self._are_wanted and not self._candidates:
             yield "--remedies found no change of the datacenter file to test"
         if advice := self._advice():
-            yield f"may help (not tested): {advice}"
+            yield f"{_UNTESTED}: {advice}"
 
     def document(self) -> dict[str, Any]:
         """Return the keys that the option adds to the JSON of the run."""
@@ -103,8 +109,14 @@ class Remedies:
         return {"remedies": remedies, "untested_advice": self._advice() or None}
 
     def _advice(self) -> str:
-        """Return the advice, unless there is a remedy, or a change of its sort was tried."""
+        """Return the advice, unless there is a remedy, or a change of its sort was tried.
+
+        Advice on the failed part stays until a change of that part passes.
+        """
         sort, advice = advice_for(self._evidence, self._loaded.datacenter)
+        if sort in OF_FAILED_PARTS:
+            passed = (it for it in self._trials if it.outcome is TrialOutcome.PASSED)
+            return "" if any(trial.candidate.sort is sort for trial in passed) else advice
         for trial in self._trials:
             # The advice against slow restarts is mostly to add a VM. No edit does that, so a
             # failed trial does not refute it.

@@ -9,7 +9,8 @@ from __future__ import annotations
 from dataclasses import replace
 
 from cluster.tools.chaos.file import Loaded
-from cluster.tools.remedies.weaknesses import asked_by, breaks, decisive_vms, failed_accounts
+from cluster.tools.remedies.spreading import breaks
+from cluster.tools.remedies.weaknesses import asked_by, decisive_vms, failed_accounts
 from fusion.availability.services.spec import ServiceGroup, ServiceSpec, format_group, in_order
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Run
 from fusion.chaos.experiment.spec import Experiment

@@ -17,6 +17,9 @@ from cluster.tools.remedies.weaknesses import weaknesses_of
 from cluster.tools.remedies.written_file import WrittenDatacenter
 from fusion.availability.platforms import has_setting
 from fusion.chaos.experiment.evidence import Evidence
+from fusion.chaos.experiment.selection import Parties, candidates
+from fusion.chaos.experiment.spec import PlannedFault
+from fusion.chaos.faults.kinds import Extent, PartyRole
 from fusion.errors import FusionError
 from fusion.spec import Datacenter
 
@@ -58,7 +61,9 @@ def _candidates(loaded: Loaded, evidence: Evidence) -> Iterator[Candidate]:
         if edit in seen:
             continue
         seen.append(edit)
-        if edited := _edited(edit, file, loaded.datacenter):
+        edited = _edited(edit, file, loaded.datacenter)
+        is_against_outage = sort is not Sort.OTHER
+        if edited and not (is_against_outage and _loses_new_hosts(edited, loaded.datacenter)):
             yield Candidate(sort, edit.title, file.lines(edit.changes), edited)
 
 
@@ -87,6 +92,29 @@ def _edited(edit: Edit, file: WrittenDatacenter, before: Datacenter) -> Loaded |
     after = edited.datacenter
     is_same = replace(after, notes=before.notes, written_keys=before.written_keys) == before
     return None if is_same or _displaces_vms(before, after) else edited
+
+
+def _loses_new_hosts(edited: Loaded, before: Datacenter) -> bool:
+    """Return whether the edit adds hosts, and one fault stops them with all of their clusters."""
+    after = edited.datacenter
+    old = {host.name for host in before.hosts}
+    clusters = {host.cluster for host in after.hosts if host.name not in old}
+    hosts = {host.name for host in after.hosts if host.cluster in clusters}
+    return bool(hosts) and any(
+        hosts <= _stopped_hosts(it, after) for it in edited.experiment.faults
+    )
+
+
+def _stopped_hosts(fault: PlannedFault, datacenter: Datacenter) -> set[str]:
+    """Return the hosts that ``fault`` stops with any seed."""
+    spec, selector = fault.kind.spec, fault.targets
+    if spec.extent is Extent.SITE:
+        sites = candidates(selector, spec.targets, Parties.of(datacenter))
+        return {host.name for host in datacenter.hosts if sites == (datacenter.name,)}
+    is_certain = not (selector.depends_on_run or selector.count or selector.share)
+    if not (is_certain and spec.stops_target and spec.strikes_only(PartyRole.HOST)):
+        return set()
+    return set(candidates(selector, spec.targets, Parties.of(datacenter)))
 
 
 def _displaces_vms(before: Datacenter, after: Datacenter) -> bool:

@@ -49,9 +49,9 @@ class Weakness:
     #: VMs that the failed conditions depend on, and those of them that this cause kept down.
     needed: tuple[VmSpec, ...]
     vms: tuple[VmSpec, ...]
-    #: Groups of VMs that should replace each other, and that one fault has struck together.
+    #: Groups of VMs that should replace each other, and that a keep-apart rule can help.
     gathered: tuple[ServiceGroup, ...]
-    #: Targets of all faults, and whether one of the faults took a rack.
+    #: Targets of all faults, and whether a rack has taken one of the ``gathered`` groups.
     struck: frozenset[str]
     is_of_rack: bool
     #: Time that the wait may take within the limit; negative if the other causes exceed that.

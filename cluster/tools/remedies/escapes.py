@@ -8,7 +8,7 @@ from dataclasses import replace
 from cluster.files.datacenter.room import foreseen_launch
 from cluster.tools.chaos.actions.faults import all_planned_faults
 from cluster.tools.chaos.file import Loaded
-from cluster.tools.remedies.weaknesses import takes_rack
+from cluster.tools.remedies.gatherings import takes_rack
 from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import Run
 from fusion.chaos.experiment.spec import Experiment, PlannedFault, Selector

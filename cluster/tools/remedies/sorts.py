@@ -56,6 +56,13 @@ class Sort(StrEnum):
     SLOW = "slow"  # it takes long to boot
     ALONE = "alone"  # there is no second VM that an operator's mistake would spare
     NO_VRM = "no VRM"
+    # Only experiments have the next six; see ``failed_parts``.
+    ALL_HOSTS = "all hosts"  # of a cluster fail together
+    STORAGE_PATH = "storage network"  # no host reaches the storage
+    USER_PATH = "VM network"  # users reach no host
+    WITNESS = "witness"  # it is away when a pair or a cluster needs its vote
+    FEW_DOMAINS = "few failure domains"  # no spread of a group survives the loss of each
+    SNAPSHOT = "snapshot"  # it needs space in a datastore that is full
     OTHER = "other"
 
 
@@ -145,10 +152,15 @@ def _by_faults(wait: Wait, faults: Collection[FaultKind]) -> Reason | None:
         return Reason(Sort.ARRAY, wait.subject)
     if wait.cause is Cause.NO_NETWORK and FaultMechanism.PORT in mechanisms:
         return Reason(Sort.ALONE, "")
-    if wait.cause in _CUT_OFF and FaultMechanism.UPLINK in mechanisms:
-        of_switch = any(kind.spec.strikes_only(PartyRole.PHYSICAL_SWITCH) for kind in faults)
-        return Reason(Sort.SWITCH if of_switch else Sort.UPLINK, "")
-    return None
+    return of_wiring(faults) if wait.cause in _CUT_OFF else None
+
+
+def of_wiring(faults: Collection[FaultKind]) -> Reason | None:
+    """Return the reason for hosts that are cut off, if a switch or an uplink has failed."""
+    if all(kind.spec.mechanism is not FaultMechanism.UPLINK for kind in faults):
+        return None
+    of_switch = any(kind.spec.strikes_only(PartyRole.PHYSICAL_SWITCH) for kind in faults)
+    return Reason(Sort.SWITCH if of_switch else Sort.UPLINK, "")
 
 
 def _by_settings(

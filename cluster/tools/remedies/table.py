@@ -122,8 +122,29 @@ REMEDIES: Mapping[Sort, Remedy] = {
         [start_edits.restart_needs_first, start_edits.start_after_needs],
     ),
     Sort.NEED: Remedy("add a second VM that meets the need, on another host"),
+    Sort.ALL_HOSTS: Remedy(
+        "add hosts in another rack or site, with independent power", [edits.add_host]
+    ),
+    Sort.STORAGE_PATH: Remedy("give the storage network a second, independent path"),
+    Sort.USER_PATH: Remedy("give the VM network a second, independent path"),
+    Sort.WITNESS: Remedy("bring the witness (arbiter) back, and keep it at a third site"),
+    Sort.FEW_DOMAINS: Remedy("add a failure domain, and spread the VMs over all of them"),
+    Sort.SNAPSHOT: Remedy("delete the snapshot, or add space to the datastore"),
     Sort.OTHER: Remedy(""),
 }
+
+#: Sorts whose advice names the failed part. Edits against other sorts only limit the harm.
+OF_FAILED_PARTS = (
+    Sort.NETWORK,
+    Sort.SWITCH,
+    Sort.UPLINK,
+    Sort.ALL_HOSTS,
+    Sort.STORAGE_PATH,
+    Sort.USER_PATH,
+    Sort.WITNESS,
+    Sort.FEW_DOMAINS,
+    Sort.SNAPSHOT,
+)
 
 #: Edits against a failed condition whose cause no account of an outage has, by its figure.
 EDITS_BY_FIGURE: Mapping[str, Callable[[Shortfall, WrittenDatacenter], Iterator[Edit]]] = {

@@ -3,21 +3,26 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Sequence, Set
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from fnmatch import fnmatchcase
 
 from cluster.tools.remedies.edits import Weakness
+from cluster.tools.remedies.failed_parts import FailedParts
+from cluster.tools.remedies.fault_reach import FaultReach
+from cluster.tools.remedies.gatherings import Gatherings
 from cluster.tools.remedies.shortfalls import failed_findings
 from cluster.tools.remedies.sorts import Reason, Sort, reason_of
+from cluster.tools.remedies.spreading import breaks, has_spare_vm, more_members
 from fusion.availability.guest_record.entries import OFF_HOST
 from fusion.availability.services.spec import ServiceGroup, groups_of
 from fusion.chaos.experiment.cold_starts import array_returns_s
 from fusion.chaos.experiment.deciding import account_for, counted_accounts
 from fusion.chaos.experiment.downtime_figure import figure_of
-from fusion.chaos.experiment.evidence import Evidence, Finding, ObservedFault, OrderOutcome, Run
+from fusion.chaos.experiment.evidence import Evidence, Finding, OrderOutcome, Run
 from fusion.chaos.experiment.figures import FIGURES, SERVICE_AVAILABILITY, Downtime
 from fusion.chaos.experiment.margins import margins_of
+from fusion.chaos.experiment.ordered_snapshots import growing_snapshots, vms_with_snapshots
 from fusion.chaos.experiment.spec import Hypothesis
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.health.accounts.causes import Cause
@@ -48,7 +53,6 @@ def weaknesses_of(evidence: Evidence, datacenter: Datacenter) -> Iterator[tuple[
     groups, alone = asked_by([finding for finding, _ in failed], datacenter)
     needed = alone.union(*(group.vms for group in groups))
     specs = [vm.spec for vm in datacenter.vms]
-    gathered = tuple(group for group in groups if _is_gathered(group, run, datacenter))
     struck = frozenset(target for fault in run.faults for target in fault.targets)
     for finding, account in failed:
         for row in sorted(cause_rows(account), key=lambda row: -row.seconds):
@@ -56,34 +60,63 @@ def weaknesses_of(evidence: Evidence, datacenter: Datacenter) -> Iterator[tuple[
             waiting = _waiting_for(phase.cause, run)
             broken = (group.vms for group in groups if breaks(waiting, group))
             vms = {phase.vm} | (waiting & alone.union(*broken))
+            need = next((group for group in groups if str(group) == phase.need), None)
+            members = [it for it in specs if it.name in (need.vms if need else (phase.vm,))]
+            reach = FaultReach(evidence, datacenter, account, phase)
+            parts = FailedParts(reach, members, datacenter)
+            gatherings = Gatherings(groups, reach, run, datacenter)
             weakness = Weakness(
                 datacenter=datacenter,
                 wait=phase.wait,
                 needed=tuple(spec for spec in specs if spec.name in needed),
                 vms=tuple(spec for spec in specs if spec.name in vms),
-                gathered=gathered,
+                gathered=gatherings.separable,
                 struck=struck,
                 ordered_hosts=frozenset(order.host for order in run.orders if order.host),
-                is_of_rack=any(takes_rack(fault, datacenter) for fault in run.faults),
+                is_of_rack=gatherings.are_in_racks,
                 allowed_s=_allowed_s(finding, account, row, run),
                 late_s=_late_s(phase.wait, run, datacenter),
             )
-            begun = [FaultKind(it.kind) for it in run.faults if it.began_s <= phase.to_s]
-            reason = reason_of(phase.wait, begun, datacenter)
-            if phase.order and _are_ordered_together(phase, groups, run):
-                reason = replace(reason, remedy=_IN_TURN)
-            elif phase.order and phase.cause is Cause.HOST_BOOT:
-                # HA doesn't fail VMs over during an orderly reboot.
-                reason = replace(reason, sort=Sort.ALONE)
-            elif reason.sort is Sort.START_ORDER and not _is_started_by_platform(phase.wait, run):
-                reason = replace(reason, sort=Sort.OTHER, remedy=_AFTER_NEEDS)
-            elif reason.sort is Sort.ALONE and _has_no_host_left(phase, weakness):
-                reason = replace(reason, sort=Sort.NONE_LEFT)
-            is_gathered = any(str(group) == phase.need for group in gathered)
-            if is_gathered:
-                yield Reason(Sort.TOGETHER, phase.need), weakness
-            if not (is_gathered and phase.cause in (Cause.FENCING, Cause.DETECTION)):
-                yield replace(reason, lost=struck), weakness
+            of_place = gatherings.reasons_of(need)
+            yield from ((reason, weakness) for reason in of_place)
+            if of_place and phase.cause in (Cause.FENCING, Cause.DETECTION):
+                continue
+            for of_wait in _reasons_of_wait(phase, need, run, datacenter):
+                for reason in parts.helpful_reasons(of_wait, phase.wait):
+                    sized = _with_size_of_group(reason, phase, need)
+                    yield replace(sized, lost=sized.lost or struck), weakness
+
+
+def _reasons_of_wait(
+    phase: Phase, need: ServiceGroup | None, run: Run, datacenter: Datacenter
+) -> list[Reason]:
+    """Return the reasons that follow from the wait of ``phase``, and from the orders before it."""
+    begun = [FaultKind(it.kind) for it in run.faults if it.began_s <= phase.to_s]
+    reason = reason_of(phase.wait, begun, datacenter)
+    if phase.order and _are_ordered_together(phase, need, run):
+        return [replace(reason, remedy=_IN_TURN)]
+    if phase.order and phase.cause is Cause.HOST_BOOT:
+        # HA doesn't fail VMs over during an orderly reboot.
+        return [replace(reason, sort=Sort.ALONE)]
+    if reason.sort is Sort.START_ORDER and not _is_started_by_platform(phase.wait, run):
+        return [replace(reason, sort=Sort.OTHER, remedy=_AFTER_NEEDS)]
+    if reason.sort is Sort.DATASTORE:
+        snapshot = replace(reason, sort=Sort.SNAPSHOT)
+        with_snapshots = vms_with_snapshots(run.orders, phase.wait.from_s)
+        if breaks(with_snapshots, need) if need else phase.vm in with_snapshots:
+            return [snapshot]  # it needs space for every write, even to a thick volume
+        if growing_snapshots(run.orders, phase.wait, datacenter):
+            return [snapshot, reason]
+    return [reason]
+
+
+def _with_size_of_group(reason: Reason, phase: Phase, need: ServiceGroup | None) -> Reason:
+    """Return ``reason`` without its advice of a second VM, if the group has lost several."""
+    is_of_hosts = phase.cause in (Cause.FENCING, Cause.DETECTION, Cause.HOST_DOWN, Cause.HOST_BOOT)
+    asks_for_second_vm = is_of_hosts and reason.sort in (Sort.SLOW, Sort.ALONE)
+    if asks_for_second_vm and not reason.remedy and need and has_spare_vm(need):
+        return replace(reason, remedy=more_members(need, len(phase.silent)))
+    return reason
 
 
 def decisive_vms(evidence: Evidence, datacenter: Datacenter) -> set[str]:
@@ -100,13 +133,6 @@ def decisive_vms(evidence: Evidence, datacenter: Datacenter) -> set[str]:
     for _, weakness in weaknesses_of(evidence, datacenter):
         vms.update(vm for group in weakness.gathered for vm in group.vms)
     return vms
-
-
-def takes_rack(fault: ObservedFault, datacenter: Datacenter) -> bool:
-    """Return whether the targets of ``fault`` are all hosts of one rack, and more than one."""
-    racks = {host.rack for host in datacenter.hosts if host.name in fault.targets}
-    hosts = {host.name for host in datacenter.hosts if host.rack in racks}
-    return len(racks) == 1 and len(hosts) > 1 and hosts == set(fault.targets)
 
 
 def asked_by(
@@ -131,23 +157,12 @@ def _waiting_for(cause: Cause, run: Run) -> set[str]:
     return {phase.vm for account in of_vms for phase in account.phases if phase.cause is cause}
 
 
-def breaks(vms: Set[str], group: ServiceGroup) -> bool:
-    return len(set(group.vms) - vms) < group.least
-
-
-def _is_gathered(group: ServiceGroup, run: Run, datacenter: Datacenter) -> bool:
-    """Return whether one host or rack has taken more VMs of ``group`` than that can spare."""
-    of_one_part = (it for it in run.faults if len(it.targets) == 1 or takes_rack(it, datacenter))
-    return group.least < len(group.vms) and any(breaks(set(it.vms), group) for it in of_one_part)
-
-
-def _are_ordered_together(phase: Phase, groups: Sequence[ServiceGroup], run: Run) -> bool:
+def _are_ordered_together(phase: Phase, need: ServiceGroup | None, run: Run) -> bool:
     """Return whether orders took down several VMs that could have replaced each other."""
     if phase.cause is Cause.SITE_RECOVERY:  # a group moves as a whole
         return False
-    has_spare_vm = any(str(it) == phase.need and it.least < len(it.vms) for it in groups)
     ordered = {each.vm for account in run.accounts for each in account.phases if each.order}
-    return has_spare_vm and len(ordered.intersection(phase.silent)) > 1
+    return need is not None and has_spare_vm(need) and len(ordered.intersection(phase.silent)) > 1
 
 
 def _is_started_by_platform(wait: Wait, run: Run) -> bool:
@@ -166,13 +181,6 @@ def _is_started_by_platform(wait: Wait, run: Run) -> bool:
     accepted = (order for order in run.orders if order.outcome is not OrderOutcome.REFUSED)
     starts_s = (it.at_s for it in accepted if it.vm == wait.vm and it.command.name == "vm start")
     return not any(off_s[-1] <= at_s <= wait.from_s for at_s in starts_s)
-
-
-def _has_no_host_left(phase: Phase, weakness: Weakness) -> bool:
-    """Return whether a VM waited for its host because no other one was in service."""
-    clusters = {cluster.name for cluster in weakness.clusters}
-    hosts = {it.name for it in weakness.datacenter.hosts if it.cluster in clusters and it.start}
-    return phase.cause is Cause.HOST_DOWN and hosts <= weakness.struck | weakness.ordered_hosts
 
 
 def _late_s(wait: Wait, run: Run, datacenter: Datacenter) -> float:
