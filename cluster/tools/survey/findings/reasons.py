@@ -6,6 +6,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 
 from cluster.tools.remedies.sorts import Reason, Sort, reason_of
+from cluster.tools.remedies.spreading import Spread, has_spare_vm
 from cluster.tools.survey.analysis.failures import NETWORK, Failure, Part
 from cluster.tools.survey.analysis.harm import TrialResult, ended_s
 from cluster.tools.survey.analysis.outlook import Outlook
@@ -226,8 +227,22 @@ class Reasons:
             others = self._served - result.silent
             return Reason(Sort.ONE_SWITCH, str(group), text) if others else reason
         if reason.sort in (Sort.NO_ROOM, Sort.PRIORITY):
-            return Reason(Sort.TOGETHER, str(group), text)
+            return self._together(result, group, under, text) or replace(reason, text=text)
         return replace(reason, text=text)
+
+    def _together(
+        self, result: TrialResult, group: ServiceGroup, part: Part, text: str
+    ) -> Reason | None:
+        """Return what lets VMs on one ``part`` survive it; None if the group needs them all."""
+        if not has_spare_vm(group):
+            return None
+        clusters = {self._specs[vm].cluster for vm in group.vms if vm in self._specs}
+        would_reset = all(self._has_ha(vm) for vm in group.vms if vm in self._specs)
+        if would_reset and clusters.issubset(self.without_quorum(result)):
+            lost = lost_voters(self._datacenter, (each for _, each in result.case.failures))
+            return Reason(Sort.NO_QUORUM, min(clusters), text, frozenset(lost))
+        spread = Spread.of(group, self._datacenter, is_of_racks=part.role == "rack")
+        return Reason(Sort.TOGETHER, str(group), text, remedy=spread.advice())
 
     def _left_off(self, result: TrialResult, group: ServiceGroup, reason: Reason) -> Reason:
         """Return ``reason`` with that for which VMs stay off although their hosts boot."""
@@ -315,9 +330,11 @@ class Reasons:
             )
             text = f"{spec.name} has no standby that survives"
             return Reason(Sort.TOGETHER, spec.name, text, remedy=remedy)
-        if under := self._part_under(result, group):
-            return Reason(Sort.TOGETHER, str(group), self._gathered(result, group, under))
-        return replace(reason, sort=Sort.SLOW, about=spec.name)
+        under = self._part_under(result, group)
+        together = under and self._together(
+            result, group, under, self._gathered(result, group, under)
+        )
+        return together or replace(reason, sort=Sort.SLOW, about=spec.name)
 
     # Places
 

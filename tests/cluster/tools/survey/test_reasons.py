@@ -21,7 +21,7 @@ from fusion.chaos.experiment.evidence import ObservedFailover
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
 from fusion.health.accounts.waits import Wait
-from fusion.spec import Datacenter, Manager
+from fusion.spec import Datacenter, Manager, Quorum
 
 PLACEMENT = {"db": "h1", "web-1": "h2", "web-2": "h2", "batch": "h1"}
 
@@ -102,6 +102,33 @@ def test_vms_that_replace_each_other_on_one_host(datacenter: Datacenter) -> None
     found = reason(datacenter, "web", Cause.NO_ROOM, "host h2 dies")
     assert found.sort is Sort.TOGETHER
     assert found.text == "all VMs of web-* are on host h2; no host with room for web-1"
+
+
+def test_no_rule_is_advised_if_the_other_host_would_lose_its_quorum(datacenter) -> None:
+    clusters = tuple(replace(it, quorum=Quorum()) for it in datacenter.clusters)
+    again = [failover("web-1", "h1", lasts_s=20.0)]
+    args = "web", {Cause.FENCING: 20.0}, "host h2 dies"
+    for hosts, sort in ((2, Sort.NO_QUORUM), (3, Sort.TOGETHER)):
+        site = replace(datacenter.with_hosts(datacenter.hosts[:hosts]), clusters=clusters)
+        assert reason(site, *args, recoveries=again).sort is sort
+
+
+@pytest.mark.parametrize(
+    ("group", "sort", "words"),
+    [
+        ({"least": 1}, Sort.TOGETHER, "keep-apart"),
+        ({"least": 2, "vms": ("web-1", "web-2", "db")}, Sort.TOGETHER, "a third failure domain"),
+        ({"least": 2}, Sort.SLOW, "add a second VM"),
+    ],
+)
+def test_a_rule_is_advised_only_if_a_spread_survives(datacenter, group, sort, words) -> None:
+    data, web, shop = datacenter.services
+    web = replace(web, needs=(replace(web.needs[0], **group),))
+    site = replace(datacenter, services=(data, web, shop))
+    again = [failover("web-1", "h3", lasts_s=20.0)]
+    found = reason(site, "web", {Cause.FENCING: 20.0}, "rack r1 loses power", recoveries=again)
+    assert found.sort is sort
+    assert words in remedy_for(found, site)
 
 
 @pytest.mark.parametrize(
