@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from fusion.base.not_modelled import not_modelled
 from fusion.errors import InvalidInput
 
 #: Value of the key ``platform`` for the emulator's own defaults.
@@ -112,9 +113,8 @@ def platform_named(written: str) -> str:
     """Return the value of the key ``platform`` for a name in any case. Raises ``InvalidInput``."""
     name = written.lower()
     if name not in (*PLATFORMS, NO_PLATFORM):
-        raise InvalidInput(
-            f"{written!r} is no platform; write {', '.join(PLATFORMS)} or {NO_PLATFORM}"
-        )
+        hint = not_modelled(name) or f"write {', '.join(PLATFORMS)} or {NO_PLATFORM}"
+        raise InvalidInput(f"{written!r} is no platform; {hint}")
     return name
 
 

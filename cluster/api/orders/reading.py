@@ -11,6 +11,7 @@ from cluster.api.connection import Connection, Result
 from cluster.api.orders.command import Command
 from cluster.api.orders.table import COMMANDS, LEFT_OUT, SHORT
 from fusion.base.names import suggestion
+from fusion.base.not_modelled import not_modelled
 from fusion.errors import InvalidInput
 
 
@@ -98,6 +99,8 @@ def _named(words: Sequence[str]) -> tuple[str, list[str]]:
     following = dict.fromkeys(c.split()[known] for c in COMMANDS if c.startswith(group))
     listed = f"{f'after {group}' if known else ''}there are {', '.join(following)}"
     wrong = heads[known + 1]
+    if len(words) > known and (lacking := not_modelled(words[known])):
+        raise InvalidInput(f"{wrong!r} is no order; {lacking}")
     hint = suggestion(wrong, [group + word for word in following], listed)
     raise InvalidInput(f"{wrong!r} is no order; {hint if len(words) > known else listed}")
 

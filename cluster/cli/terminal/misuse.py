@@ -10,6 +10,7 @@ from typing import Any
 from cluster.cli.command_table import command_entries
 from cluster.cli.terminal.subjects import directions
 from fusion.base.names import closest
+from fusion.base.not_modelled import not_modelled
 
 #: Commands in place of words that there are not. The first one counts whose group has it.
 MEANT: Mapping[str, Sequence[str]] = {
@@ -172,6 +173,8 @@ def _advice(written: str, group: str) -> str:
         return way
     if meant := _meant(written, word, group):
         return f"did you mean '{meant}'?"
+    if lacking := not_modelled(word):
+        return lacking
     if group == "fusion" and word.replace("-", "").isalpha():
         return f"see 'fusion --help', or search the manual with 'fusion docs {word}'"
     return f"see '{group} --help'"

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from difflib import get_close_matches
 
+from fusion.base.not_modelled import not_modelled
 from fusion.chaos.faults.kinds import FaultKind
 
 CUT_FROM_STORAGE = "to cut a host off from its storage, write partition with planes: storage"
@@ -51,6 +52,8 @@ _SUBJECTS = (
 def kind_hint(written: str, of_rack: str) -> str:
     """Return the end of a sentence about ``written``; ``of_rack`` is the way to select a rack."""
     words = _words(written)
+    if lacking := not_modelled(written):
+        return lacking
     if _PLACES.intersection(words):
         return f"for a whole rack, write host_crash with {of_rack}"
     if advice := order_hint(written):

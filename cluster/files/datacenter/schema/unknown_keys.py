@@ -15,6 +15,7 @@ from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.examples import EXAMPLES
 from cluster.files.datacenter.schema.readers import Path
 from fusion.base.names import closest, is_misspelt
+from fusion.base.not_modelled import REPLICATION, not_modelled
 
 #: Keys that other programs have for those of the datacenter file. If the same value would mean
 #: something else under our key, it needs ``_ADVICE`` instead.
@@ -87,6 +88,7 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
     **dict.fromkeys(("priority", "ha_priority"), ("restart_priority",)),
     **dict.fromkeys(("nas", "san"), ("storage",)),
     "template": ("flavour",),
+    "hypervisor": ("platform",),
     "balloon": ("memory_reservation",),
 }
 
@@ -207,7 +209,6 @@ _ADVICE = {
         ("services.needs.optional", "services.needs.required"),
         "write optional groups under wants, beside needs",
     ),
-    **dict.fromkeys((".backup", ".backups", "vms.backup"), f"backups are not modelled; {_COPIED}"),
     **dict.fromkeys(
         ("hosts[].cpu", "hosts[].cpus"),
         "write sockets for the number of processors, and cores for the cores of each",
@@ -230,6 +231,7 @@ _ADVICE = {
 }
 
 _OF_MIRRORING = re.compile("mirror|replica|stretch|metro")
+_OF_REPLICATION = re.compile("replication|^a?sync(hronous)?$")
 _OF_ADMISSION = re.compile("failures|tolera|failover_(cap|lev|host)|spare|reserve|n_?(plus|\\+)")
 _ADMISSION = (
     "capacity for the VMs of dead hosts is the admission of a cluster, such as {policy: slots, "
@@ -320,7 +322,12 @@ def _synonym(key: _UnknownKey) -> str:
 
 
 def _advice_on_subject(key: _UnknownKey) -> str:
-    """Return advice on affinity and on mirrored storage, for which programs have many keys."""
+    """Return advice on a subject for which other programs have many keys."""
+    is_of_hardware = key.section in ("hosts", "networks", "vrm")  # there, a backup is a spare part
+    if not is_of_hardware and (lacking := not_modelled(key.plain)):
+        return lacking
+    if key.section in ("services", "vms") and _OF_REPLICATION.search(key.plain):
+        return REPLICATION
     if key.plain.endswith("affinity"):
         return _APART if "anti" in key.plain else _RULE("keep-together", "")
     if key.section == "storage" and _OF_MIRRORING.search(key.plain) and not key.places:

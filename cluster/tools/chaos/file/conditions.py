@@ -7,6 +7,7 @@ from typing import Annotated
 
 from cluster.files.datacenter.schema.mistakes import did_you_mean, shown
 from cluster.files.datacenter.schema.readers import Matching
+from fusion.base.not_modelled import not_modelled
 from fusion.base.valid_names import composed
 from fusion.chaos.experiment.figures import ERROR_BUDGET_USED, FIGURES, Figure
 from fusion.chaos.experiment.spec import Comparison, Condition
@@ -115,9 +116,9 @@ def parse_condition(value: object) -> Condition:
 
 
 def _advice(written: str) -> str:
-    return next(
-        (it for topic, it in _TOPICS.items() if re.search(topic, written[:100].lower())), ""
-    )
+    on_topics = (it for topic, it in _TOPICS.items() if re.search(topic, written[:100].lower()))
+    figure = written.strip().partition(" of ")[0]  # a VM may well be called backup
+    return not_modelled(figure) or next(on_topics, "")
 
 
 def _bound(written: str, figure: Figure) -> float:

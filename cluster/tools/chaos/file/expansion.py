@@ -11,6 +11,7 @@ from cluster.tools.chaos.file.commands import with_command
 from cluster.tools.chaos.file.mistakes import without_duration
 from cluster.tools.chaos.file.schema import ExperimentFile, FaultEntry, OrderEntry, SelectorEntry
 from fusion.base.names import capitalised
+from fusion.base.not_modelled import not_modelled
 from fusion.chaos.experiment.figures import EXIT_CODE
 from fusion.chaos.experiment.formatting import format_condition
 from fusion.chaos.experiment.spec import (
@@ -290,6 +291,8 @@ def _meant_key(key: str, possible: Sequence[str], kind: FaultKind) -> str:
         return f"it belongs in faults[].targets.{key}"
     if key in ("until", "end", "heal_at") and kind.spec.takes_duration:
         return "write its length in place of its end, such as lasts: 30s"
+    if lacking := not_modelled(key):
+        return lacking
     if key == "delay" and "latency" in possible:
         return "did you mean latency?"
     if key in ("between", "groups", "sides") and kind.spec.of_links:
