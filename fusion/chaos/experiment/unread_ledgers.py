@@ -6,6 +6,7 @@ from fnmatch import fnmatchcase
 
 from fusion.availability.services.clients import own_clients
 from fusion.base.names import format_names
+from fusion.base.not_modelled import REPLICATION
 from fusion.chaos.experiment.evidence import Run
 from fusion.chaos.experiment.missing_requests import OF_LEDGERS
 from fusion.chaos.experiment.spec import Condition
@@ -32,6 +33,15 @@ def unread_ledgers(condition: Condition, run: Run) -> str:
     place = "disk" if all(client.durable for client in unread) else "disk or memory"
     has_others = any(client.vm not in vms for client in counted)
     advice = "; ask about the other VMs with 'of'" if has_others else ""
+    if _leave_replicas(vms, run):
+        advice = f"; {REPLICATION}"
     return (
         f"at the end, the {place} of {format_names(sorted(vms), NAMED)} could not be read{advice}"
     )
+
+
+def _leave_replicas(unread: set[str], run: Run) -> bool:
+    """Return whether an ``unread`` VM has a replica that was read, but never got its writes."""
+    read = {client.vm for client in run.clients if client.lost is not None} - unread
+    groups = (set(service.replicas) for service in run.services)
+    return any(replicas & unread and replicas & read for replicas in groups)

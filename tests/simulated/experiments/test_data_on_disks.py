@@ -153,6 +153,21 @@ def test_the_verdict_names_the_disk_that_was_not_read(tmp_path):
     assert verdict.why.endswith("disk of db could not be read; ask about the other VMs with 'of'.")
 
 
+@pytest.mark.parametrize(
+    ("kind", "is_said"), [("primary", True), ("majority", True), ("all", False)]
+)
+def test_an_unread_replica_gets_a_word_on_replication(tmp_path, kind, is_said):
+    [db] = LOCAL["vms"]
+    vms = [
+        db,
+        db | {"name": "db2", "initial_host": "h1"},
+        db | {"name": "db3", "initial_host": "h3"},
+    ]
+    keys = LOCAL | {"vms": vms, "services": [{"name": "data", "needs": [{kind: "db*"}]}]}
+    why = carried_out(tmp_path, keys, [CRASH]).verdict.why
+    assert ("replication between VMs" in why, "ask about" in why) == (is_said, not is_said)
+
+
 def test_many_disks_are_read_at_once_and_again_with_the_same_result(tmp_path, monkeypatch):
     read_back = Observer.read_back
     lasted_s = []

@@ -690,8 +690,10 @@ class Observer:
             if are_final or self._clock.now() > until_s:
                 break
             await self._clock.sleep(interval_s / 2)
+        datacenter, states = self.datacenter, services.final_states()
+        sharing_disks = {vm for cluster in datacenter.guest_clusters for vm in cluster.vms}
         return service_results(
-            self.datacenter.services, services.final_states(), self.gateway_zero_s, lasts_s
+            datacenter.services, states, self.gateway_zero_s, lasts_s, sharing_disks
         )
 
     async def _read_for_services(self, services: ObservedServices) -> None:
