@@ -58,6 +58,7 @@ PLATFORMS: Mapping[str, Platform] = {
             "clusters.isolation_delay": Default("60s", _DEEPDIVE),
             "clusters.storage_fault_delay": Default("320s", _DEEPDIVE),
             "clusters.unprotected_vms": Default("keep", ASSUMED),
+            "clusters.admission_counts": Default("reservations", _AVAILABILITY),
             "clusters.memory_overcommit": Default({"ratio": 1}, ASSUMED),
             "clusters.memory_overcommit.restart_ratio": Default(3, ASSUMED),
             "clusters.migration.compression": Default("none", ASSUMED),

@@ -7,6 +7,7 @@ from typing import Any
 
 from fusion.availability.assumed_values import BUILT_IN, GUEST_BOOT_S, assumed_values
 from fusion.availability.platforms import PLATFORMS
+from fusion.policy.availability.admission import keeps_room
 from fusion.spec import Datacenter
 from fusion.storage.pool_notes import pool_notes
 from fusion.units import format_duration, parse_duration
@@ -104,6 +105,9 @@ def _responses(site: Datacenter) -> dict[str, set[object]]:
         "clusters.autostart_timeout": {each.autostart_timeout_s for each in site.clusters},
         "clusters.unprotected_vms": {each.unprotected_vms for each in site.clusters},
         "clusters.shutdown_policy": {each.shutdown_policy for each in site.clusters},
+        "clusters.admission_counts": {
+            each.admission.counts for each in site.clusters if keeps_room(each)
+        },
         "clusters.memory_overcommit.restart_ratio": {
             each.restart_ratio or each.memory_ratio for each in site.clusters
         },

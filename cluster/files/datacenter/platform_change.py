@@ -101,9 +101,9 @@ def _cluster(
         compression=found.migration.compression,
         overhead_s=found.migration.overhead_s,
     )
-    return replace(
-        cluster, migration=migration, **{name: getattr(found, name) for name in _OF_CLUSTER}
-    )
+    admission = replace(cluster.admission, counts_reservations=found.admission.counts_reservations)
+    fields = {name: getattr(found, name) for name in _OF_CLUSTER}
+    return replace(cluster, migration=migration, admission=admission, **fields)
 
 
 def _own_keys(site: Datacenter, keys: _Keys, written: Collection[str]) -> _Keys:
@@ -141,6 +141,7 @@ def _cluster_keys(cluster: ClusterSpec) -> _Keys:
         "clusters.storage_fault_delay": cluster.storage_fault_delay_s,
         "clusters.unprotected_vms": cluster.unprotected_vms.value,
         "clusters.shutdown_policy": cluster.shutdown_policy.value,
+        "clusters.admission_counts": cluster.admission.counts,
         "clusters.migration.compression": cluster.migration.compression.value,
         "clusters.migration.overhead": cluster.migration.overhead_s,
         "clusters.quorum": quorum is not None

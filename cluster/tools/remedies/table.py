@@ -227,7 +227,11 @@ def _is_applied(reason: Reason, datacenter: Datacenter) -> bool:
             return vm.restart_priority is RestartPriority.HIGH
         case Sort.NO_ROOM if vm is not None:
             clusters = (it for it in datacenter.clusters if it.name == vm.cluster)
-            return any(it.admission.kind is not AdmissionKind.NONE for it in clusters)
+            # Admission control that counts reservations would keep no memory free.
+            admissions = (it.admission for it in clusters)
+            return any(
+                it.kind is not AdmissionKind.NONE or it.counts_reservations for it in admissions
+            )
     return False
 
 

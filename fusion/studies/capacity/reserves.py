@@ -123,6 +123,7 @@ class Reserves:
             cpu_mhz=sum(load.cpu_mhz for load in loads) / len(loads),
             memory_bytes=sum(load.memory_bytes for load in loads) // len(loads),
             reserved_bytes=sum(load.reserved_bytes for load in loads) // len(loads),
+            stated_reservation_bytes=sum(it.stated_reservation_bytes for it in loads) // len(loads),
         )
 
     def fullest(self, cluster: str, *, with_data: bool) -> float:

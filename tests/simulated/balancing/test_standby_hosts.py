@@ -57,6 +57,7 @@ def managed(
 
 
 GUARDED = ClusterSpec("production", admission=Admission(AdmissionKind.SLOTS))
+BY_RESERVATIONS = replace(GUARDED, admission=replace(GUARDED.admission, counts_reservations=True))
 
 
 def standby(here: Site) -> list[str]:
@@ -99,8 +100,9 @@ def test_a_host_goes_on_standby_without_its_vms_and_stays_there() -> None:
         here.settle()
 
 
-def test_a_host_that_admission_control_needs_stays_on() -> None:
-    with managed(hosts=3, cluster=GUARDED) as (here, power):
+@pytest.mark.parametrize("cluster", [GUARDED, BY_RESERVATIONS], ids=["memory", "reservations"])
+def test_a_host_that_admission_control_needs_stays_on(cluster: ClusterSpec) -> None:
+    with managed(hosts=3, cluster=cluster) as (here, power):
         # Three VMs of 5 GiB fit on each host: two hosts and one to spare for four VMs.
         with pytest.raises(Refused, match="without cna-01, cluster production would not keep"):
             power.put_on_standby(here, "cna-01")
@@ -212,7 +214,7 @@ def test_a_host_that_goes_off_with_a_vm_is_found() -> None:
 
 
 def test_a_host_that_goes_off_though_it_is_needed_is_found() -> None:
-    unchecked = replaced(AdmissionControl, "check_without", lambda _: lambda *_: None)
+    unchecked = replaced(AdmissionControl, "check_without", lambda _: lambda *_, **__: None)
     with unchecked, managed(hosts=3, cluster=GUARDED) as (here, power):
         put_on_standby(here, power, "cna-01")
         assert [each.invariant for each in here.found] == ["only failures use reserved capacity"]
@@ -265,8 +267,24 @@ def test_a_start_gets_the_host_that_admission_control_needs_for_it() -> None:
         here.settle()
 
 
-def test_a_vm_that_grows_gets_the_host_that_admission_control_needs_for_it() -> None:
-    with managed(hosts=4, vms=5, cluster=GUARDED) as (here, power):
+@pytest.mark.parametrize("cluster", [GUARDED, BY_RESERVATIONS], ids=["memory", "reservations"])
+def test_a_vm_that_starts_gets_the_host_that_keeps_memory_for_a_failure(
+    cluster: ClusterSpec,
+) -> None:
+    with managed(hosts=3, vms=4, cluster=cluster) as (here, power):
+        here.order(lambda: here.vrm.StopVm(vrm_pb2.VmOrder(vm="web-0")))
+        put_on_standby(here, power, "cna-01")
+        started = here.order(lambda: here.vrm.StartVm(vrm_pb2.VmOrder(vm="web-0")))
+        assert started.status == SUCCEEDED
+        here.until(lambda: here.host_states()["cna-01"] == NORMAL, "the host")
+        here.settle()
+
+
+@pytest.mark.parametrize("cluster", [GUARDED, BY_RESERVATIONS], ids=["memory", "reservations"])
+def test_a_vm_that_grows_gets_the_host_that_admission_control_needs_for_it(
+    cluster: ClusterSpec,
+) -> None:
+    with managed(hosts=4, vms=5, cluster=cluster) as (here, power):
         put_on_standby(
             here, power, "cna-01"
         )  # the others have three slots each, or two larger ones

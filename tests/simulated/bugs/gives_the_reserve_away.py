@@ -25,5 +25,5 @@ def _all_but_one(_: Any) -> Any:
 def planted() -> AbstractContextManager[Any]:
     bugs = ExitStack()
     bugs.enter_context(replaced(AdmissionControl, "spares", _all_but_one))
-    bugs.enter_context(replaced(AdmissionControl, "check_without", lambda _: lambda *_: None))
+    bugs.enter_context(replaced(AdmissionControl, "check_without", lambda _: lambda *_, **__: None))
     return bugs

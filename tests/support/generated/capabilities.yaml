@@ -326,6 +326,7 @@ admission:
           - {policy: slots, tolerated_hosts: 1}
           - {policy: percentage, cpu: 20, memory: 20}
           - {policy: spare-hosts, hosts: [h3]}
+        admission_counts: !one [memory, reservations]
 
 guest-faults:
   file:

@@ -220,7 +220,10 @@ def cluster_of(cluster: schema.Cluster) -> spec.ClusterSpec:
         counts_used_memory=cluster.counts_used_memory,
         cpu_baseline=cluster.cpu_baseline,
         policy=cluster.policy or "",
-        admission=admission(cluster.admission),
+        admission=replace(
+            admission(cluster.admission),
+            counts_reservations=cluster.admission_counts == "reservations",
+        ),
         isolation_response=spec.IsolationResponse(cluster.isolation_response),
         storage_fault=spec.StorageFault(cluster.storage_fault),
         isolation_delay_s=cluster.isolation_delay,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from cluster.roles.vrm.availability.resync import HostResync
@@ -15,6 +15,7 @@ from fusion.policy.availability.admission import (
     ClusterLoad,
     Member,
     admit,
+    by_memory,
     keeps_room,
     missing_reserve,
     shortage,
@@ -54,9 +55,10 @@ class AdmissionControl:
         Changes that need no more are always admitted. So are those of a VM without a host, which is
         checked when it starts. Hosts on standby count; ``hosts_for_change`` returns those needed.
         """
-        if not _needs_more(vm, spec):
+        cluster = self.inventory.cluster(spec.cluster)
+        if not _needs_more(vm, spec, cluster.admission):
             return
-        if not self.resync.over and keeps_room(self.inventory.cluster(spec.cluster)):
+        if not self.resync.over and keeps_room(cluster):
             raise Refused(
                 f"VM {vm.title} cannot have more yet: the VRM has just restarted, and how much "
                 "room there is will be known once all hosts have reported; try again then"
@@ -64,20 +66,42 @@ class AdmissionControl:
         self.check(spec, but=[vm])
 
     def hosts_for_change(self, vm: Vm, spec: VmSpec) -> list[Host]:
-        """Return the hosts on standby without which ``vm`` with ``spec`` leaves too little room.
+        """Return the hosts on standby without which ``vm`` with ``spec`` leaves too little room."""
+        cluster = self.inventory.cluster(spec.cluster)
+        if not any(_needs_more(vm, spec, each) for each in _rules_for_power(cluster)):
+            return []
+        return self._hosts_for(cluster, [spec], but=[vm])
+
+    def hosts_for_starts(self, vms: Sequence[Vm]) -> Iterator[tuple[Vm, list[Host]]]:
+        """Yield the hosts on standby that admitted ``vms`` need, with a VM of each cluster.
+
+        Only clusters that count reservations admit VMs whose memory leaves too little room.
+        """
+        for cluster in self.inventory.clusters.values():
+            if not cluster.admission.counts_reservations:
+                continue
+            new = [
+                it for it in vms if it.spec.cluster == cluster.name and not it.spec.belongs_to_host
+            ]
+            if new and (hosts := self._hosts_for(cluster, [vm.spec for vm in new], but=new)):
+                yield new[0], hosts
+
+    def _hosts_for(
+        self, cluster: ClusterSpec, specs: Sequence[VmSpec], but: Sequence[Vm]
+    ) -> list[Host]:
+        """Return the hosts on standby that ``cluster`` needs with ``specs`` in place of ``but``.
 
         These are as few as possible, and those that boot soonest.
         """
-        cluster = self.inventory.cluster(spec.cluster)
         hosts = self.inventory.hosts_of(cluster.name)
         off = sorted((host for host in hosts if host.standby), key=lambda host: host.spec.boot_s)
-        if not (off and _needs_more(vm, spec) and keeps_room(cluster)):
+        if not (off and keeps_room(cluster)):
             return []
-        loads = [*self._loads(cluster, but=[vm]), ClusterLoad.of(spec)]
+        loads = [*self._loads(cluster, but), *map(ClusterLoad.of, specs)]
         members = self._members(cluster)
         members += [self._member(host) for host in hosts if _is_coming(host)]
         for count, host in enumerate(off):
-            if not shortage(cluster.admission, members, loads):
+            if not any(shortage(each, members, loads) for each in _rules_for_power(cluster)):
                 return off[:count]
             members.append(self._member(host))
         return off
@@ -87,8 +111,11 @@ class AdmissionControl:
         admission = cluster.admission if keeps_room(cluster) else Admission()
         return spares(admission, self._members(cluster), self._loads(cluster))
 
-    def check_without(self, host: Host) -> None:
-        """Raise ``Refused`` if too little room would be left without ``host``."""
+    def check_without(self, host: Host, *, counts_memory: bool = False) -> None:
+        """Raise ``Refused`` if too little room would be left without ``host``.
+
+        Power management ``counts_memory``, whatever the cluster counts.
+        """
         cluster = self.inventory.cluster(host.spec.cluster)
         if not keeps_room(cluster):
             return
@@ -100,7 +127,7 @@ class AdmissionControl:
                 )
             )
         others = [each for each in self._members(cluster) if each.name != host.name]
-        why = shortage(cluster.admission, others, self._loads(cluster))
+        why = shortage(_admission(cluster, counts_memory), others, self._loads(cluster))
         if why:
             raise Refused(LackOfRoom(f"without {host.name}, {_sentence(cluster, why)}"))
 
@@ -117,12 +144,17 @@ class AdmissionControl:
                 found[cluster.name] = why
         return found
 
-    def missing_reserve(self, cluster: ClusterSpec, without: str = "") -> str:
-        """Return why ``cluster`` lacks its failover reserve now, or would ``without`` a host."""
+    def missing_reserve(
+        self, cluster: ClusterSpec, without: str = "", *, counts_memory: bool = False
+    ) -> str:
+        """Return why ``cluster`` lacks its failover reserve now, or would ``without`` a host.
+
+        A report on the room for a failure ``counts_memory``, whatever the cluster counts.
+        """
         if not keeps_room(cluster):
             return ""
         members = [it for it in self._members(cluster, with_standby=True) if it.name != without]
-        return missing_reserve(cluster, members, self._loads(cluster))
+        return missing_reserve(_admission(cluster, counts_memory), members, self._loads(cluster))
 
     def refuse(self, vms: Sequence[Vm], *, with_standby: bool = False) -> dict[int, str]:
         """Return the reasons why some of ``vms`` cannot start, by number.
@@ -172,9 +204,19 @@ def _is_coming(host: Host) -> bool:
     return host.state is HostState.BOOTING and not host.maintenance
 
 
-def _needs_more(vm: Vm, spec: VmSpec) -> bool:
-    """Return whether ``vm``, which is on a host, would need more there with ``spec``."""
-    return vm.state in ON_HOST and ClusterLoad.of(spec).exceeds(ClusterLoad.of(vm.spec))
+def _admission(cluster: ClusterSpec, counts_memory: bool) -> Admission:
+    return by_memory(cluster.admission) if counts_memory else cluster.admission
+
+
+def _rules_for_power(cluster: ClusterSpec) -> list[Admission]:
+    """Return the rules for which hosts are switched on: that of the cluster, and that of memory."""
+    return list(dict.fromkeys((cluster.admission, by_memory(cluster.admission))))
+
+
+def _needs_more(vm: Vm, spec: VmSpec, admission: Admission) -> bool:
+    """Return whether ``vm``, which is on a host, would count for more with ``spec``."""
+    before, after = (ClusterLoad.of(each).counted_by(admission) for each in (vm.spec, spec))
+    return vm.state in ON_HOST and after.exceeds(before)
 
 
 def _sentence(cluster: ClusterSpec, reason: str) -> str:

@@ -139,14 +139,16 @@ class Hibernation:
         """Return a host for ``vm``, or the task that brings one. Raises ``Refused`` without any."""
         if only_on is not None:
             self._check_host(vm, only_on)
-            return only_on
         try:
-            return self._choose_host(vm)
+            host = only_on or self._choose_host(vm)
         except _NoRoom:
             coming = self._request_host(vm)
             if coming is None:
                 raise
             return coming
+        for _, reserve in self._admission.hosts_for_starts([vm]):
+            self.core.hooks.reserve_needed(vm, reserve)
+        return host
 
     def _check_host(self, vm: Vm, host: Host) -> None:
         """Raise ``Refused`` if ``vm`` cannot wake on ``host`` now."""

@@ -173,7 +173,7 @@ class HostChecks:
             )
         if host in self.awaited.hosts():
             raise Refused(f"host {host.name} is about to get VMs that no other host could take")
-        self.admission.check_without(host)
+        self.admission.check_without(host, counts_memory=True)
 
     def check_unneeded(self, host: Host) -> None:
         """Raise ``GroupCancelled`` if the cluster needs ``host``, which is about to go off."""

@@ -136,7 +136,7 @@ class RollConditions:
     def lacks_reserve(self, cluster: str) -> bool:
         """Return whether ``cluster`` lacks the room, the vote or the copy for a failure."""
         spec = self.core.inventory.cluster(cluster)
-        if self.failure(cluster) or self.admission.missing_reserve(spec):
+        if self.failure(cluster) or self.admission.missing_reserve(spec, counts_memory=True):
             return True
         away = (host for host in self.core.inventory.hosts_of(cluster) if host.maintenance)
         if any(spare < 1 for host in away for spare in self.margins.spare_copies(host).values()):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Sequence
 from dataclasses import KW_ONLY, dataclass, replace
+from functools import partial
 
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.hosts.vrm_takeover import successors, vrm_vms_of
@@ -203,13 +204,13 @@ class RollPlanner:
             throttle_share=expected.throttle_share,
             unprotected_s=expected.unprotected_s,
         )
-        cluster, admission = (
-            self.core.inventory.cluster(host.spec.cluster),
-            self.conditions.admission,
+        cluster = self.core.inventory.cluster(host.spec.cluster)
+        missing_reserve = partial(
+            self.conditions.admission.missing_reserve, cluster, counts_memory=True
         )
-        if not expected.has_room_without or admission.missing_reserve(cluster, without=host.name):
+        if not expected.has_room_without or missing_reserve(without=host.name):
             turn.without_reserve_s = turn.evacuation_s + turn.work_s + turn.boot_s
-            if not expected.has_room_after or admission.missing_reserve(cluster):
+            if not expected.has_room_after or missing_reserve():
                 turn.without_reserve_s = duration_s(turn) + start_s
         elif any(spare < 1 for spare in self.conditions.margins.spare_copies(host).values()):
             turn.without_reserve_s = turn.evacuation_s + turn.work_s + turn.boot_s

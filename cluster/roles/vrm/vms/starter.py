@@ -160,7 +160,8 @@ class VmStarter:
         no host in use can take.
         """
         vms = (it.vm for it in operations if not self.placer.has_run_before_launch(it.vm))
-        refused = self.admission.refuse([vm for vm in vms if not self.core.hooks.restores_vrm(vm)])
+        checked = [vm for vm in vms if not self.core.hooks.restores_vrm(vm)]
+        refused = self.admission.refuse(checked)
         lacking = {
             operation: refused[operation.vm.number]
             for operation in operations
@@ -175,6 +176,10 @@ class VmStarter:
             async with self.placer.turn(operation.vm for operation in batch):
                 for operation, host in await self._place_batch(batch, initial, lacking):
                     by_host.setdefault(host, []).append(operation)
+        without_host = {operation.vm.number for operation in lacking}
+        placed = [vm for vm in checked if vm.number not in without_host]
+        for vm, reserve in self.admission.hosts_for_starts(placed):
+            self.core.hooks.reserve_needed(vm, reserve)
         return by_host, lacking
 
     async def _place_batch(

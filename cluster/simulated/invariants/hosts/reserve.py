@@ -11,9 +11,9 @@ from cluster.simulated.invariants.hosts.failover_room import restoring_vrm
 from cluster.simulated.invariants.invariant import Invariant, Report, Scene
 from fusion.arrays import places
 from fusion.hosts.states import HostState
-from fusion.policy.availability.admission import ClusterLoad, Member, judge
+from fusion.policy.availability.admission import ClusterLoad, Member, by_memory, judge
 from fusion.policy.host_vms import less_own_vms
-from fusion.spec import AdmissionKind, ClusterSpec
+from fusion.spec import Admission, AdmissionKind, ClusterSpec
 from fusion.vms.states import ON_HOST, VmState, vm_id
 
 _STARTING = VM_STATES[VmState.STARTING]
@@ -52,9 +52,13 @@ class ReservedCapacity(Invariant):
         arrived = _without_exempt(arrived, restarted, scene, facts)
         for cluster in clusters:
             _check_spare_hosts(cluster, arrived, scene, known, report)
-            cause = _start_in(cluster, arrived, facts, known) or _standby_in(cluster, asleep, scene)
-            if cause and (why := _why_short(cluster, scene, facts, restarted)):
-                report(cluster.name, text=f"{cause}, and cluster {cluster.name} {why}")
+            for cause, admission in (
+                (_start_in(cluster, arrived, facts, known), cluster.admission),
+                (_standby_in(cluster, asleep, scene), by_memory(cluster.admission)),
+            ):
+                if cause and (why := _why_short(cluster, admission, scene, facts, restarted)):
+                    report(cluster.name, text=f"{cause}, and cluster {cluster.name} {why}")
+                    break
 
     def _clusters_with_reserve(self, scene: Scene) -> list[ClusterSpec]:
         if self._clusters is None:
@@ -144,14 +148,18 @@ def _is_in(vm: int, cluster: ClusterSpec, facts: VrmInspection) -> bool:
 
 
 def _why_short(
-    cluster: ClusterSpec, scene: Scene, facts: VrmInspection, restarted: Collection[int]
+    cluster: ClusterSpec,
+    admission: Admission,
+    scene: Scene,
+    facts: VrmInspection,
+    restarted: Collection[int],
 ) -> str:
     """Return a clause about the capacity that ``cluster`` lacks, or an empty string."""
     in_use = {host.name for host in facts.hosts() if host.state is HostState.NORMAL}
     members = [host for host in scene.hosts if host.cluster == cluster.name]
     members = less_own_vms(members, (vm.spec for vm in facts.vms() if vm.host))
     verdict = judge(
-        cluster.admission,
+        admission,
         [Member.of(host) for host in members if host.name in in_use],
         [
             ClusterLoad.of(vm.spec)

@@ -123,6 +123,9 @@ def test_a_second_site_has_the_platform_unless_it_names_one(tmp_path, written, r
         {"cluster": {"migration": {"compression": "zstd", "overhead": "0s"}}},
         {"cluster": {"migration": {"compression": "none", "overhead": "9s"}}},
         {"cluster": {"migration": {"stream": "3Gbit/s"}}},
+        {"cluster": {"admission": {"policy": "slots"}}},
+        {"cluster": {"admission": {"policy": "slots"}, "admission_counts": "memory"}},
+        {"cluster": {"admission_counts": "reservations"}},
     ],
 )
 def test_an_export_changes_its_platform_like_its_file(tmp_path, keys):
@@ -131,6 +134,24 @@ def test_an_export_changes_its_platform_like_its_file(tmp_path, keys):
         (export := tmp_path / "now.json").write_text(resolved_text(exported))
         for platform, expected in files.items():
             assert load(str(export), replaced={"platform": platform}) == expected
+
+
+@pytest.mark.parametrize("platform", ["none", *PLATFORMS])
+def test_only_vsphere_admits_by_reservations_unless_the_file_decides(platform):
+    def counts(**keys):
+        return loaded(platform, cluster=keys).clusters[0].admission.counts
+
+    assert counts() == ("reservations" if platform == "vsphere" else "memory")
+    assert counts(admission_counts="memory") == "memory"
+    assert counts(admission_counts="reservations") == "reservations"
+
+
+@pytest.mark.parametrize("replaced", [{}, {"platform": "vsphere"}])
+def test_an_export_without_the_rule_of_admission_counts_memory(tmp_path, replaced):
+    tree = json.loads(resolved_text(loaded("vsphere", cluster={"admission": {"policy": "slots"}})))
+    del tree["resolved"]["clusters"][0]["admission"]["counts_reservations"]
+    (export := tmp_path / "old.json").write_text(json.dumps(tree))
+    assert load(str(export), replaced=replaced).clusters[0].admission.counts == "memory"
 
 
 @pytest.mark.parametrize(

@@ -105,7 +105,7 @@ class TestSlots:
         assert verdict.tolerated_hosts == 0
         assert verdict.why == (
             "has 6 slots of 2 GHz and 2 GiB without cna-01, and 7 are needed; add hosts, lower the "
-            "largest CPU reservation or memory among the VMs, or tolerate fewer failures; for VMs "
+            "largest CPU reservation and memory among the VMs, or tolerate fewer failures; for VMs "
             "of mixed sizes, the policy percentage keeps less free"
         )
 
@@ -192,12 +192,15 @@ class TestPercentage:
             1,
         )
 
-    @pytest.mark.parametrize(("cpu", "memory"), [(71, 0), (0, 72)])
-    def test_each_share_can_refuse(self, cpu: float, memory: float) -> None:
+    @pytest.mark.parametrize(
+        ("cpu", "memory", "setting"), [(71, 0, "CPU reservation"), (0, 72, "memory")]
+    )
+    def test_each_share_can_refuse(self, cpu: float, memory: float, setting: str) -> None:
         verdict = judge(by_percentage(cpu, memory), HOSTS, VMS)
         assert not verdict.admitted
         assert verdict.why.endswith(
-            "and only 70.8 % and 71.4 % would be; add hosts, lower reservations or the percentages"
+            "and only 70.8 % and 71.4 % would be; "
+            f"add hosts, lower the {setting} of VMs, or lower the percentages"
         )
 
     def test_an_exactly_met_share_is_accepted(self) -> None:
@@ -217,7 +220,7 @@ class TestSpareHosts:
         assert verdict.why == (
             "keeps cna-01 and cna-02 free for failures, and 133.3 % of the CPU and 133.3 % of the "
             "memory of its 1 other host would be taken; "
-            "add hosts, lower reservations, or keep fewer spare"
+            "add hosts, lower the CPU reservation and memory of VMs, or keep fewer spare"
         )
 
     def test_spare_hosts_that_are_away_are_mentioned(self) -> None:

@@ -14,7 +14,7 @@ from cluster.roles.vrm.inventory.inventory import Inventory
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm
 from fusion.errors import Refused
 from fusion.hosts.states import HostState
-from fusion.spec import Admission, AdmissionKind, ClusterSpec, VmSpec
+from fusion.spec import GIB, Admission, AdmissionKind, ClusterSpec, VmSpec
 from fusion.vms.states import VmState
 from tests.support.migration.migration_facts import a_host, a_vm
 from tests.support.stand_ins import stands_in_for
@@ -167,3 +167,39 @@ def test_a_spare_host_may_not_leave() -> None:
         {}, {}, admission=Admission(AdmissionKind.SPARE_HOSTS, spare_hosts=("cna-1",))
     )
     assert [admits(cluster.control.check_without, host) for host in cluster.hosts] == [True, False]
+
+
+BY_RESERVATIONS = replace(HALF, counts_reservations=True)
+
+
+def test_counted_reservations_decide_orders_and_the_alarm_but_not_the_room_for_a_failure() -> None:
+    cluster = Cluster({}, {}, admission=BY_RESERVATIONS)
+    control, host = cluster.control, cluster.hosts[0]
+    add_vm(cluster, 12)
+    add_vm(cluster, 12)
+    assert admits(control.check, sized(4))
+    assert not control.shortages()
+    assert admits(control.check_without, host)
+    assert not control.missing_reserve(cluster.spec, without=host.name)
+
+    assert control.spares(cluster.spec) == 0
+    assert control.missing_reserve(cluster.spec, counts_memory=True)
+    with pytest.raises(Refused):
+        control.check_without(host, counts_memory=True)
+
+
+def test_only_a_larger_reservation_is_refused_where_reservations_are_short() -> None:
+    cluster = Cluster({}, admission=BY_RESERVATIONS)
+    vm = add_vm(cluster, 12, spec=replace(sized(12), memory_reservation_bytes=9 * GIB))
+    assert cluster.control.shortages()
+    assert admits(cluster.control.check_change, vm, replace(vm.spec, memory_bytes=14 * GIB))
+    more_reserved = replace(vm.spec, memory_reservation_bytes=10 * GIB)
+    assert not admits(cluster.control.check_change, vm, more_reserved)
+
+
+@pytest.mark.parametrize(("gib", "woken"), [(8, 0), (9, 1)])
+def test_an_admitted_start_wakes_the_hosts_that_its_memory_needs(gib: int, woken: int) -> None:
+    cluster = Cluster({}, STANDBY, STANDBY, admission=BY_RESERVATIONS)
+    vm = add_vm(cluster, gib, state=VmState.STARTING)
+    assert not cluster.control.refuse([vm])
+    assert sum(len(hosts) for _, hosts in cluster.control.hosts_for_starts([vm])) == woken
