@@ -11,7 +11,13 @@ import math
 from dataclasses import dataclass
 
 from fusion.chaos.experiment.evidence import Run
-from fusion.chaos.experiment.figures import ERROR_BUDGET_USED, FIGURES, Approximation, FigureScope
+from fusion.chaos.experiment.figures import (
+    ERROR_BUDGET_USED,
+    FIGURES,
+    LATENCY,
+    Approximation,
+    FigureScope,
+)
 from fusion.chaos.experiment.formatting import FigureKey, key_of
 from fusion.chaos.experiment.missing_requests import OF_LATENCY, is_of_requests, parties_of
 from fusion.chaos.experiment.spec import Comparison, Condition, Experiment
@@ -22,6 +28,9 @@ PROMPT = 0.05
 
 #: Share by which a delay may differ between two random draws.
 _DELAY_SPREAD = 0.5
+
+#: Multiple of the 95th percentile of latencies by which the slowest of other draws may differ.
+_SLOWEST = 2.0
 
 #: An outage has two ends, and each may move.
 _ENDS = 2
@@ -78,7 +87,8 @@ class ShortcutErrors:
         if about.figure != "orders_s" and run.outcomes.get(key_of(about)) == best:
             return 0.0
         if is_of_requests(about) and not any(party.gaps for party in parties_of(about, run)):
-            return self._prompt_s  # the longest gap is an interval and a latency
+            # The longest gap is an interval and the latency of the slowest request.
+            return self._prompt_s + _SLOWEST * run.outcomes.get(LATENCY, 0.0)
         is_sum = figure.by is FigureScope.SERVICE and not figure.is_longest
         counts = (len(account.outages()) for account in run.accounts)
         outages = max((1, *counts)) if is_sum else 1
