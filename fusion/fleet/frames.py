@@ -101,6 +101,7 @@ class FleetFrames:
         self._there = HostedVms(domains, self._place)
         self._expected: Ints = np.zeros((2, len(self._frames)), dtype=np.int64)
         self._served_s: Floats = np.zeros(0)  # reads per second that datastores serve at most
+        self._busy_need: Floats = np.zeros(0)  # of the guests in ``_use``
 
     def __bool__(self) -> bool:
         """Whether any host overcommits memory, or has done so."""
@@ -116,25 +117,29 @@ class FleetFrames:
         return self._last_s + STEP_S if len(self._there) else math.inf
 
     def lacks_memory(self) -> bool:
-        """Return whether the VMs of any host have more pages than it has frames.
+        """Return whether the VMs of any host have more pages than it has frames, or nearly as many,
+        so that it could swap at their full load.
 
-        A host that failovers have overfilled may stay so for good. It counts only until its guests
-        have filled their memory, or if it could swap at their full load.
+        A host that failovers have overfilled may stay so for good. Unless it could swap, it counts
+        only until its guests have filled their memory.
         """
         guests, hosts = self._use.guests, len(self._frames)
-        lacking = sums(guests.host, guests.size, hosts) > self._frames
-        if not self._overfills or not some(lacking):
-            return some(lacking)
-        there, busy_need = self._use.places, self._domains.vms.busy_need[self._there.rows]
+        sizes = sums(guests.host, guests.size, hosts)
+        usable = memory.STARTS[memory.Mechanism.BALLOONING] * self._frames
+        if not some(sizes > usable):
+            return False
+        there = self._use.places
         kept = guests.filled - guests.size * memory.MOST_BALLOONED
-        most = np.max([kept, guests.size * busy_need, guests.needed, guests.reserved], axis=0)
-        may_swap = (
-            sums(guests.host, most, hosts)
-            > memory.STARTS[memory.Mechanism.BALLOONING] * self._frames
-        )
+        most = np.max([kept, guests.size * self._busy_need, guests.needed, guests.reserved], axis=0)
+        may_swap = sums(guests.host, most, hosts) > usable
         fills = guests.works & (there.written + there.ballooned < guests.filled)
         changing = sums(guests.host, fills + self._use.slowdown.wanted_s, hosts) > 0
-        return some(lacking & (self._always[self._host_row] | may_swap | changing))
+        lacking = sizes > self._frames
+        return some(may_swap | (lacking & (self._always[self._host_row] | changing)))
+
+    def has_swapped_pages(self) -> bool:
+        """Return whether any guest has pages that it would have to read back at a higher load."""
+        return some(self._use.places.swapped > 0)
 
     def use(self) -> MemoryUse | None:
         """Return the places of pages now; None without overcommitted hosts."""
@@ -211,6 +216,7 @@ class FleetFrames:
             return
         domains.processors.settle(domains.now_s)
         self._use = self._use._replace(guests=self._guests())
+        self._busy_need = domains.vms.busy_need[self._there.rows]
         if due or changed is OvercommitChange.NEEDS_FRAMES:
             self._decide(domains.now_s - self._last_s if due else 0.0)
         if due:

@@ -9,9 +9,10 @@ from typing import NamedTuple
 
 import numpy as np
 
-from fusion.arrays import Floats, Ints, places, some, sums
+from fusion.arrays import Bools, Floats, Ints, places, some, sums
 from fusion.fleet.domains import Domains
 from fusion.fleet.hosted_vms import HostedVms
+from fusion.fleet.vm_table import VmTable
 from fusion.hosts.compute.processors import Guest
 from fusion.hosts.compute.spec import thread_speed
 from fusion.hosts.numa import placement
@@ -23,6 +24,9 @@ from fusion.spec import HostSpec
 
 #: Time between two decisions of a host on its nodes.
 STEP_S = 10.0
+
+#: Time after a change of loads in which hosts still move VMs between their nodes.
+SETTLES_S = 6 * STEP_S
 
 #: Changes of a guest's waiting time below this are left out, since each would share out processors
 #: again.
@@ -84,6 +88,7 @@ class FleetNuma:
         self._core_work_mhz = self._core_mhz * [
             host.threads_per_core * thread_speed(host.threads_per_core) for host in self._specs
         ]
+        self._placed = np.array([host.numa.placement for host in self._specs], dtype=np.bool_)
         whole: Ints = np.zeros(0, dtype=np.int64)
         real, parts = np.zeros(0), np.zeros((0, int(nodes.max(initial=1))))
         self._use = NumaUse(
@@ -119,6 +124,19 @@ class FleetNuma:
     def use(self) -> NumaUse | None:
         """Return the VMs on nodes now; None without hosts that have several."""
         return self._use if self else None
+
+    def stalls_of(self, vms: VmTable) -> Floats:
+        """Return the column ``stalls`` for the demand of ``vms``, if they stay on their nodes."""
+        rows, found = self._there.rows, vms.stalls.copy()
+        if len(rows):
+            _, use = self._shared(self._use._replace(demand_mhz=vms.demand_mhz[rows]), vms)
+            found[rows] = use.stalls
+        return found
+
+    def may_move(self, vms: VmTable) -> Ints:
+        """Return the rows of the hosts that may move VMs between nodes at the demand of ``vms``."""
+        use = self._use._replace(demand_mhz=vms.demand_mhz[self._there.rows])
+        return use.host_row[self._unbalanced(use, *_nodes_and_homes(use))]
 
     def rebind(self, host: str, number: int) -> None:
         """Move the vCPUs of a VM to the nodes to which it is bound now; its memory stays."""
@@ -260,21 +278,13 @@ class FleetNuma:
     def _balance(self) -> None:
         """Let hosts whose nodes are loaded unevenly move the vCPUs of a VM."""
         use = self._use
-        single = use.spread.vcpus.max(axis=1, initial=0.0) == 1.0
-        at = np.where(single, use.spread.vcpus.argmax(axis=1), -1)
-        home = np.where(
-            use.spread.memory.max(axis=1, initial=0.0) > 0.5, use.spread.memory.argmax(axis=1), -1
-        )
-        load_mhz = use.demand_at()
-        short = load_mhz.max(axis=1, initial=0.0) > use.node_mhz
-        away = (
-            sums(use.host, ((at != home) & single & (home >= 0)).astype(np.float64), len(short)) > 0
-        )
-        vcpus = None
-        for place in places(short | away).tolist():
+        at, home = _nodes_and_homes(use)
+        unbalanced = places(self._unbalanced(use, at, home))
+        if not len(unbalanced):
+            return
+        load_mhz, vcpus = use.demand_at(), None
+        for place in unbalanced.tolist():
             host = self._specs[place]
-            if not host.numa.placement:
-                continue
             rows = np.arange(*use.host.searchsorted((place, place + 1)))
             host_row = int(use.host_row[place])
             specs = (self._domains.specs[host_row, n].numa for n in use.vm_number[rows].tolist())
@@ -293,6 +303,14 @@ class FleetNuma:
                 vcpus[rows[move.place]] = _evenly((move.node,), vcpus.shape[1])
         if vcpus is not None:
             self._use = use._replace(spread=use.spread._replace(vcpus=vcpus))
+
+    def _unbalanced(self, use: NumaUse, at: Ints, home: Ints) -> Bools:
+        """Return the hosts that place VMs, and have an overloaded node or a VM away from home."""
+        short = use.demand_at().max(axis=1, initial=0.0) > use.node_mhz
+        is_away = (at != home) & (at >= 0) & (home >= 0)
+        away = sums(use.host, is_away.astype(np.float64), len(short)) > 0
+        unbalanced: Bools = (short | away) & self._placed
+        return unbalanced
 
     def _cpu_limits(self, wanted: Wanted) -> Floats:
         """Return the most that VMs get on the physical CPUs to which they are bound."""
@@ -314,15 +332,25 @@ class FleetNuma:
 
     def _apply(self) -> None:
         """Update limits and waiting times, and share out processors again where they changed."""
-        use, vms, rows = self._use, self._domains.vms, self._there.rows
-        placed = np.array([host.numa.placement for host in self._specs], dtype=np.bool_)
+        vms, rows = self._domains.vms, self._there.rows
+        limits, self._use = self._shared(self._use, vms)
+        waits = self._use.stalls
+        moved = (np.abs(vms.stalls[rows] - waits) > LEAST_CHANGE) | (vms.node_mhz[rows] != limits)
+        if some(moved):
+            vms.stalls[rows[moved]] = waits[moved]
+            vms.node_mhz[rows] = limits
+            self._domains.processors.disturb(vms.host_row[rows[moved]])
+
+    def _shared(self, use: NumaUse, vms: VmTable) -> tuple[Floats, NumaUse]:
+        """Return the most that VMs get on their nodes, and ``use`` with their waiting times."""
+        rows = self._there.rows
         wanted = Wanted(
             np.minimum(use.demand_mhz, vms.limit_mhz[rows]),
             vms.reservation_mhz[rows],
             vms.shares[rows],
         )
         limits = node_limits(
-            use.host, np.where(placed, use.node_mhz, np.inf), use.spread.vcpus, wanted
+            use.host, np.where(self._placed, use.node_mhz, np.inf), use.spread.vcpus, wanted
         )
         if self._cpus:
             limits = np.minimum(limits, self._cpu_limits(wanted))
@@ -338,12 +366,15 @@ class FleetNuma:
             remote=remote,
             before=use.stalls,
         )
-        self._use = use._replace(remote=remote, stalls=waits)
-        moved = (np.abs(vms.stalls[rows] - waits) > LEAST_CHANGE) | (vms.node_mhz[rows] != limits)
-        if some(moved):
-            vms.stalls[rows[moved]] = waits[moved]
-            vms.node_mhz[rows] = limits
-            self._domains.processors.disturb(vms.host_row[rows[moved]])
+        return limits, use._replace(remote=remote, stalls=waits)
+
+
+def _nodes_and_homes(use: NumaUse) -> tuple[Ints, Ints]:
+    """Return the node with all vCPUs of each VM, and that with most of its memory; -1 for none."""
+    vcpus, memory = use.spread
+    at = np.where(vcpus.max(axis=1, initial=0.0) == 1.0, vcpus.argmax(axis=1), -1)
+    home = np.where(memory.max(axis=1, initial=0.0) > 0.5, memory.argmax(axis=1), -1)
+    return at, home
 
 
 def _evenly(nodes: Sequence[int], most: int) -> Floats:

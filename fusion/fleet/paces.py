@@ -9,6 +9,8 @@ import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints
 from fusion.fleet.domains import Domains
+from fusion.fleet.vm_table import VmTable
+from fusion.hosts.compute.processors import Processors
 from fusion.hosts.compute.spec import thread_speed
 from fusion.hosts.compute.waking import wakes_s
 from fusion.spec import HostSpec
@@ -53,17 +55,27 @@ class FleetPaces:
         self._changes = -1  # of processors, at the last look
         self._paces: GuestPaces | None = None
 
+    def __bool__(self) -> bool:
+        """Whether any guest can be slower than at full speed."""
+        return self._any or self._domains.processors.by_node
+
     def use(self) -> GuestPaces | None:
         """Return the speed of guests now; None where all of them are at full speed."""
         domains, vms = self._domains, self._domains.vms
         processors = domains.processors
-        if not self._any and not processors.by_node:
+        if not self:
             return None
         processors.settle(domains.now_s)
         # Waits for memory of NUMA nodes do not follow the load at each tick, unlike all others.
         unchanged = processors.changes == self._changes and not self._any
         if vms.used_mhz is self._used_mhz or unchanged:
             return self._paces
+        self._used_mhz, self._changes = vms.used_mhz, processors.changes
+        self._paces = self.of(processors, vms)
+        return self._paces
+
+    def of(self, processors: Processors, vms: VmTable) -> GuestPaces:
+        """Return the speed of ``vms`` with the shares that ``processors`` have given them."""
         host_row = vms.host_row.copy()
         core_pace = np.ones(len(vms))
         if processors.core_pace is not None:
@@ -81,6 +93,4 @@ class FleetPaces:
             served=np.ones(len(vms), np.bool_) if waiting is None else waiting <= 0,
         )
         stalls = processors.stalls()
-        self._used_mhz, self._changes = vms.used_mhz, processors.changes
-        self._paces = GuestPaces(vms.number.copy(), host_row, core_pace, stalls, wake_s, realtime)
-        return self._paces
+        return GuestPaces(vms.number.copy(), host_row, core_pace, stalls, wake_s, realtime)

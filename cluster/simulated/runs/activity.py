@@ -36,8 +36,9 @@ class Busy(NamedTuple):
 class Activity:
     """Follows the changes of ``world``. The caller asks about once a tick."""
 
-    def __init__(self, world: SimulatedWorld) -> None:
+    def __init__(self, world: SimulatedWorld, *, extrapolates: bool) -> None:
         self._world = world
+        self._extrapolates = extrapolates
         self._silences: object = None
         self._entities: object = None
         self._changed_s = world.loop.now_s
@@ -88,7 +89,9 @@ class Activity:
     def _conditions(self) -> SkipConditions:
         world = self._world
         unchanged_s = world.loop.now_s - self._changed_s
-        conditions = conditions_of_world(world, unchanged_s, counts_messages=False)
+        conditions = conditions_of_world(
+            world, unchanged_s, counts_messages=False, extrapolates=self._extrapolates
+        )
         add_conditions_of_roles(world, conditions)
         # Calls to silent parties may be older than the last change.
         longest_interval_s = max(silence_s(world), *conditions.intervals_s)

@@ -32,11 +32,11 @@ def silence_s(world: SimulatedWorld) -> float:
 
 
 def conditions_of_world(
-    world: SimulatedWorld, unchanged_s: float, *, counts_messages: bool
+    world: SimulatedWorld, unchanged_s: float, *, counts_messages: bool, extrapolates: bool
 ) -> SkipConditions:
     """Return the conditions that follow from the datacenter file and from the faults."""
     heartbeat_s = world.datacenter.heartbeat_interval_s
-    conditions = SkipConditions(unchanged_s, lead_s=LEAD * heartbeat_s)
+    conditions = SkipConditions(unchanged_s, extrapolates, lead_s=LEAD * heartbeat_s)
     conditions.intervals_s.add(KEEPALIVE_S)
     for datacenter in (site.datacenter for site in world.sites):
         conditions.intervals_s |= {datacenter.tick_s, datacenter.renewal_s}
@@ -58,6 +58,10 @@ def conditions_of_world(
 
 def add_conditions_of_roles(world: SimulatedWorld, conditions: SkipConditions) -> None:
     """Ask all living roles. The gateway is the last, since it can save work if others are busy."""
+    gateway = world.working_gateway
+    facts = None if gateway is None else gateway.facts  # it also knows clients that were added
+    clients = world.datacenter.clients if facts is None else facts.clients
+    conditions.asked_vms = {vm for client in clients for vm in client.vms}
     for site in world.sites:
         for role in (site.living_vrm, *site.supply.living_agents()):
             if role is not None:
@@ -70,8 +74,8 @@ def add_conditions_of_roles(world: SimulatedWorld, conditions: SkipConditions) -
                 pair.add_skip_conditions(conditions)
     for writes in skipped_writes(world):
         writes.add_skip_conditions(conditions)
-    if world.working_gateway is not None:
-        world.working_gateway.add_skip_conditions(conditions)
+    if gateway is not None:
+        gateway.add_skip_conditions(conditions)
 
 
 def own_timers(world: SimulatedWorld) -> Iterator[Timer]:

@@ -65,6 +65,15 @@ def load_range(workload: Workload, at_s: float) -> tuple[float, float, float]:
     return _bounded(min(levels)), _bounded(max(levels)), until_s
 
 
+def load_bounds(workload: Workload) -> tuple[float, float]:
+    """Return the least and the greatest load of all times."""
+    if isinstance(workload, Step):
+        levels = [percent for _, percent in workload.levels]
+        return _bounded(min(levels)), _bounded(max(levels))
+    least, most, _ = load_range(workload, 0.0)
+    return least, most
+
+
 def _expected(percents: Floats) -> float:
     if not len(percents):
         return 0.0

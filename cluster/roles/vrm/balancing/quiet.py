@@ -18,9 +18,6 @@ from fusion.vms.states import VmState
 if TYPE_CHECKING:
     from cluster.roles.vrm.balancing.rehearsal import Rehearsal
 
-#: Time after a step of a load in which a host may still move vCPUs between its nodes.
-NUMA_SETTLES_S = 6 * numa.STEP_S
-
 
 class QuietBalancing:
     """Judges the clusters of ``balancer``, and takes their samples during a skip."""
@@ -64,7 +61,7 @@ class QuietBalancing:
         conditions.intervals_s.add(numa.STEP_S)
         for vm in inventory.vms.values():
             if vm.host in hosts and vm.state is VmState.RUNNING:
-                low, high, until_s = load_range(vm.spec.workload, now_s - NUMA_SETTLES_S)
+                low, high, until_s = load_range(vm.spec.workload, now_s - numa.SETTLES_S)
                 conditions.end_within(until_s - now_s)
                 if low < high:
                     conditions.cannot_skip(

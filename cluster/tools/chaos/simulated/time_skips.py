@@ -36,7 +36,7 @@ class TimeSkips:
 
     def __init__(self, world: SimulatedWorld, look_s: float, *, extrapolates: bool = False) -> None:
         self.quiet = QuietTime(world, math.inf, caller_interval_s=look_s, extrapolates=extrapolates)
-        self.activity = Activity(world)
+        self.activity = Activity(world, extrapolates=extrapolates)
         #: Instant of the world beyond which nothing is skipped. A monitor of the run may move it.
         self.until_s = math.inf
         #: Instant of the world at which the run began.
