@@ -28,6 +28,7 @@ from fusion.availability.services.states import ServiceState
 from fusion.chaos.experiment import epilogue, service_outages
 from fusion.chaos.splits import reachability
 from fusion.chaos.splits.pools import SplitPool
+from fusion.fleet.load_effects import FleetLoadEffects
 from fusion.health.accounts import accounting
 from fusion.health.accounts.causes import Cause
 from fusion.health.vm_fates import downtime
@@ -99,6 +100,10 @@ def skip_drops_lost_time() -> Bug:
 
 def skip_invents_lost_time() -> Bug:
     return replaced(ClientSilences, "skip", lambda _: lambda *_: None)
+
+
+def skip_hides_load_peak() -> Bug:
+    return replaced(FleetLoadEffects, "why_answers_vary", lambda _: lambda *_: "")
 
 
 def report_has_own_leader() -> Bug:
@@ -251,6 +256,7 @@ BUGS: dict[str, Callable[[], Bug]] = {
         resume_forgets_open_outage,
         skip_drops_lost_time,
         skip_invents_lost_time,
+        skip_hides_load_peak,
         report_has_own_leader,
         metrics_keep_removed_hosts,
         outage_begins_at_its_last_failure,

@@ -128,6 +128,7 @@ workloads:
           - {kind: constant, percent: !one [5, 60]}
           - {kind: sine, mean: 40, amplitude: 35, period: 2m, phase: 20s}
           - {kind: step, levels: [{at: 0s, percent: 10}, {at: 50s, percent: 70}]}
+          - {kind: step, levels: [{at: 0s, percent: 5}, {at: 90s, percent: 100}, {at: 110s, percent: 5}, {at: 1d, percent: 100}, {at: 86460s, percent: 5}]}
           - {kind: bursts, base: 5, peak: 90, mean_gap: !one [30s, 1m], mean_burst: !one [10s, 45s]}
 
 processors:
@@ -915,3 +916,49 @@ room-by-standby-host:
     clusters: [{name: main, drs: {automation: automatic, interval: 15s}, power_management: {automation: automatic, aggressiveness: 9}}]
     hosts: [{name: "*", memory: 64GiB, boot: !one [20s, 4m]}]
     vms: [{name: "db-*", memory: 24GiB}, {name: web-1, memory: 24GiB}]
+
+# Load peaks in quiet time. Only comparisons of shortcuts get them, since other oracles expect a
+# working guest to answer. The peak comes before the first step, and is over by then.
+
+load-peak:
+  share: 0
+  not_with: [workloads, room-by-migration, room-by-standby-host]
+  file:
+    hosts: [{name: "h[123]", cores: 8}]
+    vms:
+      - name: "peak-{}"
+        cluster: main
+        count: 6
+        vcpus: 5
+        memory: 512MiB
+        boot: 2s
+        workload: &peak {kind: step, levels: [{at: 0s, percent: 2}, {at: 90s, percent: 100}, {at: 110s, percent: 2}]}
+    clients: [{name: hasty, vms: [web-1, db-1], every: 1s, time_limit: 40ms}]
+
+peak-by-scheduler:
+  share: 0
+  needs: [load-peak]
+  file: {hosts: [{name: "*", scheduler: true}]}
+
+peak-by-threads:
+  share: 0
+  needs: [load-peak]
+  file: {hosts: [{name: "*", threads_per_core: 2}]}
+
+peak-by-numa:
+  share: 0
+  needs: [load-peak]
+  file: {hosts: [{name: "*", numa_nodes: 2}]}
+
+peak-by-disks:
+  share: 0
+  needs: [load-peak]
+  file: {vms: [{name: "peak-{}", disk: {iops: 8000, follows: cpu}}]}
+
+peak-by-checkpoints:
+  share: 0
+  needs: [load-peak, fault-tolerance]
+  file:
+    memory_profiles: {writer: {idle: 0%, writes: [{set: 45%, rate: 1GiB/s}]}}
+    vms: [{name: web-1, memory_profile: writer, workload: *peak}]
+    clients: [{name: hasty, time_limit: 600ms}]

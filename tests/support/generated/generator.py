@@ -38,6 +38,9 @@ _FIRST_FAILURES = (
 #: Shares of the plans that compare several runs with each other.
 _COMPARISONS = {Check.SHORTCUTS: 0.08, Check.TOOLS: 0.03, Check.WATCHERS: 0.03}
 
+#: Share of the comparisons of shortcuts that have a load peak in quiet time.
+_SHARE_WITH_PEAKS = 0.6
+
 
 def generate(seed: int, *wanted: str, comparison: Check | None = None) -> Plan:
     """Return a plan with few capabilities, since one capability can hide the defect of another."""
@@ -51,6 +54,8 @@ def generate(seed: int, *wanted: str, comparison: Check | None = None) -> Plan:
     if comparison is Check.FORECAST:
         check, further_steps = Check.FORECAST, ()
     traits = ["resume" if it.resume else "skipping" for it in further_steps]
+    if comparison is Check.SHORTCUTS and random.random() < _SHARE_WITH_PEAKS:
+        wanted, traits = (*wanted, "peak-by-*"), ["skipping"]
     selection = Selection("experiment" if check is Check.EXPERIMENT else "library", *traits)
     chosen = [random.choice(matching(pattern)) for pattern in wanted]
     possible = [it for it in chosen if selection.add(it)]
