@@ -23,8 +23,8 @@ class Capability:
     """An entry of ``capabilities.yaml``."""
 
     name: str
-    #: Share of the files that have it although no step needs it.
-    share: float = 0.12
+    #: Share of the files that have it although no step needs it. With None, no lot is drawn.
+    share: float | None = 0.12
     needs: Sequence[str] = ()
     not_with: Sequence[str] = ()
     file: Any = field(default_factory=dict)

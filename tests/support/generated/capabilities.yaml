@@ -921,7 +921,7 @@ room-by-standby-host:
 # working guest to answer. The peak comes before the first step, and is over by then.
 
 load-peak:
-  share: 0
+  share: null
   not_with: [workloads, room-by-migration, room-by-standby-host]
   file:
     hosts: [{name: "h[123]", cores: 8}]
@@ -936,27 +936,27 @@ load-peak:
     clients: [{name: hasty, vms: [web-1, db-1], every: 1s, time_limit: 40ms}]
 
 peak-by-scheduler:
-  share: 0
+  share: null
   needs: [load-peak]
   file: {hosts: [{name: "*", scheduler: true}]}
 
 peak-by-threads:
-  share: 0
+  share: null
   needs: [load-peak]
   file: {hosts: [{name: "*", threads_per_core: 2}]}
 
 peak-by-numa:
-  share: 0
+  share: null
   needs: [load-peak]
   file: {hosts: [{name: "*", numa_nodes: 2}]}
 
 peak-by-disks:
-  share: 0
+  share: null
   needs: [load-peak]
   file: {vms: [{name: "peak-{}", disk: {iops: 8000, follows: cpu}}]}
 
 peak-by-checkpoints:
-  share: 0
+  share: null
   needs: [load-peak, fault-tolerance]
   file:
     memory_profiles: {writer: {idle: 0%, writes: [{set: 45%, rate: 1GiB/s}]}}

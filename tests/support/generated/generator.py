@@ -54,7 +54,7 @@ def generate(seed: int, *wanted: str, comparison: Check | None = None) -> Plan:
     if comparison is Check.FORECAST:
         check, further_steps = Check.FORECAST, ()
     traits = ["resume" if it.resume else "skipping" for it in further_steps]
-    if comparison is Check.SHORTCUTS and random.random() < _SHARE_WITH_PEAKS:
+    if comparison is Check.SHORTCUTS and Random(f"peak {seed}").random() < _SHARE_WITH_PEAKS:
         wanted, traits = (*wanted, "peak-by-*"), ["skipping"]
     selection = Selection("experiment" if check is Check.EXPERIMENT else "library", *traits)
     chosen = [random.choice(matching(pattern)) for pattern in wanted]
@@ -67,7 +67,7 @@ def generate(seed: int, *wanted: str, comparison: Check | None = None) -> Plan:
     if check is Check.EXPERIMENT:  # its file cannot name a task that does not exist yet
         script = [step for step in script if LAST_TASK not in step.order]
     for capability in capabilities().values():
-        if random.random() < capability.share:
+        if capability.share is not None and random.random() < capability.share:
             selection.add(capability)
     plan = Plan(draw_file(selection.capabilities, random), tuple(script), check)
     if check is Check.FORECAST and (comparison or random.random() < 0.7):
@@ -97,7 +97,7 @@ def _question_for_tools(random: Random, wanted: Sequence[str]) -> Plan:
     for pattern in patterns:
         selection.add(random.choice(matching(pattern)))
     for capability in capabilities().values():
-        if random.random() < capability.share / 2:
+        if capability.share is not None and random.random() < capability.share / 2:
             selection.add(capability)
     return Plan(draw_file(selection.capabilities, random), (), Check.TOOLS)
 
