@@ -120,9 +120,10 @@ def _pattern_of(client: ClientSpec, attempts: Attempts) -> _RequestPattern | Non
         last["outcome"] == RequestOutcome.ANSWERED
         and last["ended_s"] - last["sent_s"] < client.every_s
     ):
-        return _RequestPattern(
-            attempts[attempts["outcome"] == RequestOutcome.ANSWERED], client.every_s
-        )
+        # Answers near the time limit fail now and then, so one that came in time proves little.
+        (failed,) = (attempts["outcome"] != RequestOutcome.ANSWERED).nonzero()
+        has_relapsed = len(failed) > 0 and failed[-1] >= len(failed)
+        return None if has_relapsed else _RequestPattern(attempts[len(failed) :], client.every_s)
     alike = attempts[-2 * _LONGEST_CYCLE - 1 :]
     if len(alike) < FAILURES or len({*alike["outcome"].tolist()}) > 1:
         return None

@@ -67,3 +67,11 @@ def test_a_long_experiment_skips_the_time_around_a_peak(tmp_path):
 def test_a_long_experiment_is_refused_if_a_wave_delays_responses(tmp_path):
     with pytest.raises(Refused, match="changing CPU loads delay the responses of VM db"):
         run_of(tmp_path, with_path("scheduler", WAVE), duration="30d")
+
+
+def test_responses_that_are_late_now_and_then_are_not_skipped():
+    """A constant load keeps the array so busy that some responses miss their limit."""
+    busy = with_path("disk load", {"kind": "constant", "percent": 100})
+    short, different = compare(request_with(busy, 300, {}))
+    assert different == []
+    assert short.availability.counts.failed
