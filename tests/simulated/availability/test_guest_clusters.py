@@ -407,8 +407,8 @@ def test_a_member_without_the_volume_is_down_until_it_has_it_again():
 def test_nobody_takes_over_because_the_datastore_is_full(mode):
     with formed(clustered(mode)) as there:
         there.strike(FaultKind.FULL_DATASTORE, 10.0, "ds-1", parameters=DatastoreFill())
-        there.site.wait(13.0)
-        assert there.waited_s() == pytest.approx(10.0, abs=1.0)
+        there.site.wait(14.0)
+        assert 9.0 <= there.waited_s() <= 13.0  # its frozen members continue at their next renewal
         there.check_recovered()
         assert there.clusters()[0].takeovers == 0
 

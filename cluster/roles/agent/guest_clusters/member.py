@@ -157,6 +157,7 @@ class Member:
         """Work until the guest is gone."""
         while self.guest.state() is not None:
             if not self.guest.works():
+                self._full_s = -math.inf  # a frozen guest continues only once there is room
                 self._turns.forget_silence()
                 await self.changed.wait_until(self._clock, self._clock.now() + SIGN_S)
                 continue

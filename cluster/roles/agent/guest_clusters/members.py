@@ -8,7 +8,7 @@ from cluster.roles.agent.guest_clusters.guest import Guest, MemberContext, clust
 from cluster.roles.agent.guest_clusters.member import Member
 from cluster.roles.agent.host.schedule import Signal
 from cluster.roles.agent.vms.ledgers.memory import GuestSilent, volume_named
-from cluster.roles.agent.vms.vm_copy import VmCopy
+from cluster.roles.agent.vms.vm_copy import FreezeCause, VmCopy
 from cluster.rpc.errors import unary
 from cluster.rpc.v1 import guest_clusters_pb2 as pb
 from cluster.rpc.v1.guest_clusters_pb2_grpc import ClusterMembersServicer
@@ -86,14 +86,16 @@ class Members(ClusterMembersServicer):
         reply = pb.ReadMembersReply()
         for member in self._members.values():
             copy = member.guest.copy
-            if member.guest.works() or (copy.changes_owner and member.guest.state() is not None):
+            is_moving = copy.changes_owner and member.guest.state() is not None
+            awaits_space = copy.causes is FreezeCause.SPACE and member.guest.state() is not None
+            if member.guest.works() or is_moving or awaits_space:
                 reply.members.add(
                     vm_number=copy.vm,
                     epoch=copy.epoch,
                     role=member.role,
                     takeovers=member.takeovers,
                     alive=member.alive(),
-                    full=member.full,
+                    full=member.full or awaits_space,
                     unanswered=member.unanswered,
                 )
         return reply
