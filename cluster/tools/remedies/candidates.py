@@ -16,6 +16,7 @@ from cluster.tools.remedies.table import EDITS_BY_FIGURE, REMEDIES, remedy_for
 from cluster.tools.remedies.weaknesses import weaknesses_of
 from cluster.tools.remedies.written_file import WrittenDatacenter
 from fusion.availability.platforms import has_setting
+from fusion.chaos.experiment.copy_ages import more_frequent_copies
 from fusion.chaos.experiment.evidence import Evidence
 from fusion.chaos.experiment.selection import Parties, candidates
 from fusion.chaos.experiment.spec import PlannedFault
@@ -51,7 +52,8 @@ def advice_for(evidence: Evidence, datacenter: Datacenter) -> tuple[Sort, str]:
     """Return the sort of the longest cause, and untested advice against it, which may be empty."""
     for reason, _ in weaknesses_of(evidence, datacenter):
         return reason.sort, remedy_for(reason, datacenter)
-    return Sort.OTHER, ""
+    on_copies = (more_frequent_copies(it, evidence.run) for it in failed_findings(evidence))
+    return Sort.OTHER, next(filter(None, on_copies), "")
 
 
 def _candidates(loaded: Loaded, evidence: Evidence) -> Iterator[Candidate]:

@@ -18,6 +18,8 @@ from fusion.chaos.experiment.missing_requests import OF_LEDGERS
 from fusion.chaos.experiment.spec import Condition
 from fusion.chaos.faults.kinds import FaultKind, PartyRole, spec_of
 from fusion.health.accounts.words import format_span
+from fusion.policy.site_groups import SHORTEST_S
+from fusion.storage.local_copies import LEAST_INTERVAL_S
 
 
 class WorstPhase(NamedTuple):
@@ -47,6 +49,19 @@ def worse_phase(finding: Finding, run: Run) -> WorstPhase | None:
     """Return the worst phase behind ``finding`` if it loses more than was measured."""
     worst = _worst_phase(finding.condition, run)
     return worst if worst is not None and worst.loss > (finding.value or 0.0) else None
+
+
+def more_frequent_copies(failed: Finding, run: Run) -> str:
+    """Return advice if a limit on ``rpo_s`` is shorter than an interval that could keep it."""
+    condition = failed.condition
+    restarts = _limited_restarts(condition, run) if condition.figure == RPO else []
+    restart = max(restarts, key=lambda each: each.every_s, default=None)
+    if restart is None or restart.every_s <= condition.bound:
+        return ""
+    least_s = SHORTEST_S if restart.is_at_other_site else LEAST_INTERVAL_S
+    if condition.bound < least_s:
+        return "use synchronous storage, such as a pool or a mirrored array; copies always lag"
+    return f"copy {restart.vm} at least every {format_seconds(condition.bound)} ({restart.key})"
 
 
 def held_up_copies(condition: Condition, run: Run) -> Iterator[str]:
