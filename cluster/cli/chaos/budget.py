@@ -13,6 +13,9 @@ from fusion.units import format_count
 #: Limit of the words of a summary, with its question.
 MOST_WORDS = 140
 
+#: Length up to which a pass repeats the faults of its file.
+USUAL_PASS_WORDS = 55
+
 #: A text that has to be cut keeps between these numbers of words.
 _LEAST_WORDS, _MOST_WORDS_OF_TEXT = 12, 45
 
@@ -23,8 +26,13 @@ def count_words(texts: Iterable[object]) -> int:
     return sum(len(str(text).split()) for text in texts)
 
 
-def without_details(answer: Answer) -> Answer:
-    return _with_each_part(answer, lambda part: tuple(it for it in part if not it.is_detail))
+def brief(answer: Answer, other_words: int) -> Answer:
+    """Return ``answer`` without details, for a summary that has ``other_words`` beside it."""
+    short = _with_each_part(answer, lambda part: tuple(it for it in part if not it.is_detail))
+    with_faults = replace(short, faults=answer.faults)
+    if _words(with_faults) + other_words <= USUAL_PASS_WORDS:
+        return with_faults
+    return within(short, MOST_WORDS - other_words)
 
 
 def within(answer: Answer, most_words: int) -> Answer:
@@ -32,7 +40,7 @@ def within(answer: Answer, most_words: int) -> Answer:
 
     Remarks that could reverse the verdict are the last to go, and are then counted.
     """
-    steps = (_with_counted_passes, _without_faults, _with_first_clauses)
+    steps = (_without_other_services, _with_counted_passes, _without_faults, _with_first_clauses)
     for step in steps:
         if _words(answer) <= most_words:
             return answer
@@ -49,6 +57,10 @@ def within(answer: Answer, most_words: int) -> Answer:
 
 def _words(answer: Answer) -> int:
     return count_words((answer.judgement, answer.headline, *answer.remarks()))
+
+
+def _without_other_services(answer: Answer) -> Answer:
+    return replace(answer, other_services=())
 
 
 def _with_counted_passes(answer: Answer) -> Answer:
