@@ -1,5 +1,6 @@
 """Each known limit has an experiment whose pass says ``not tested``, and one whose doesn't."""
 
+import json
 from typing import NamedTuple
 
 import pytest
@@ -34,6 +35,18 @@ def on_arrays(*, capacity="1TiB", used="10GiB", storage=None, **of_vm):
     arrays = [{"name": "nas", "datastores": [old, {"name": "new", "capacity": "1TiB"}]}]
     app = vm("app", 2, volumes=[{"size": "100GiB"}], **of_vm)
     return estate("none", app, storage={"arrays": arrays} | (storage or {}), services=[])
+
+
+def two_sites(name):
+    second = {"file": f"{name}.yaml"}
+    return on_arrays() | {"second_site": second, "site_groups": [{"name": "all", "vms": "app"}]}
+
+
+def write_second_sites(folder):
+    for name, capacity in (("small", "9GiB"), ("large", "11GiB")):
+        storage = {"arrays": [{"datastores": [{"name": "old", "capacity": capacity}]}]}
+        site = estate("none", storage=storage, services=[], datacenter=name)
+        (folder / f"{name}.yaml").write_text(json.dumps(site))
 
 
 def order(command, at=5):
@@ -136,6 +149,22 @@ CASES = {
         (),
         [{"at": 5, "move_volume": "app", "to": "new"}],
     ),
+    space.room_at_second_site: Case(
+        two_sites("small"),
+        "downtime_s <= 5m",
+        60,
+        {"file": two_sites("large")},
+        (),
+        [{"at": 5, "fail_over": "all"}],
+    ),
+    copies.instant_snapshot_merges: Case(
+        on_arrays(disk=WRITES),
+        "orders_s <= 25s",
+        70,
+        {"condition": "orders_s <= 35s"},
+        (),
+        [order("vm snapshot create app before"), order("vm snapshot delete app before", 65)],
+    ),
     copies.early_retry_of_copies: Case(
         replicated("1m", 2),
         "rpo_s <= 2m",
@@ -169,6 +198,7 @@ def sentences(folder, limit, case):
 @pytest.mark.parametrize("limit", CASES, ids=lambda limit: limit.__name__)
 def test_only_a_pass_that_meets_a_limit_names_it(tmp_path, limit):
     case = CASES[limit]
+    write_second_sites(tmp_path)
     (sentence,) = sentences(tmp_path, limit, case)
     assert len(sentence.split()) <= 20
     assert not sentences(tmp_path, limit, case._replace(**case.clear))

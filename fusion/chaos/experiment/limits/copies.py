@@ -90,6 +90,21 @@ def moves_beside_disk_loads(question: Question) -> Iterator[str]:
         yield f"The writes of {some_of([*writers])} don't prolong the move; real ones do."
 
 
+def instant_snapshot_merges(question: Question) -> Iterator[str]:
+    """Yield a remark if a real deletion, which merges what a snapshot has grown, takes too long."""
+    orders = question.run.orders if question.limits_orders else ()
+    taken = [order for order in orders if order.command.name == "vm snapshot create"]
+    for order in (it for it in orders if it.command.name == "vm snapshot delete"):
+        kept_s = max((order.at_s - it.at_s for it in taken if it.vm == order.vm), default=0.0)
+        for spec in (vm.spec for vm in question.site.vms if vm.spec.name == order.vm):
+            size_bytes = sum(volume.size_bytes for volume in spec.volumes)
+            grown_bytes = min(_written_bytes_s(spec) * kept_s, size_bytes)
+            merge_s = grown_bytes / (question.site.move_bytes_s or USUAL_MOVE_BYTES_S)
+            if merge_s > question.condition.bound:
+                grown = format_size(grown_bytes)
+                yield f"Deleting the snapshot takes no time; a real one has {grown} to merge."
+
+
 def early_retry_of_copies(question: Question) -> Iterator[str]:
     """Yield a remark if Proxmox VE could still have been waiting to repeat a failed copy."""
     if question.site.platform != "proxmox" or question.condition.figure != RPO:

@@ -57,6 +57,20 @@ def late_freeze(question: Question) -> Iterator[str]:
         yield f"VMs freeze up to {late} after their datastore is full (storage.renewal)."
 
 
+def room_at_second_site(question: Question) -> Iterator[str]:
+    second = question.site.second_site
+    moved = {vm for it in question.run.site_recoveries for step in it.steps for vm in step.vms}
+    has_own_storage = second is not None and second.datacenter.arrays != question.site.arrays
+    if second is None or not has_own_storage or moved.isdisjoint(question.vms):
+        return
+    volumes = (it for vm in question.site.vms if vm.spec.name in moved for it in vm.spec.volumes)
+    data_bytes = sum(volume.data_bytes for volume in volumes)
+    stores = (store for array in second.datacenter.arrays for store in array.datastores)
+    if data_bytes > sum(store.capacity_bytes - store.other_bytes for store in stores):
+        site, data = second.datacenter.name, format_size(data_bytes)
+        yield f"Copies leave out the {data} of 'used', which wouldn't fit at site {site}."
+
+
 def _datastores(question: Question) -> list[DatastoreSpec]:
     stores = (store for array in question.site.arrays for store in array.datastores)
     return [store for store in stores if store.name in question.datastores]
