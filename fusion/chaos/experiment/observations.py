@@ -8,7 +8,7 @@ from fnmatch import fnmatchcase
 from fusion.availability.alarms import is_alarm
 from fusion.availability.services.spec import format_group
 from fusion.base.names import format_names
-from fusion.chaos.experiment.evidence import HEALTHY_STATES, RUNNING, Finding, Run
+from fusion.chaos.experiment.evidence import HEALTHY_STATES, RUNNING, Finding, OrderOutcome, Run
 from fusion.chaos.experiment.figures import FIGURES, Downtime
 from fusion.chaos.experiment.formatting import FigureKey, format_count, format_seconds
 from fusion.chaos.experiment.hypotheses import failing_period
@@ -121,8 +121,11 @@ def _migrations(_: Condition, run: Run) -> str:
 
 def _longest_order(_: Condition, run: Run) -> str:
     copies = [event.message for event in run.events if event.kind == COPYING]
-    if not run.orders or any(order.problem for order in run.orders):
-        return copies[0] if len(copies) == 1 else ""  # the finding has any other reason
+    undone = [order for order in run.orders if order.problem]
+    if len(undone) == len(copies) == 1 and undone[0].outcome is OrderOutcome.UNDER_WAY:
+        return copies[0]
+    if not run.orders or undone:
+        return ""  # the finding has the reason
     order = max(run.orders, key=lambda order: least_duration_s(order, run.lasted_s))
     return "; ".join(filter(None, (f"the longest order was {order}", order.summary)))
 

@@ -6,7 +6,7 @@ from typing import NamedTuple
 import pytest
 
 from cluster.files.datacenter import load
-from fusion.chaos.experiment.limits import copies, pools, restarts, space
+from fusion.chaos.experiment.limits import copies, pools, restarts, space, unlimited_transfers
 from fusion.chaos.experiment.limits.question import Question
 from fusion.chaos.experiment.limits.table import KNOWN_LIMITS
 from tests.support.availability.cold_starts import CUT, H1_DIES, ONBOOT, estate, simulate, vm
@@ -57,6 +57,7 @@ def fill(target, percent, **keys):
     return {"kind": "full_datastore", "at": 5, "targets": target, "percent": percent} | keys
 
 
+NARROW = {"kind": "bandwidth", "at": 1, "lasts": 15, "targets": "h1", "bandwidth": "100Mbit/s"}
 USERS = [{"vms": "all", "every": "1s"}]
 WRITES = {"iops": 100, "rate": "200MiB/s", "reads": "0%"}
 MANY_ONBOOT = [vm(name, 2, **ONBOOT) for name in ("app", *(f"vm{n}" for n in range(10)))]
@@ -156,6 +157,14 @@ CASES = {
         {"file": two_sites("large")},
         (),
         [{"at": 5, "fail_over": "all"}],
+    ),
+    unlimited_transfers.moves_over_poor_links: Case(
+        on_arrays(),
+        "orders_s <= 1m",
+        60,
+        {"faults": [NARROW | {"at": 40}]},
+        [NARROW],
+        [{"at": 5, "move_volume": "app", "to": "new"}],
     ),
     copies.instant_snapshot_merges: Case(
         on_arrays(disk=WRITES),

@@ -89,6 +89,7 @@ def test_a_short_fault_delays_a_move(tmp_path, fault):
     [
         ({"kind": "host_crash", "at": 50, "targets": "h1"}, "was lost on host h1"),
         ({"kind": "array_crash", "at": 50, "lasts": 40, "targets": "b"}, "storage b"),
+        ({"kind": "partition", "at": 50, "lasts": 40, "targets": "h1", "peers": "b"}, "storage b"),
     ],
 )
 def test_a_lost_host_or_array_undoes_a_move(tmp_path, fault, reason):
@@ -97,6 +98,27 @@ def test_a_lost_host_or_array_undoes_a_move(tmp_path, fault, reason):
     assert order.outcome == "failed"
     assert reason in order.refused
     assert all(each.total_s(run.lasted_s) < 20 for each in run.downtimes)
+
+
+def test_a_host_goes_on_copying_while_the_vrm_misses_an_array(tmp_path):
+    cut = {"kind": "partition", "at": 20, "lasts": 40, "targets": "vrm", "peers": "b"}
+    run = moved(tmp_path, datacenter(), faults=[cut]).run
+    assert run.outcomes["orders_s"] == pytest.approx(seconds(40), abs=1.5)
+
+
+@pytest.mark.parametrize("across", [True, False])
+def test_a_target_that_fills_up_undoes_a_move(tmp_path, across):
+    fill = {"kind": "full_datastore", "at": 50, "targets": "new"}
+    run = moved(tmp_path, datacenter(across=across), faults=[fill]).run
+    (order,) = run.orders
+    assert (order.lacks_room, order.ended_s) == (True, pytest.approx(52, abs=2))
+    assert not run.downtimes
+
+
+@pytest.mark.parametrize("across", [True, False])
+def test_a_move_may_outlast_the_experiment(tmp_path, across):
+    evidence = moved(tmp_path, datacenter("400GiB", across=across))
+    assert evidence.verdict.judgement == "inconclusive"
 
 
 @pytest.mark.parametrize("across", [True, False])

@@ -228,7 +228,7 @@ class Tasks:
             self.progress_changes += 1
             self._notify(task)
 
-    def advance(self, task: Task, share: float) -> None:
+    def raise_progress(self, task: Task, share: float) -> None:
         """Publish the share of ``task`` that is done, unless it has already shown more."""
         if int(100 * share) > task.progress_percent:
             self.progress(task, share)

@@ -152,7 +152,7 @@ class VolumeCopies:
                 await attempt(partial(self.arrays.write, volume, reply.blocks))
                 offset = reply.blocks[-1].offset + 1
                 done_bytes += sum(block.size_bytes for block in reply.blocks)
-                self.core.tasks.advance(task, min(done_bytes / max(total_bytes, 1), 1.0))
+                self.core.tasks.raise_progress(task, min(done_bytes / max(total_bytes, 1), 1.0))
             if not reply.more:
                 return
 

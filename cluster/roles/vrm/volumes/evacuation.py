@@ -328,7 +328,7 @@ class Evacuations:
         copied = sum(move.progress_percent / 100 for move in moving if move is not None)
         total = max(EvacuationOrder.of(task).volumes, len(left), 1)
         share = min((total - len(left) + copied) / total, 0.99)
-        self.core.tasks.advance(task, share)
+        self.core.tasks.raise_progress(task, share)
         idle = evacuation.waits and all(move.reason for move in evacuation.moves.values())
         self.core.tasks.set_wait_reason(task, f"waits: {evacuation.waits[0]}" if idle else "")
 

@@ -176,7 +176,7 @@ class LiveMoves:
         if progress.deciding:
             tasks.lock(task)
         if progress.total_bytes:
-            tasks.advance(task, min(progress.done_bytes / progress.total_bytes, 0.99))
+            tasks.raise_progress(task, min(progress.done_bytes / progress.total_bytes, 0.99))
         self.longest_pause_s = max(self.longest_pause_s, progress.paused_s)
 
     async def _ask_home(

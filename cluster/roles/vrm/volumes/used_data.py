@@ -7,6 +7,7 @@ checks at every renewal that a real copy could go on.
 from __future__ import annotations
 
 import math
+from collections.abc import Sequence
 from dataclasses import KW_ONLY, dataclass, replace
 
 from cluster.roles.vrm.agents.array_client import ArrayUnavailable
@@ -18,8 +19,8 @@ from cluster.roles.vrm.volumes.live_moves import LiveMoves
 from cluster.roles.vrm.volumes.move_order import MoveOrder
 from cluster.roles.vrm.volumes.room import Room
 from cluster.roles.vrm.volumes.volume_log import FoundVolume
-from cluster.rpc.v1.registry_pb2 import HOLD_CAUSE_SPACE
 from cluster.runtime.quiet import SkipConditions
+from fusion.base.reasons import LackOfRoom
 from fusion.errors import Refused
 from fusion.storage.data_copies import (
     COPYING,
@@ -28,6 +29,7 @@ from fusion.storage.data_copies import (
     DataCopies,
     DataCopy,
 )
+from fusion.storage.evacuation import Space
 from fusion.units import format_duration, format_size
 
 #: Time that is left of a copy only by the rounding of instants.
@@ -49,8 +51,14 @@ class UsedDataCopies:
         self._patience_s = PATIENCE_LEASES * datacenter.lease_s
         self._model = DataCopies(datacenter.move_bytes_s or USUAL_MOVE_BYTES_S)
         self._under_way: dict[Task, DataCopy] = {}
+        self._ended_s = -math.inf
         self.core.hooks.add_skip_conditions.follow(self._add_skip_conditions)
         self.core.hooks.declare_timed_tasks.follow(self._declare_timed_tasks)
+
+    @property
+    def busy_until_s(self) -> float:
+        """The end of the last copy, or the present instant while any is under way."""
+        return self.core.clock.now() if self._under_way else self._ended_s
 
     def is_running(self, task: Task) -> bool:
         """Return whether the move of ``task`` only waits for the end of its copy."""
@@ -69,7 +77,8 @@ class UsedDataCopies:
         try:
             await self._follow(found, task, copy)
         finally:
-            self._model.advance(self.core.clock.now())
+            self._ended_s = self.core.clock.now()
+            self._model.advance(self._ended_s)
             self._model.copies.remove(copy)
             del self._under_way[task]
         self._store(task, 0)
@@ -96,17 +105,22 @@ class UsedDataCopies:
         """Return why no data can flow now; else empty. Raises ``Refused`` if none ever will."""
         if order.cancelled:
             raise Refused(CANCELLED)
-        if order.host and found.vm is not None:
-            if lost := self.live.why_lost(found.vm, order):
-                raise Refused(lost)
-            if found.vm.frozen and found.vm.held != HOLD_CAUSE_SPACE:
-                return f"host {order.host} does not reach the storage of VM {found.vm.title}"
+        arrays = list(dict.fromkeys((order.array, order.to_array)))
+        host = found.vm.host if order.host and found.vm is not None else None
+        if order.host and found.vm is not None and (lost := self.live.why_lost(found.vm, order)):
+            raise Refused(lost)
+        if missed := [array for array in arrays if host is not None and host.misses([array])]:
+            return f"storage {missed[0]} does not answer host {order.host}"
         try:
             self.room.check_served(found, order.datastore)
-            for array in dict.fromkeys((order.array, order.to_array)):
-                await self.room.spaces(array)
+        except ArrayUnavailable as blocked:
+            return str(blocked)
+        try:
+            spaces = [space for array in arrays for space in await self.room.spaces(array)]
         except ArrayUnavailable as silence:
-            return str(silence)
+            # The host of a running VM copies by itself, whatever the VRM reaches.
+            return "" if host is not None and host.reachable else str(silence)
+        _check_target(found, order, spaces)
         return ""
 
     def _announce(self, found: FoundVolume, task: Task, left_bytes: int) -> None:
@@ -119,7 +133,9 @@ class UsedDataCopies:
     def _publish(self, found: FoundVolume, task: Task, copy: DataCopy) -> None:
         """Show the progress, and store each further per cent for a restart of the VRM."""
         before_percent = task.progress_percent
-        self.core.tasks.advance(task, min(1.0 - copy.left_bytes / found.spec.data_bytes, 0.99))
+        self.core.tasks.raise_progress(
+            task, min(1.0 - copy.left_bytes / found.spec.data_bytes, 0.99)
+        )
         if task.progress_percent > before_percent:
             self._store(task, max(round(copy.left_bytes), 1))
 
@@ -135,3 +151,12 @@ class UsedDataCopies:
             if not copy.is_stalled:
                 ends_in_s = self._model.ends_s(copy) - self.core.clock.now()
                 conditions.expect("a volume is being copied", ends_in_s)
+
+
+def _check_target(found: FoundVolume, order: MoveOrder, spaces: Sequence[Space]) -> None:
+    """Raise ``Refused`` if the target has filled up. Another array has set the space aside."""
+    free_bytes = next((it.free_bytes for it in spaces if it.name == order.datastore), None)
+    if free_bytes is None:
+        raise Refused(f"datastore {order.datastore} no longer exists")
+    if free_bytes <= (0 if order.across else found.spec.data_bytes):
+        raise Refused(LackOfRoom(f"datastore {order.datastore} has run out of space"))

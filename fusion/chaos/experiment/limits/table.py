@@ -41,6 +41,7 @@ KNOWN_LIMITS: tuple[KnownLimit, ...] = (
     unlimited_transfers.loads_over_narrow_links,
     unlimited_transfers.copies_over_lossy_line,
     unlimited_transfers.migrations_over_poor_links,
+    unlimited_transfers.moves_over_poor_links,
     users.leading_minorities,
     users.poor_links_to_users,
     users.unapplied_to_programs,

@@ -14,6 +14,7 @@ from fusion.chaos.experiment.line_loads import load_behind
 from fusion.chaos.faults.parameters import BandwidthLimit, LinkImpairment
 from fusion.chaos.splits.lanes import STORAGE
 from fusion.spec import VmSpec
+from fusion.storage.data_copies import COPYING
 from fusion.units import format_percent, format_rate
 
 #: Payload of a TCP segment on Ethernet.
@@ -73,6 +74,20 @@ def migrations_over_poor_links(question: Question) -> Iterator[str]:
                 f"The fault {fault.kind} did not lower the speed at which {some_of(sorted(vms))} "
                 "migrated. For that, write a smaller migration_network in the datacenter file."
             )
+
+
+def moves_over_poor_links(question: Question) -> Iterator[str]:
+    """Yield a remark on each fault that would have slowed down the move of a volume."""
+    run = question.run
+    began_s = [event.at_s for event in run.events if event.kind == COPYING]
+    if not (began_s and question.limits_orders):
+        return
+    ended_s = max(order.ended_s or run.lasted_s for order in run.orders)
+    slowing = {fault.name for fault in question.faults if _lowers_throughput(fault.parameters)}
+    for fault in run.faults:
+        overlaps = fault.began_s < ended_s and fault.ended_s > min(began_s)
+        if fault.name in slowing and STORAGE in fault.planes and overlaps:
+            yield f"The fault {fault.kind} did not slow the move down; lower storage.move_rate."
 
 
 def _lowers_throughput(parameters: object) -> bool:
