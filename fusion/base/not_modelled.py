@@ -23,13 +23,15 @@ HYPER_V = (
 
 #: Patterns of words in lower case, with single spaces between them.
 _SUBJECTS = {
-    r"\b(back ?ups?|restor(e[sd]?|ing)|veeam|vzdump|pbs)\b": BACKUPS,
-    r"\b(commits?|transactions?|(replication|replica|wal) (lag|delay))\b": REPLICATION,
+    r"\b(back ?ups?|veeam|vzdump|pbs)\b": BACKUPS,
+    r"^((vm|volume|disk|file|data) )?restor(e[sd]?|ing)\b(?! priority)": BACKUPS,
+    r"\b(lost (commits?|transactions?)|(commits|transactions) lost)\b|^commits?$": REPLICATION,
+    r"\b(replication|replica|wal) (lag|delay)\b": REPLICATION,
     r"\b(hyper ?v|azure (stack|local)|scvmm)\b": HYPER_V,
 }
 
 #: Here, the word means a spare part.
-_SPARE_PART = re.compile(r"\bbackup (switch|uplink|link|nic|network|path|power|host|node|vrm)\b")
+_SPARE_PART = re.compile(r"\bbackup (switch|uplink|link|nic|network|path|power|host|node|vrm)s?\b")
 
 
 def not_modelled(written: str) -> str:

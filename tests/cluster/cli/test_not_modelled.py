@@ -24,6 +24,8 @@ EXPERIMENT = {
         *((it, HYPER_V) for it in ("hyperv", "Hyper-V", "HyperV", "Microsoft Hyper-V 2022")),
         *((it, REPLICATION) for it in ("lost_commits", "replication_lag_s")),
         *((it, "") for it in ("restart", "datastore", "hypervisor", "overcommit", "backup_switch")),
+        *((it, "") for it in ("overCommit", "transactions_per_s", "backup_uplinks_down")),
+        *((it, "") for it in ("restore_priority", "power_restore", "link_restore")),
     ],
 )
 def test_words_name_their_subject(written, clause):
