@@ -69,7 +69,18 @@ def from_json(tree: object) -> Datacenter:
         tree = dict(tree)
         if (number := tree.pop("format")) not in range(1, FORMAT + 1):
             raise InvalidInput(f"configuration.format: this version reads no format {number!r}")
-    return record_from_json(Datacenter, tree, "configuration")
+    datacenter = record_from_json(Datacenter, tree, "configuration")
+    if not _marks_full_datastores(tree):
+        from fusion.policy.launch_space import with_full_datastores
+
+        return with_full_datastores(datacenter)
+    return datacenter
+
+
+def _marks_full_datastores(tree: Any) -> bool:
+    """Return whether a valid ``tree`` has ``is_full_at_launch``, which versions up to 0.5 lack."""
+    stores = (store for array in tree.get("arrays", ()) for store in array["datastores"])
+    return all("is_full_at_launch" in store for store in stores)
 
 
 def record_to_json(record: object) -> Any:

@@ -20,7 +20,7 @@ def layout_to_message(array: ArraySpec) -> pb.ArrayLayout:
             devices=each.devices,
             other_bytes=each.other_bytes,
             not_modelled=each.not_modelled,
-            starts_full=each.starts_full,
+            is_full_at_launch=each.is_full_at_launch,
         )
         for expansion in each.expansions:
             store.expansions.add(at_s=expansion.at_s, before_bytes=expansion.before_bytes)
@@ -42,7 +42,7 @@ def with_layout(array: ArraySpec, layout: pb.ArrayLayout) -> ArraySpec:
                 tuple(Expansion(each.at_s, each.before_bytes) for each in store.expansions),
                 store.other_bytes,
                 not_modelled=tuple(store.not_modelled),
-                starts_full=store.starts_full,
+                is_full_at_launch=store.is_full_at_launch,
             )
             for store in layout.datastores
         ),

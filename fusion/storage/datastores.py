@@ -80,8 +80,10 @@ class Datastore:
         self.copied_bytes = 0  # allocated by copies of the volumes of other hosts
         self.gone_bytes = 0  # capacity of hosts that a pool does without; it counts as allocated
         self._refused_bytes = _NONE_REFUSED  # size of the smallest refused write
-        #: Whether it has only been full since the launch, and no write has lacked space yet.
-        self.is_full_as_launched = spec.starts_full and not spec.expansions
+        self._is_full_at_launch = spec.is_full_at_launch and not spec.expansions
+        self.is_filled_by_fault = False
+        #: Whether the last write of a disk load has found no room for its snapshot.
+        self.lacks_room_for_load = False
 
     @property
     def free_bytes(self) -> int:
@@ -95,8 +97,12 @@ class Datastore:
 
     @property
     def has_filled_up(self) -> bool:
-        """Whether it has run out of space, so that no guest with a growing volume can go on."""
-        return self.full and not self.is_full_as_launched
+        """Whether it has run out of space, so that no guest with a growing volume can go on.
+
+        One that has been full since the launch counts only while something asks it for space.
+        """
+        is_asked = self._refused_bytes != _NONE_REFUSED or self.lacks_room_for_load
+        return self.full and (is_asked or self.is_filled_by_fault or not self._is_full_at_launch)
 
     def take(self, size_bytes: int, *, waits: bool = True) -> None:
         """Allocate (negative: give back) space. Raises ``DatastoreFull``.
@@ -106,7 +112,6 @@ class Datastore:
         if self.allocated_bytes + size_bytes > self.capacity_bytes and size_bytes > 0:
             if waits:
                 self._refused_bytes = min(self._refused_bytes, size_bytes)
-                self.is_full_as_launched = False
             raise DatastoreFull(
                 f"datastore {self.name} is full: {format_size(max(0, self.free_bytes))} of "
                 f"{format_size(self.capacity_bytes)} are free and {format_size(size_bytes)} are "
@@ -141,7 +146,7 @@ class Datastore:
 
     def grow(self, capacity_bytes: int) -> None:
         """Take a new capacity. A write that was refused, and fits now, is forgotten."""
-        self.is_full_as_launched &= capacity_bytes == self.capacity_bytes
+        self._is_full_at_launch &= capacity_bytes == self.capacity_bytes
         self.capacity_bytes = capacity_bytes
         self.take(0)
 
@@ -154,7 +159,7 @@ class Datastore:
         wanted_bytes = round(share * self.capacity_bytes) - self.allocated_bytes
         self.ballast_bytes = max(0, wanted_bytes)
         self.take(self.ballast_bytes)
-        self.is_full_as_launched &= share < 1.0
+        self.is_filled_by_fault = share >= 1.0
 
     def do_without(self, size_bytes: int) -> None:
         """Book the capacity that is gone with hosts, since a datastore never shrinks."""

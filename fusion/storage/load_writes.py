@@ -118,7 +118,8 @@ def write_load(volume: Volume, size_bytes: int) -> None:
     free_bytes = max(volume.datastore.free_bytes, 0)
     wanted_bytes = min(size_bytes, growth_left_bytes(volume))
     growth_bytes = min(wanted_bytes, free_bytes)
-    volume.datastore.is_full_as_launched &= wanted_bytes <= free_bytes
+    if wanted_bytes > 0:
+        volume.datastore.lacks_room_for_load = wanted_bytes > free_bytes
     volume.datastore.take(growth_bytes)
     volume.grown_bytes += growth_bytes
     volume.changed_bytes = min(volume.changed_bytes + size_bytes, volume.disk.size_bytes)

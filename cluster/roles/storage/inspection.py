@@ -300,6 +300,11 @@ class ArrayInspection:
                 valid[vm_number] = epoch
         return valid
 
+    def is_filled(self, datastore: str) -> bool:
+        """Return whether a fault fills a datastore. One that was full needs no ballast for that."""
+        found = (each for each in self._controller.volumes.datastores if each.name == datastore)
+        return any(each.ballast_bytes or each.is_filled_by_fault for each in found)
+
     def ballast_bytes(self, datastore: str) -> int:
         """Return the ballast that a fault put on a datastore; 0 if there is no such datastore."""
         found = self._controller.volumes.datastores

@@ -25,7 +25,7 @@ _sym_db = _symbol_database.Default()
 from cluster.rpc.v1 import vrm_pb2 as cluster_dot_rpc_dot_v1_dot_vrm__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1f\x63luster/rpc/v1/datastores.proto\x12\tfusion.v1\x1a\x18\x63luster/rpc/v1/vrm.proto\"k\n\x0e\x44\x61tastoreOrder\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x11\n\tdatastore\x18\x02 \x01(\t\x12\x0f\n\x07\x64\x65vices\x18\x03 \x03(\t\x12\x12\n\nsize_bytes\x18\x04 \x01(\x04\x12\r\n\x05\x61rray\x18\x05 \x01(\t\"\x12\n\x10ListLayoutsQuery\"J\n\x11ListLayoutsAnswer\x12&\n\x06\x61rrays\x18\x01 \x03(\x0b\x32\x16.fusion.v1.ArrayLayout\x12\r\n\x05pools\x18\x02 \x03(\t\"\x92\x03\n\x0b\x41rrayLayout\x12\r\n\x05\x61rray\x18\x01 \x01(\t\x12.\n\x07\x64\x65vices\x18\x02 \x03(\x0b\x32\x1d.fusion.v1.ArrayLayout.Device\x12\x30\n\ndatastores\x18\x03 \x03(\x0b\x32\x1c.fusion.v1.ArrayLayout.Store\x1a*\n\x06\x44\x65vice\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\nsize_bytes\x18\x02 \x01(\x04\x1a/\n\tExpansion\x12\x0c\n\x04\x61t_s\x18\x01 \x01(\x01\x12\x14\n\x0c\x62\x65\x66ore_bytes\x18\x02 \x01(\x04\x1a\xb4\x01\n\x05Store\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x16\n\x0e\x63\x61pacity_bytes\x18\x02 \x01(\x04\x12\x0f\n\x07\x64\x65vices\x18\x03 \x03(\t\x12\x34\n\nexpansions\x18\x04 \x03(\x0b\x32 .fusion.v1.ArrayLayout.Expansion\x12\x13\n\x0bother_bytes\x18\x05 \x01(\x04\x12\x14\n\x0cnot_modelled\x18\x06 \x03(\t\x12\x13\n\x0bstarts_full\x18\x07 \x01(\x08\"y\n\x13\x43hangeLayoutRequest\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0c\n\x04kind\x18\x02 \x01(\t\x12\x11\n\tdatastore\x18\x03 \x01(\t\x12\x0f\n\x07\x64\x65vices\x18\x04 \x03(\t\x12\x12\n\nsize_bytes\x18\x05 \x01(\x04\x12\x0c\n\x04\x61t_s\x18\x06 \x01(\x01\"\\\n\x11\x43hangeLayoutReply\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0f\n\x07refusal\x18\x02 \x01(\t\x12&\n\x06layout\x18\x03 \x01(\x0b\x32\x16.fusion.v1.ArrayLayout2\xd2\x02\n\nDatastores\x12=\n\x0f\x43reateDatastore\x12\x19.fusion.v1.DatastoreOrder\x1a\x0f.fusion.v1.Task\x12=\n\x0f\x45xpandDatastore\x12\x19.fusion.v1.DatastoreOrder\x1a\x0f.fusion.v1.Task\x12=\n\x0f\x44\x65leteDatastore\x12\x19.fusion.v1.DatastoreOrder\x1a\x0f.fusion.v1.Task\x12=\n\x0fReopenDatastore\x12\x19.fusion.v1.DatastoreOrder\x1a\x0f.fusion.v1.Task\x12H\n\x0bListLayouts\x12\x1b.fusion.v1.ListLayoutsQuery\x1a\x1c.fusion.v1.ListLayoutsAnswer2\\\n\x0c\x41rrayLayouts\x12L\n\x0c\x43hangeLayout\x12\x1e.fusion.v1.ChangeLayoutRequest\x1a\x1c.fusion.v1.ChangeLayoutReplyB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1f\x63luster/rpc/v1/datastores.proto\x12\tfusion.v1\x1a\x18\x63luster/rpc/v1/vrm.proto\"k\n\x0e\x44\x61tastoreOrder\x12\x12\n\nrequest_id\x18\x01 \x01(\t\x12\x11\n\tdatastore\x18\x02 \x01(\t\x12\x0f\n\x07\x64\x65vices\x18\x03 \x03(\t\x12\x12\n\nsize_bytes\x18\x04 \x01(\x04\x12\r\n\x05\x61rray\x18\x05 \x01(\t\"\x12\n\x10ListLayoutsQuery\"J\n\x11ListLayoutsAnswer\x12&\n\x06\x61rrays\x18\x01 \x03(\x0b\x32\x16.fusion.v1.ArrayLayout\x12\r\n\x05pools\x18\x02 \x03(\t\"\x98\x03\n\x0b\x41rrayLayout\x12\r\n\x05\x61rray\x18\x01 \x01(\t\x12.\n\x07\x64\x65vices\x18\x02 \x03(\x0b\x32\x1d.fusion.v1.ArrayLayout.Device\x12\x30\n\ndatastores\x18\x03 \x03(\x0b\x32\x1c.fusion.v1.ArrayLayout.Store\x1a*\n\x06\x44\x65vice\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x12\n\nsize_bytes\x18\x02 \x01(\x04\x1a/\n\tExpansion\x12\x0c\n\x04\x61t_s\x18\x01 \x01(\x01\x12\x14\n\x0c\x62\x65\x66ore_bytes\x18\x02 \x01(\x04\x1a\xba\x01\n\x05Store\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x16\n\x0e\x63\x61pacity_bytes\x18\x02 \x01(\x04\x12\x0f\n\x07\x64\x65vices\x18\x03 \x03(\t\x12\x34\n\nexpansions\x18\x04 \x03(\x0b\x32 .fusion.v1.ArrayLayout.Expansion\x12\x13\n\x0bother_bytes\x18\x05 \x01(\x04\x12\x14\n\x0cnot_modelled\x18\x06 \x03(\t\x12\x19\n\x11is_full_at_launch\x18\x07 \x01(\x08\"y\n\x13\x43hangeLayoutRequest\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0c\n\x04kind\x18\x02 \x01(\t\x12\x11\n\tdatastore\x18\x03 \x01(\t\x12\x0f\n\x07\x64\x65vices\x18\x04 \x03(\t\x12\x12\n\nsize_bytes\x18\x05 \x01(\x04\x12\x0c\n\x04\x61t_s\x18\x06 \x01(\x01\"\\\n\x11\x43hangeLayoutReply\x12\x0e\n\x06number\x18\x01 \x01(\x04\x12\x0f\n\x07refusal\x18\x02 \x01(\t\x12&\n\x06layout\x18\x03 \x01(\x0b\x32\x16.fusion.v1.ArrayLayout2\xd2\x02\n\nDatastores\x12=\n\x0f\x43reateDatastore\x12\x19.fusion.v1.DatastoreOrder\x1a\x0f.fusion.v1.Task\x12=\n\x0f\x45xpandDatastore\x12\x19.fusion.v1.DatastoreOrder\x1a\x0f.fusion.v1.Task\x12=\n\x0f\x44\x65leteDatastore\x12\x19.fusion.v1.DatastoreOrder\x1a\x0f.fusion.v1.Task\x12=\n\x0fReopenDatastore\x12\x19.fusion.v1.DatastoreOrder\x1a\x0f.fusion.v1.Task\x12H\n\x0bListLayouts\x12\x1b.fusion.v1.ListLayoutsQuery\x1a\x1c.fusion.v1.ListLayoutsAnswer2\\\n\x0c\x41rrayLayouts\x12L\n\x0c\x43hangeLayout\x12\x1e.fusion.v1.ChangeLayoutRequest\x1a\x1c.fusion.v1.ChangeLayoutReplyB\x14Z\x12\x66usion/v1;fusionv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -40,19 +40,19 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_LISTLAYOUTSANSWER']._serialized_start=201
   _globals['_LISTLAYOUTSANSWER']._serialized_end=275
   _globals['_ARRAYLAYOUT']._serialized_start=278
-  _globals['_ARRAYLAYOUT']._serialized_end=680
+  _globals['_ARRAYLAYOUT']._serialized_end=686
   _globals['_ARRAYLAYOUT_DEVICE']._serialized_start=406
   _globals['_ARRAYLAYOUT_DEVICE']._serialized_end=448
   _globals['_ARRAYLAYOUT_EXPANSION']._serialized_start=450
   _globals['_ARRAYLAYOUT_EXPANSION']._serialized_end=497
   _globals['_ARRAYLAYOUT_STORE']._serialized_start=500
-  _globals['_ARRAYLAYOUT_STORE']._serialized_end=680
-  _globals['_CHANGELAYOUTREQUEST']._serialized_start=682
-  _globals['_CHANGELAYOUTREQUEST']._serialized_end=803
-  _globals['_CHANGELAYOUTREPLY']._serialized_start=805
-  _globals['_CHANGELAYOUTREPLY']._serialized_end=897
-  _globals['_DATASTORES']._serialized_start=900
-  _globals['_DATASTORES']._serialized_end=1238
-  _globals['_ARRAYLAYOUTS']._serialized_start=1240
-  _globals['_ARRAYLAYOUTS']._serialized_end=1332
+  _globals['_ARRAYLAYOUT_STORE']._serialized_end=686
+  _globals['_CHANGELAYOUTREQUEST']._serialized_start=688
+  _globals['_CHANGELAYOUTREQUEST']._serialized_end=809
+  _globals['_CHANGELAYOUTREPLY']._serialized_start=811
+  _globals['_CHANGELAYOUTREPLY']._serialized_end=903
+  _globals['_DATASTORES']._serialized_start=906
+  _globals['_DATASTORES']._serialized_end=1244
+  _globals['_ARRAYLAYOUTS']._serialized_start=1246
+  _globals['_ARRAYLAYOUTS']._serialized_end=1338
 # @@protoc_insertion_point(module_scope)

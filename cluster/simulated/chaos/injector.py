@@ -150,7 +150,7 @@ class SimulatedInjector:
             pools = (it for each in world.storage.living_pools() for it in each.pools.values())
             return any(target in pool.destroyed for pool in pools)
         if kind.spec.mode is FailureMode.NO_SPACE:
-            return self._has_ballast(target)
+            return self._is_filled(target)
         return self._has_link(under_way.fault, target)
 
     def _has_link(self, fault: Fault, target: str) -> bool:
@@ -174,9 +174,9 @@ class SimulatedInjector:
             return world.storage.pair_of(target).processes.get(target)
         return world.supply.process(target)
 
-    def _has_ballast(self, datastore: str) -> bool:
+    def _is_filled(self, datastore: str) -> bool:
         facts = (array.facts for array in self._world.arrays.values())
-        return any(each is not None and each.ballast_bytes(datastore) for each in facts)
+        return any(each is not None and each.is_filled(datastore) for each in facts)
 
 
 def _hangs(process: SimulatedProcess | None) -> bool:

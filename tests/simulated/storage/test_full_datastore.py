@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Callable
 from dataclasses import replace
 
 import pytest
 
+from cluster.files.datacenter import load
+from cluster.files.datacenter_json import from_json, to_json
 from cluster.rpc.v1 import registry_pb2, vrm_pb2, vrm_pb2_grpc
 from cluster.runtime.parties import VRM
 from cluster.simulated.world.world import SimulatedWorld
@@ -116,4 +119,18 @@ def test_a_datastore_that_keeps_some_space_freezes_nobody(tmp_path):
 @pytest.mark.parametrize(("faults", "frozen"), [([], set()), ([FULL], {"thin", "snapped"})])
 def test_a_datastore_that_starts_full_waits_for_a_fault(tmp_path, faults, frozen):
     store = {"name": "ds", "capacity": "100GiB", "used": "100GiB"}
-    assert set(downtimes(tmp_path, {"arrays": [{"datastores": [store]}]}, faults)) == frozen
+    found = downtimes(tmp_path, {"arrays": [{"datastores": [store]}]}, faults)
+    assert found == pytest.approx(dict.fromkeys(frozen, 40), abs=4)
+
+
+def test_an_older_record_of_a_full_datastore_is_marked_like_a_new_one(tmp_path):
+    store = {"name": "ds", "capacity": "100GiB", "used": "100GiB"}
+    vms = cold_starts.vm("thin", volumes=[THIN]), cold_starts.vm("thick", volumes=[THICK])
+    file = cold_starts.estate(
+        "none", *vms, storage={"arrays": [{"datastores": [store]}]}, services=[]
+    )
+    (tmp_path / "dc.yaml").write_text(json.dumps(file))
+    loaded = load(str(tmp_path / "dc.yaml"))
+    older = to_json(loaded)
+    assert older["arrays"][0]["datastores"][0].pop("is_full_at_launch")
+    assert from_json(older).arrays == loaded.arrays

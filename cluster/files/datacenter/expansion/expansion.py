@@ -111,16 +111,19 @@ def expand(file: schema.DatacenterFile, hosts: Sequence[HostPlan], vms: VmPlans)
         # on, which a client that writes elsewhere would miss. So the clients are kept, and services
         # get further ones, or theirs are made to wait for all volumes.
         datacenter = replace(datacenter, clients=measuring_clients(datacenter))
-    stated = {it.name for array in datacenter.arrays for it in array.datastores if it.other_bytes}
-    datacenter = with_data_counted_once(datacenter)
-    # The data that is left after thick volumes and swap files is divided among the thin volumes.
-    return with_data_in_volumes(datacenter, stated) if stated else datacenter
+    stated = _datastores_with_used(datacenter)
+    if stated:
+        # The data that is left after thick volumes and swap files is divided among the thin ones.
+        datacenter = with_data_in_volumes(with_data_counted_once(datacenter), stated)
+    if not stated and all(volume.thin for volume in first_volumes(datacenter)):
+        return datacenter
+    from fusion.policy.launch_space import with_full_datastores
+
+    return with_full_datastores(datacenter)
 
 
-def _takes_space_at_launch(datacenter: spec.Datacenter) -> bool:
-    stores = (store for array in datacenter.arrays for store in array.datastores)
-    has_thick_volumes = any(not volume.thin for volume in first_volumes(datacenter))
-    return has_thick_volumes or any(store.other_bytes for store in stores)
+def _datastores_with_used(datacenter: spec.Datacenter) -> set[str]:
+    return {it.name for array in datacenter.arrays for it in array.datastores if it.other_bytes}
 
 
 def with_data_counted_once(datacenter: spec.Datacenter) -> spec.Datacenter:
@@ -130,19 +133,13 @@ def with_data_counted_once(datacenter: spec.Datacenter) -> spec.Datacenter:
     thick volumes and swap files, which the launch allocates itself, and which would count twice.
     Afterwards, it is only the other data, such as the content of thin volumes.
     """
-    if not _takes_space_at_launch(datacenter):
+    if not _datastores_with_used(datacenter):
         return datacenter
-    from fusion.policy.swap_room import swap_needs
+    from fusion.policy.launch_space import counted_volumes, swap_at_launch
 
-    vms_at_launch = [vm for vm in datacenter.vms if not vm.created_s]
-    # The sums below take pairs of a count and an item, to serve whole groups too.
-    count = 1
-    counted_volumes = [(count, volume) for vm in vms_at_launch for volume in vm.spec.volumes]
-    counted_volumes += [(count, each.volume) for each in datacenter.guest_clusters]
-    counted_running_vms = ((count, vm.spec) for vm in vms_at_launch if vm.start)
-    swap_bytes = swap_needs(counted_running_vms, datacenter.clusters)
+    volumes, swap_bytes = counted_volumes(datacenter), swap_at_launch(datacenter)
     corrected_arrays = tuple(
-        replace(array, datastores=counted_once(array.datastores, counted_volumes, swap_bytes))
+        replace(array, datastores=counted_once(array.datastores, volumes, swap_bytes))
         for array in datacenter.arrays
     )
     return replace(datacenter, arrays=corrected_arrays)
