@@ -1,6 +1,5 @@
 """Each known limit has an experiment whose pass says ``not tested``, and one whose doesn't."""
 
-import json
 from typing import NamedTuple
 
 import pytest
@@ -37,16 +36,9 @@ def on_arrays(*, capacity="1TiB", used="10GiB", storage=None, **of_vm):
     return estate("none", app, storage={"arrays": arrays} | (storage or {}), services=[])
 
 
-def two_sites(name):
-    second = {"file": f"{name}.yaml"}
-    return on_arrays() | {"second_site": second, "site_groups": [{"name": "all", "vms": "app"}]}
-
-
-def write_second_sites(folder):
-    for name, capacity in (("small", "9GiB"), ("large", "11GiB")):
-        storage = {"arrays": [{"datastores": [{"name": "old", "capacity": capacity}]}]}
-        site = estate("none", storage=storage, services=[], datacenter=name)
-        (folder / f"{name}.yaml").write_text(json.dumps(site))
+def two_sites(**keys):
+    groups = [{"name": "all", "vms": "app"}]
+    return on_arrays(**keys) | {"second_site": {"name": "lyon"}, "site_groups": groups}
 
 
 def order(command, at=5):
@@ -123,7 +115,7 @@ CASES = {
         on_arrays(storage={"renewal": "11s"}),
         "downtime_s <= 30s",
         60,
-        {"file": on_arrays(storage={"renewal": "10s"})},
+        {"condition": "downtime_s <= 40s"},
         [fill("old", 100, lasts=20)],
     ),
     copies.quick_migrations: Case(
@@ -150,11 +142,11 @@ CASES = {
         (),
         [{"at": 5, "move_volume": "app", "to": "new"}],
     ),
-    space.room_at_second_site: Case(
-        two_sites("small"),
+    space.used_data_at_second_site: Case(
+        two_sites(),
         "downtime_s <= 5m",
         60,
-        {"file": two_sites("large")},
+        {"file": two_sites(used=None)},
         (),
         [{"at": 5, "fail_over": "all"}],
     ),
@@ -207,10 +199,16 @@ def sentences(folder, limit, case):
 @pytest.mark.parametrize("limit", CASES, ids=lambda limit: limit.__name__)
 def test_only_a_pass_that_meets_a_limit_names_it(tmp_path, limit):
     case = CASES[limit]
-    write_second_sites(tmp_path)
     (sentence,) = sentences(tmp_path, limit, case)
     assert len(sentence.split()) <= 20
     assert not sentences(tmp_path, limit, case._replace(**case.clear))
+
+
+def test_thick_volumes_count_towards_the_full_ratio_of_ceph(tmp_path):
+    file = on_ceph(disks="75GiB", used="97GiB")
+    file["vms"] = [vm("app", 2, volumes=[{"size": "90GiB", "thin": False}])]
+    case = Case(file, "downtime_s <= 1m", 20, {}, [{"kind": "vrm_crash", "at": 1, "lasts": 2}])
+    assert sentences(tmp_path, pools.ceph_full_ratio, case)
 
 
 def test_every_limit_has_a_case():

@@ -77,9 +77,13 @@ def free_rebuild(question: Question) -> Iterator[str]:
 def ceph_full_ratio(question: Question) -> Iterator[str]:
     if not (question.limits_downtime or question.limits_answers):
         return
+    if not question.site.shared_pools:
+        return
     fills = {it.name: it.parameters for it in question.faults}
     stores = (store for array in question.site.arrays for store in array.datastores)
-    share_of = {it.name: it.other_bytes / it.capacity_bytes for it in stores if it.pool}
+    share_of = {
+        it.name: question.allocated_bytes[it.name] / it.capacity_bytes for it in stores if it.pool
+    }
     for fault in question.run.faults:
         if isinstance(fill := fills.get(fault.name), DatastoreFill):
             share_of.update(dict.fromkeys(fault.targets, fill.percent / 100))

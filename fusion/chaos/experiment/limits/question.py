@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 from fnmatch import fnmatchcase
@@ -15,6 +16,7 @@ from fusion.chaos.experiment.figures import FIGURES, Downtime, FigureScope
 from fusion.chaos.experiment.margins import Margin, margin_s, margins_of
 from fusion.chaos.experiment.missing_requests import OF_LATENCY, OF_LEDGERS
 from fusion.chaos.experiment.spec import Condition, PlannedFault
+from fusion.policy.launch_space import allocated_at_launch
 from fusion.spec import Datacenter, VmSpec
 
 ORDERS = "orders_s"
@@ -91,6 +93,11 @@ class Question:
     @cached_property
     def datastores(self) -> set[str]:
         return {volume.datastore for spec in self.specs for volume in self.site.volumes_of(spec)}
+
+    @cached_property
+    def allocated_bytes(self) -> Counter[str]:
+        """Space in use at the launch, by datastore."""
+        return allocated_at_launch(self.site)
 
     @cached_property
     def spare_s(self) -> float | None:

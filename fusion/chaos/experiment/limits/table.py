@@ -32,7 +32,7 @@ KNOWN_LIMITS: tuple[KnownLimit, ...] = (
     space.full_at_launch,
     space.thin_growth,
     space.late_freeze,
-    space.room_at_second_site,
+    space.used_data_at_second_site,
     copies.quick_migrations,
     copies.copies_without_used_data,
     copies.moves_beside_disk_loads,
