@@ -26,6 +26,7 @@ from fusion.chaos.experiment.lasting_outages import (
     lasting_outage,
     why_incomplete,
 )
+from fusion.chaos.experiment.line_loads import RPO
 from fusion.chaos.experiment.missing_requests import (
     missing_requests,
     open_requests,
@@ -105,8 +106,9 @@ def _in_worst_phase(measured: Finding, run: Run) -> Finding:
     worst = worse_phase(measured, run)
     if worst is None:
         return measured
-    # A loss stays just below the interval, so a limit that equals it holds, also a strict one.
-    is_broken = worst.loss > condition.bound
+    # The lost time stays just below the interval, so even a strict limit that equals it holds.
+    reaches_strict_limit = worst.loss == condition.bound and not condition.holds(worst.loss)
+    is_broken = worst.loss > condition.bound or (reaches_strict_limit and condition.figure != RPO)
     if not is_broken and measured.judgement is INCONCLUSIVE:
         return measured
     shown = f"up to {format_measured(worst.loss, condition)} possible, as {worst.reason}"

@@ -45,6 +45,7 @@ def judged(run, figure, comparison, bound, pattern=""):
         ("rpo_s", AT_LEAST, 30.0, "pass"),
         ("lost_entries", AT_MOST, 29.0, "fail"),
         ("lost_entries", AT_MOST, 30.0, "pass"),
+        ("lost_entries", BELOW, 30.0, "fail"),
     ],
 )
 def test_a_limit_must_cover_the_interval(restart, figure, comparison, bound, judgement):
