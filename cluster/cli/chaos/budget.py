@@ -17,7 +17,7 @@ MOST_WORDS = 140
 USUAL_PASS_WORDS = 55
 
 #: A text that has to be cut keeps between these numbers of words.
-_LEAST_WORDS, _MOST_WORDS_OF_TEXT = 12, 45
+_SHORTEST_CUT, _LONGEST_CUT = 12, 45
 
 _END_OF_CLAUSE = re.compile(r"(?<=[.;]) ")
 
@@ -38,7 +38,7 @@ def brief(answer: Answer, other_words: int) -> Answer:
 def within(answer: Answer, most_words: int) -> Answer:
     """Return ``answer`` in ``most_words``, as far as its headline and its effects allow that.
 
-    Remarks that could reverse the verdict are the last to go, and are then counted.
+    Caveats, notices, causes and other findings are the last to go, and are then counted.
     """
     steps = (_without_other_services, _with_counted_passes, _without_faults, _with_first_clauses)
     for step in steps:
@@ -47,7 +47,9 @@ def within(answer: Answer, most_words: int) -> Answer:
         answer = step(answer)
     left_out: list[Remark] = []
     shortened = answer
-    for part in ("other_findings", "notices", "why", "caveats"):
+    # A pass is in doubt by its caveats, and any other verdict needs its reasons.
+    parts = ("other_findings", "why", "notices", "caveats")
+    for part in parts if answer.judgement.is_success else reversed(parts):
         while _words(shortened) > most_words and (remarks := getattr(answer, part)):
             left_out.append(remarks[-1])
             answer = replace(answer, **{part: remarks[:-1]})
@@ -84,13 +86,13 @@ def _with_first_clauses(answer: Answer) -> Answer:
 
 
 def _first_clauses(text: str) -> str:
-    """Return the clauses of ``text`` up to the one that reaches ``_LEAST_WORDS``."""
+    """Return the clauses of ``text`` up to the one that reaches ``_SHORTEST_CUT``."""
     kept: list[str] = []
     for clause in _END_OF_CLAUSE.split(text):
-        if count_words(kept) >= _LEAST_WORDS:
+        if count_words(kept) >= _SHORTEST_CUT:
             break
         kept.append(clause)
-    shown = " ".join(" ".join(kept).split(" ")[:_MOST_WORDS_OF_TEXT])
+    shown = " ".join(" ".join(kept).split(" ")[:_LONGEST_CUT])
     return text if shown == text else f"{shown} …"
 
 
