@@ -114,7 +114,7 @@ class AdmissionControl:
     def check_without(self, host: Host, *, counts_memory: bool = False) -> None:
         """Raise ``Refused`` if too little room would be left without ``host``.
 
-        Power management ``counts_memory``, whatever the cluster counts.
+        With ``counts_memory``, as for power management, real memory counts in any cluster.
         """
         cluster = self.inventory.cluster(host.spec.cluster)
         if not keeps_room(cluster):
@@ -149,7 +149,7 @@ class AdmissionControl:
     ) -> str:
         """Return why ``cluster`` lacks its failover reserve now, or would ``without`` a host.
 
-        A report on the room for a failure ``counts_memory``, whatever the cluster counts.
+        With ``counts_memory``, as for the room for a failure, real memory counts in any cluster.
         """
         if not keeps_room(cluster):
             return ""
