@@ -65,6 +65,12 @@ def test_the_moves_of_an_evacuation_share_the_rate_and_skip_quiet_time(tmp_path)
     assert run.left_out.skipped_s > 6600
 
 
+def test_a_move_of_more_than_an_hour_needs_no_skips(tmp_path):
+    file = datacenter("1600GiB") | {"heartbeat": {"interval": "20s"}}
+    evidence = moved(tmp_path, file, 4500, exact=True, look=60)
+    assert evidence.run.outcomes["orders_s"] == pytest.approx(seconds(1600), abs=2)
+
+
 def test_skips_do_not_change_the_end_of_a_move(tmp_path):
     skipping, exact = (moved(tmp_path, datacenter(), exact=it).run for it in (False, True))
     assert any(to_s < seconds(40) for _, to_s in skipping.left_out.skips)

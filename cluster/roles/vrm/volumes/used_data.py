@@ -56,9 +56,13 @@ class UsedDataCopies:
         self.core.hooks.declare_timed_tasks.follow(self._declare_timed_tasks)
 
     @property
+    def is_busy(self) -> bool:
+        return bool(self._under_way)
+
+    @property
     def busy_until_s(self) -> float:
         """The end of the last copy, or the present instant while any is under way."""
-        return self.core.clock.now() if self._under_way else self._ended_s
+        return self.core.clock.now() if self.is_busy else self._ended_s
 
     def is_running(self, task: Task) -> bool:
         """Return whether the move of ``task`` only waits for the end of its copy."""
