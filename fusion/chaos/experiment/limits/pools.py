@@ -88,8 +88,10 @@ def ceph_full_ratio(question: Question) -> Iterator[str]:
         if isinstance(fill := fills.get(fault.name), DatastoreFill):
             share_of.update(dict.fromkeys(fault.targets, fill.percent / 100))
     for name, pool in _pools(question):
-        if pool.kind is PoolKind.CEPH and CEPH_FULL_SHARE <= share_of[name] < 1.0:
-            yield f"Pool {name} takes writes until it is full; real Ceph stops at 95 %."
+        volumes = (it for spec in question.specs for it in spec.volumes if it.datastore == name)
+        takes_writes = share_of[name] < 1.0 or not all(volume.thin for volume in volumes)
+        if pool.kind is PoolKind.CEPH and share_of[name] >= CEPH_FULL_SHARE and takes_writes:
+            yield f"Pool {name} still takes writes; real Ceph stops all of them at 95 % full."
 
 
 def _pools(question: Question) -> list[tuple[str, PoolSpec]]:
