@@ -25,7 +25,7 @@ from fusion.chaos.experiment.cold_starts import (
     hasty_give_up,
     unordered_boots,
 )
-from fusion.chaos.experiment.copy_ages import copy_age, held_up_copies, worse_phase
+from fusion.chaos.experiment.copy_ages import copy_age, held_up_copies, lucky_return, worse_phase
 from fusion.chaos.experiment.deciding import account_for, deciding_finding
 from fusion.chaos.experiment.downtime_figure import figure_of
 from fusion.chaos.experiment.evidence import Evidence, Judgement, Remark, Run
@@ -67,6 +67,7 @@ def with_caveats(evidence: Evidence, site: Datacenter) -> Evidence:
         assumed.append(_survived_storage_waits(asked, run, site))
         assumed += (text for each in asked for text in _best_cases(each))
         assumed += (text for each in asked for text in held_up_copies(each.condition, run))
+        assumed += (lucky_return(each.condition, run, site) for each in asked)
         gaps += (gap for limit in KNOWN_LIMITS for each in asked for gap in limit(each))
         gaps += overloaded_survivors(_asked_groups(asked, site), evidence, site)
         gaps += (gap for each in findings for gap in unfelt_shortages(each, run))

@@ -11,7 +11,9 @@ from collections.abc import Iterator, Sequence
 from fnmatch import fnmatchcase
 from typing import NamedTuple
 
-from fusion.chaos.experiment.evidence import CopyRestart, Finding, ObservedFault, Run
+from fusion.availability.assumed_values import assumed_values
+from fusion.availability.services.clients import own_clients
+from fusion.chaos.experiment.evidence import ClientResult, CopyRestart, Finding, ObservedFault, Run
 from fusion.chaos.experiment.formatting import format_seconds
 from fusion.chaos.experiment.line_loads import RPO, stops_site_copies
 from fusion.chaos.experiment.missing_requests import OF_LEDGERS
@@ -19,7 +21,8 @@ from fusion.chaos.experiment.spec import Condition
 from fusion.chaos.faults.kinds import FaultKind, PartyRole, spec_of
 from fusion.health.accounts.words import format_span
 from fusion.policy.site_groups import SHORTEST_S
-from fusion.storage.local_copies import LEAST_INTERVAL_S
+from fusion.spec import Datacenter
+from fusion.storage.local_copies import LEAST_INTERVAL_S, Replicas
 
 
 class WorstPhase(NamedTuple):
@@ -27,10 +30,15 @@ class WorstPhase(NamedTuple):
 
     loss: float
     restart: CopyRestart
+    #: False if no client writes to that VM. It has lost data, but ``loss`` is only the least.
+    is_counted: bool = True
 
     @property
     def reason(self) -> str:
-        return f"{self.restart.vm} is copied every {format_seconds(self.restart.every_s)}"
+        restart = self.restart
+        if restart.age_s is not None and round(restart.age_s) > restart.every_s:
+            return f"the copy of {restart.vm} was overdue"
+        return f"{restart.vm} is copied every {format_seconds(restart.every_s)}"
 
 
 def _worst_phase(condition: Condition, run: Run) -> WorstPhase | None:
@@ -38,11 +46,14 @@ def _worst_phase(condition: Condition, run: Run) -> WorstPhase | None:
     restarts = _limited_restarts(condition, run)
     if not restarts:
         return None
-    asked = {client.vm for client in run.clients}
+    asked = {client.vm for client in _counted_clients(condition, run)}
     slowest = max(restarts, key=lambda restart: _lost_s(restart, has_client=restart.vm in asked))
     if condition.figure == RPO:
         return WorstPhase(_lost_s(slowest, has_client=slowest.vm in asked), slowest)
-    return WorstPhase(_lost_entries(condition, restarts, run), slowest)
+    entries = _lost_entries(condition, restarts, run)
+    if not entries and slowest.vm not in asked:
+        return WorstPhase(1.0, slowest, is_counted=False)
+    return WorstPhase(entries, slowest)
 
 
 def worse_phase(finding: Finding, run: Run) -> WorstPhase | None:
@@ -80,6 +91,24 @@ def held_up_copies(condition: Condition, run: Run) -> Iterator[str]:
         )
 
 
+def lucky_return(condition: Condition, run: Run, site: Datacenter) -> str:
+    """Return a clause if a VM lost nothing only since its host booted in the assumed time."""
+    if condition.figure not in OF_LEDGERS or not condition.is_upper_limit:
+        return ""
+    boots_s, replicas = assumed_values(site, "hosts.boot"), Replicas(site)
+    from_copies = {restart.vm for restart in run.copy_restarts}
+    every_s = {vm.spec.name: replicas.interval_s(vm.spec) for vm in site.vms} if replicas else {}
+    for failover in run.recoveries:
+        vm, host = failover.vm, failover.from_host
+        could_fail = every_s.get(vm, 0.0) > (condition.bound if condition.figure == RPO else 0.0)
+        has_stayed = failover.to_host == host and vm not in from_copies
+        is_asked = fnmatchcase(vm, condition.pattern or "*")
+        if could_fail and has_stayed and is_asked and host in boots_s:
+            boot = format_span(boots_s[host])
+            return f"hosts.boot {boot}; with a slower {host}, {vm} would restart from its copy"
+    return ""
+
+
 def copy_age(restarts: Sequence[CopyRestart]) -> str:
     """Return a clause on the copy that can be the oldest; empty without ``restarts``."""
     if not restarts:
@@ -92,7 +121,7 @@ def copy_age(restarts: Sequence[CopyRestart]) -> str:
         clause = f"was {format_seconds(age_s)} old; it can be {interval} old"
     else:
         clause = f"was {format_seconds(age_s)} old; one is due every {interval}"
-        clause += "" if restart.is_at_other_site else ", but needs both hosts"
+        clause += "" if restart.is_at_other_site else ", but needs both hosts, and space"
     return f"the copy of {restart.vm} {clause} ({restart.key})"
 
 
@@ -100,6 +129,10 @@ def _limited_restarts(condition: Condition, run: Run) -> list[CopyRestart]:
     if condition.figure not in OF_LEDGERS or not condition.is_upper_limit:
         return []
     return [each for each in run.copy_restarts if fnmatchcase(each.vm, condition.pattern or "*")]
+
+
+def _counted_clients(condition: Condition, run: Run) -> Sequence[ClientResult]:
+    return own_clients([it for it in run.clients if fnmatchcase(it.vm, condition.pattern or "*")])
 
 
 def _lost_s(restart: CopyRestart, *, has_client: bool) -> float:
@@ -112,9 +145,8 @@ def _lost_entries(condition: Condition, restarts: Sequence[CopyRestart], run: Ru
     every_s = {restart.vm: restart.every_s for restart in restarts}
     only_durable = condition.figure == "lost_durable_entries"
     total = 0
-    for client in run.clients:
-        is_counted = client.acknowledged and (client.durable or not only_durable)
-        if is_counted and fnmatchcase(client.vm, condition.pattern or "*"):
+    for client in _counted_clients(condition, run):
+        if client.acknowledged and (client.durable or not only_durable):
             measured = client.lost_durable if only_durable else client.lost
             is_copied = client.vm in every_s and client.every_s > 0
             possible = math.floor(every_s[client.vm] / client.every_s) if is_copied else 0

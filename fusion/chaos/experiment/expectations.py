@@ -111,7 +111,8 @@ def _in_worst_phase(measured: Finding, run: Run) -> Finding:
     is_broken = worst.loss > condition.bound or (reaches_strict_limit and condition.figure != RPO)
     if not is_broken and measured.judgement is INCONCLUSIVE:
         return measured
-    shown = f"up to {format_measured(worst.loss, condition)} possible, as {worst.reason}"
+    possible = f"up to {format_measured(worst.loss, condition)}" if worst.is_counted else "more"
+    shown = f"{possible} possible, as {worst.reason}"
     if measured.value is not None:
         shown = f"{format_measured(measured.value, condition)} measured, {shown}"
     judgement = FAIL if is_broken else measured.judgement

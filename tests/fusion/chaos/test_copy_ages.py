@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from fusion.availability.services.clients import MARK
 from fusion.chaos.experiment.copy_ages import held_up_copies
 from fusion.chaos.experiment.evidence import (
     NO_CONTROL,
@@ -64,6 +65,23 @@ def test_a_vm_without_a_client_counts_with_the_age_of_its_copy():
     finding = judged(run_with(overdue), "rpo_s", AT_MOST, 300.0)
     assert finding.judgement == "fail"
     assert finding.sentence.startswith("40s measured, up to 6m40s possible")
+
+
+def test_the_client_of_a_service_does_not_stand_for_a_measured_loss():
+    overdue = CopyRestart("files", every_s=60.0, ended_s=100.0, age_s=400.0)
+    run = run_with(overdue)
+    of_service = replace(run.clients[1], name=f"files{MARK}", vm="files")
+    run = replace(run, clients=(*run.clients, of_service))
+    assert judged(run, "rpo_s", AT_MOST, 300.0).judgement == "fail"
+
+
+@pytest.mark.parametrize(("bound", "judgement"), [(0.0, "fail"), (1.0, "pass")])
+def test_a_vm_without_a_client_has_lost_something(bound, judgement):
+    run = run_with(replace(ERP, vm="files"))
+    run = replace(run, clients=run.clients[1:], outcomes={"lost_entries": 0.0})
+    finding = judged(run, "lost_entries", AT_MOST, bound)
+    assert finding.judgement == judgement
+    assert finding.sentence.startswith("0 measured, more possible")
 
 
 @pytest.mark.parametrize(("bound", "is_told"), [(359.0, True), (360.0, False)])

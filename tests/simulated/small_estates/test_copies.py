@@ -41,6 +41,16 @@ def test_downtime_and_lost_writes(tmp_path, name):
         assert run.outcomes["lost_durable_entries"] == pytest.approx(rpo_s, abs=4)
 
 
+@pytest.mark.parametrize(("limit", "is_told"), [("59s", True), ("1m", False)])
+def test_a_pass_by_the_quick_boot_of_a_host_says_so(tmp_path, limit, is_told):
+    datacenter = replicated("1m")
+    del datacenter["hosts"][0]["boot"]
+    blip = crash("h1", 10, lasts=1)
+    evidence = simulate(tmp_path, datacenter, [blip], 200, expectations=[f"rpo_s <= {limit}"])
+    assert evidence.verdict.judgement == "pass"
+    assert any("would restart from its copy" in it.text for it in evidence.caveats) == is_told
+
+
 def test_the_direction_switches_by_itself(tmp_path):
     faults = [crash("h1", 10, lasts=150), crash("h2", 320)]
     run = simulate(tmp_path, replicated("1m", 2), faults, 500).run
