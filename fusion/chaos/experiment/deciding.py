@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from fusion.availability.services.clients import own_clients
 from fusion.base.periods import within
-from fusion.chaos.experiment.downtime_figure import figure_of, is_of_vms, matching_vms
+from fusion.chaos.experiment.downtime_figure import figure_of, is_of_vms, longest_down, matching_vms
 from fusion.chaos.experiment.evidence import (
     RUNNING,
     UNDER_WAY,
@@ -21,7 +21,7 @@ from fusion.chaos.experiment.evidence import (
     Run,
     TrafficResult,
 )
-from fusion.chaos.experiment.figures import ERROR_BUDGET_USED, FIGURES, Downtime
+from fusion.chaos.experiment.figures import DOWNTIME, ERROR_BUDGET_USED, FIGURES, Downtime
 from fusion.chaos.experiment.hypotheses import failing_period
 from fusion.chaos.experiment.service_figures import OF_OUTAGES
 from fusion.chaos.experiment.spec import Condition, Hypothesis
@@ -120,7 +120,9 @@ def _deciding_outages(finding: Finding, run: Run) -> list[_Outage]:
     harm: dict[str, float] = {}
     for outage in outages:
         harm[outage.name] = harm.get(outage.name, 0.0) + outage.harm
-    worst = max(harm, key=lambda name: harm[name])
+    # Of equally long outages, it is the one that the finding names.
+    named = longest_down(finding.condition, run) if finding.condition.figure == DOWNTIME else ""
+    worst = named if named in harm else max(harm, key=lambda name: harm[name])
     return [outage for outage in outages if outage.name == worst]
 
 

@@ -65,19 +65,22 @@ def whose_downtime(condition: Condition, run: Run) -> str:
     """Return ``for service erp``, or ``for VM db-1``; empty for other figures."""
     if condition.figure != DOWNTIME:
         return ""
-    kind = "service"
-    lost_s = {each.name: each.lost_s for each in matching(run.services, condition.pattern)}
-    if not lost_s:
-        kind = "VM"
-        vms = matching_vms(run.downtimes, condition.pattern)
-        lost_s = {each.vm: each.total_s(run.lasted_s) for each in vms}
+    kind = "VM" if is_of_vms(condition, run.services) else "service"
     if condition.pattern and not WILDCARD.search(condition.pattern):
         # The title of the figure has its name, which a VM may share with the service.
         is_ambiguous = kind == "service" and matching_vms(run.downtimes, condition.pattern)
         return "for the service" if is_ambiguous else ""
-    if not any(lost_s.values()):
-        return f"for every {kind}"
-    return f"for {kind} {max(lost_s, key=lambda name: lost_s[name])}"
+    worst = longest_down(condition, run)
+    return f"for {kind} {worst}" if worst else f"for every {kind}"
+
+
+def longest_down(condition: Condition, run: Run) -> str:
+    """Return the service or VM whose downtime is the figure; empty if none has any."""
+    lost_s = {each.name: each.lost_s for each in matching(run.services, condition.pattern)}
+    if not lost_s:
+        vms = matching_vms(run.downtimes, condition.pattern)
+        lost_s = {each.vm: each.total_s(run.lasted_s) for each in vms}
+    return max(lost_s, key=lambda name: lost_s[name]) if any(lost_s.values()) else ""
 
 
 def why_no_downtime(condition: Condition, run: Run) -> str:

@@ -13,6 +13,7 @@ from cluster.files.datacenter_json import from_json, to_json
 from cluster.rpc.v1 import registry_pb2, vrm_pb2, vrm_pb2_grpc
 from cluster.runtime.parties import VRM
 from cluster.simulated.world.world import SimulatedWorld
+from cluster.tools.chaos.report.answer import answer_of
 from fusion.spec import (
     ArraySpec,
     ClientSpec,
@@ -134,3 +135,11 @@ def test_an_older_record_of_a_full_datastore_is_marked_like_a_new_one(tmp_path):
     older = to_json(loaded)
     assert older["arrays"][0]["datastores"][0].pop("is_full_at_launch")
     assert from_json(older).arrays == loaded.arrays
+
+
+def test_the_cause_is_that_of_the_vm_which_the_verdict_names(tmp_path):
+    vms = [cold_starts.vm(name, 2) for name in ("web", "db", "idle")]
+    file = cold_starts.estate("none", *vms, storage=ARRAY, services=[])
+    evidence = cold_starts.simulate(tmp_path, file, [FULL], 60, expectations=["downtime_s <= 1s"])
+    answer = answer_of(evidence)
+    assert f"for VM {answer.account.name} " in answer.headline
