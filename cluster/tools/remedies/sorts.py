@@ -72,7 +72,7 @@ class Reason:
 
     A lost quorum lacks the votes of the hosts ``lost``. With ``autostart``, that key would bring
     back a VM that stays off. If it ``needs_ha``, the usual remedy helps only together with that.
-    A ``remedy`` replaces the usual one.
+    A ``remedy`` replaces the usual one. Room for all VMs of one ``place`` is a remedy of its own.
     """
 
     sort: Sort
@@ -83,6 +83,7 @@ class Reason:
     needs_ha: bool = False
     remedy: str = ""
     cause: Cause = Cause.NO_ANSWER
+    place: str = ""
 
 
 #: Sorts that are about the VM that waits.

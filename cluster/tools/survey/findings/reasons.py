@@ -227,7 +227,8 @@ class Reasons:
             others = self._served - result.silent
             return Reason(Sort.ONE_SWITCH, str(group), text) if others else reason
         if reason.sort in (Sort.NO_ROOM, Sort.PRIORITY):
-            return self._together(result, group, under, text) or replace(reason, text=text)
+            needs_room = replace(reason, text=text, place=under.name)
+            return self._together(result, group, under, text) or needs_room
         return replace(reason, text=text)
 
     def _together(

@@ -39,9 +39,9 @@ class _Explained:
         return len(self.finding.result.case.failures)
 
     @property
-    def remedy(self) -> tuple[Sort, str, int]:
+    def remedy(self) -> tuple[Sort, str, str, int]:
         """Key that findings of one weak spot have in common."""
-        return self.reason.sort, self.reason.about, self.failures
+        return self.reason.sort, self.reason.about, self.reason.place, self.failures
 
     @property
     def weakness(self) -> tuple[str, Sort, str]:
@@ -62,11 +62,11 @@ def weak_spots(
     ]
     matter = [each for each in explained if _matters(survey, each)]
     shown = {each.weakness for each in matter if each.failures == 1}
-    alike: dict[tuple[Sort, str, int], list[_Explained]] = {}
+    alike: dict[tuple[Sort, str, str, int], list[_Explained]] = {}
     for each in matter:
         if each.failures == 1 or each.weakness not in shown:
             alike.setdefault(each.remedy, []).append(each)
-    spots: dict[tuple[Sort, str, int], list[_Explained]] = {}
+    spots: dict[tuple[Sort, str, str, int], list[_Explained]] = {}
     for group in alike.values():
         smallest = _smallest(survey, group, interrupted)
         spot = [_Explained(each, reasons.of(each.result, each.service)) for each in smallest]
@@ -188,7 +188,7 @@ def _in_order(
 
     rounds, seen = [], Counter[tuple[Sort, int]]()
     for spot in sorted(spots, key=harm):
-        sort, _, failures = spot[0].remedy
-        rounds.append((seen[sort, failures], spot))
-        seen[sort, failures] += 1
+        kind = spot[0].reason.sort, spot[0].failures
+        rounds.append((seen[kind], spot))
+        seen[kind] += 1
     return [spot for _, spot in sorted(rounds, key=lambda each: each[0])]
