@@ -155,7 +155,8 @@ LEFT_OUT_TABLES = frozenset(
 DATACENTER_FIELDS = _words(
     """
     name clusters hosts vms seed speed tick_s heartbeat_interval_s heartbeat_misses hosts_per_actor
-    first_port faults detector arrays lease_s renewal_s clients sample starts_at network traffic
+    first_port faults detector arrays lease_s renewal_s move_bytes_s clients sample starts_at
+    network traffic
     services failure_rates notes study alarms standby_vrm second_site site_groups guest_clusters
     host_history platform manager on_guest_fault starts_overfull written_keys memory_profiles
     unknowns
