@@ -317,7 +317,7 @@ def test_faults_of_storage_the_gateway_and_narrow_links_have_their_effects() -> 
     assert seen("answered_share", 29, 29) == [1.0]
     assert seen("datastore_used_share", 31, 32) == [1.0] * 2
     assert seen("datastore_used_share", 34, 36) == [1.0] * 3  # its array restarted
-    assert seen("vms_running", 31, 36) == [3.0] * 6  # VMs that write to it are frozen
+    assert seen("vms_running", 31, 36) == [0.0] * 6  # also those without clients are frozen
     assert seen("vms_running", 38, 45) == [6.0] * 8
     assert 1.0 not in seen("datastore_used_share", 38, 45)
 

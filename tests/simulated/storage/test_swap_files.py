@@ -52,7 +52,7 @@ def test_without_room_a_vm_does_not_start_as_was_foreseen() -> None:
 
 def test_a_vm_keeps_its_room_until_it_stops() -> None:
     with simulate(swapping()) as dc:
-        world_of(dc).arrays["san-1"].fill("ds-1", 100.0)
+        world_of(dc).arrays["san-1"].fill("ds-1", 99.0)
         dc.vms["v-1"].migrate()
         lost = dc.vms["v-1"].host
         dc.hosts[lost].crash()
@@ -70,7 +70,9 @@ def test_a_vm_keeps_its_room_until_it_stops() -> None:
 
 
 def test_the_file_follows_memory_and_reservation() -> None:
-    with simulate(swapping()) as dc:
+    # A datastore without a free byte would freeze its VMs.
+    roomier = replace(SAN, datastores=(DatastoreSpec("ds-1", 5 * GIB + 1),))
+    with simulate(replace(swapping(), arrays=(roomier, SAN_2))) as dc:
         first, second = dc.vms["v-1"], dc.vms["v-2"]
         first.set(memory="3GiB")
         assert swap_gib(dc) == {"ds-1": 5}

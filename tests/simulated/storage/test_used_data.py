@@ -66,7 +66,8 @@ def test_thin_volumes_share_the_data_by_their_sizes(tmp_path, used, foreign, sha
         unknown={"shared_datastores": {"a": f"{foreign}GiB"}},
         clients=[],
     ).vms
-    assert [volume.data_bytes / GIB for volume in first.spec.volumes] == shares
+    assert [volume.thin_data_bytes / GIB for volume in first.spec.volumes] == shares
+    assert first.spec.volumes[2].data_bytes == 5 * GIB
     assert not any(volume.data_bytes for volume in late.spec.volumes)
 
 

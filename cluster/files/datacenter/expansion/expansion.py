@@ -115,7 +115,9 @@ def expand(file: schema.DatacenterFile, hosts: Sequence[HostPlan], vms: VmPlans)
     if stated:
         # The data that is left after thick volumes and swap files is divided among the thin ones.
         datacenter = with_data_in_volumes(with_data_counted_once(datacenter), stated)
-    if not stated and all(volume.thin for volume in first_volumes(datacenter)):
+    has_thick_volumes = not all(volume.thin for volume in first_volumes(datacenter))
+    has_swap_files = any(cluster.memory_overcommit for cluster in datacenter.clusters)
+    if not (stated or has_thick_volumes or has_swap_files):
         return datacenter
     from fusion.policy.launch_space import with_full_datastores
 

@@ -383,7 +383,7 @@ def test_a_full_datastore_freezes_its_writers_until_there_is_room_and_loses_noth
             assert "datastore ds-1 on storage san-1 is full" in world.notices()[0].message
             assert list(world.vrm.reports[-1].vms.held_cause) == [registry_pb2.HOLD_CAUSE_SPACE]
             await world.at(60.0)
-            assert len(world.notices()) == 1
+            assert [notice.vm_number for notice in world.notices()] == [1, 2], "each is told once"
             stop = agent_pb2.StopVmRequest(
                 command=world.command(), vm="i-00000002", mode=common_pb2.STOP_MODE_FORCE
             )
