@@ -13,8 +13,8 @@ from fusion.units import format_count
 #: Limit of the words of a summary, with its question.
 MOST_WORDS = 140
 
-#: Length up to which a pass repeats the faults of its file.
-USUAL_PASS_WORDS = 55
+#: Length that most summaries should keep to.
+USUAL_WORDS = {Judgement.PASS: 55, Judgement.FAIL: 90}
 
 #: A text that has to be cut keeps between these numbers of words.
 _SHORTEST_CUT, _LONGEST_CUT = 12, 45
@@ -27,12 +27,16 @@ def count_words(texts: Iterable[object]) -> int:
 
 
 def brief(answer: Answer, other_words: int) -> Answer:
-    """Return ``answer`` without details, for a summary that has ``other_words`` beside it."""
+    """Return ``answer`` without details, for a summary that has ``other_words`` beside it.
+
+    Readers have written the faults themselves, so these go if that keeps the usual length.
+    """
     short = _with_each_part(answer, lambda part: tuple(it for it in part if not it.is_detail))
     with_faults = replace(short, faults=answer.faults)
-    if _words(with_faults) + other_words <= USUAL_PASS_WORDS:
-        return with_faults
-    return within(short, MOST_WORDS - other_words)
+    usual_words = USUAL_WORDS.get(answer.judgement, MOST_WORDS) - other_words
+    if _words(short) <= usual_words < _words(with_faults):
+        return short
+    return within(with_faults, MOST_WORDS - other_words)
 
 
 def within(answer: Answer, most_words: int) -> Answer:

@@ -39,9 +39,7 @@ def running(tmp_path, monkeypatch) -> Iterator[Datacenter]:
 
 def test_an_experiment_shows_short_names_and_records_full_ones(tmp_path, file, fusion):
     question, out = write_yaml(tmp_path / "q.yaml", EXPERIMENT), tmp_path / "out"
-    said = fusion(
-        "chaos", "run", question, "--report", str(out), "--junit", str(out / "j.xml"), "--verbose"
-    )
+    said = fusion("chaos", "run", question, "--report", str(out), "--junit", str(out / "j.xml"))
     assert said.code == 0, said
     for view in (said.out, (out / "report.html").read_text(encoding="utf-8")):
         assert "host_crash of esx-01" in view

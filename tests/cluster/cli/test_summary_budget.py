@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from cluster.cli.chaos.budget import MOST_WORDS, count_words, within
+from cluster.cli.chaos.budget import MOST_WORDS, brief, count_words, within
 from cluster.cli.chaos.summary import lines_of
 from cluster.tools.chaos.report.answer import Answer
 from fusion.chaos.experiment.evidence import Judgement, Remark
@@ -42,6 +42,15 @@ def test_caveats_are_the_last_to_go_and_are_counted(fewer, expected):
     short = within(ANSWER, WORDS - fewer)
     assert labels(short) == expected
     assert count_words(("pass", short.headline, *short.remarks())) <= WORDS - fewer
+
+
+@pytest.mark.parametrize(
+    ("other_words", "has_faults"), [(55, True), (56, False), (61, False), (62, True)]
+)
+def test_faults_go_only_if_that_keeps_the_usual_length(other_words, has_faults):
+    answer = replace(ANSWER, faults=(replace(ANSWER.faults[0], is_detail=True),), caveats=())
+    own_words = count_words(("pass", answer.headline, *answer.remarks()))
+    assert bool(brief(answer, other_words - own_words).faults) == has_faults
 
 
 def test_a_long_refusal_keeps_its_first_reason():

@@ -136,19 +136,19 @@ def _effects(run: Run, *, is_told: bool) -> Iterator[Remark]:
         yield Remark("later", run.why_no_epilogue)
 
 
-def account_rows(account: OutageAccount) -> Iterator[Remark]:
+def account_rows(account: OutageAccount, *, is_brief: bool = False) -> Iterator[Remark]:
     """Yield a line for each cause, and one on what is still awaited."""
     for row in cause_rows(account):
         yield Remark("", f"{format_span(row.seconds):>8}  {row.text()}")
     if account.is_open:
-        yield _still_down(account)
+        yield _still_down(account, is_brief=is_brief)
 
 
-def _still_down(account: OutageAccount) -> Remark:
+def _still_down(account: OutageAccount, *, is_brief: bool) -> Remark:
     """Return the outlook of an open account, without the wait that its last row has."""
     ahead = outlook(account, account.phases[-1].to_s)
     last = format_wait(cause_rows(account)[-1].phase.wait)
-    end = ahead.end.partition(";")[0]  # the advice has what to do
+    end = ahead.end.partition(";")[0] if is_brief else ahead.end
     clauses = [*(wait for wait in ahead.now if wait != last), end]
     if ahead.then:
         clauses.append(f"then: {ahead.then}")
@@ -217,24 +217,28 @@ def _faults(evidence: Evidence, account: OutageAccount | None) -> Iterator[Remar
     """Yield the first faults; of many, those that the account names."""
     faults = shown_faults(evidence.run)
     planned = {fault.name: fault for fault in evidence.experiment.faults}
-    has_passed = evidence.verdict.judgement is Judgement.PASS
     phases = account.phases if account else ()
     blamed = {(it.fault.kind, it.fault.from_s) for it in phases if it.fault}
     shown = sorted(faults, key=lambda it: (it.kind, it.began_s) not in blamed)[:MOST_NAMED]
     for fault in faults:
         if fault in shown:
             plan = planned.get(fault.name)
-            is_drawn = plan is None or bool(plan.targets.count or plan.targets.share)
-            # A fault as the file has it tells nothing new, unless a failure has to be explained.
-            yield Remark("fault", format_fault(fault, plan), is_detail=has_passed and not is_drawn)
+            yield Remark("fault", format_fault(fault, plan), is_detail=_is_as_expected(plan))
     if more := len(faults) - len(shown):
         yield Remark("", f"and {format_count(more, 'more fault')}")
+
+
+def _is_as_expected(fault: PlannedFault | None) -> bool:
+    """Return whether ``fault`` leaves nothing to the seed, and spares none of its links."""
+    if fault is None:
+        return False
+    return not (fault.targets.count or fault.targets.share or planes_and_direction(fault))
 
 
 def _why(finding: Finding, account: OutageAccount | None, run: Run) -> Iterator[Remark]:
     if account is not None and (account.is_open or finding.judgement is not Judgement.PASS):
         yield Remark("why", format_need(account))
-        yield from account_rows(account)
+        yield from account_rows(account, is_brief=True)
         yield from unseen_causes(account, run)
     elif why := _short_why(finding, account, run):
         yield Remark("why", why)

@@ -14,7 +14,6 @@ from fusion.chaos.experiment.evidence import (
     ObservedFault,
     Remark,
     Run,
-    Verdict,
 )
 from fusion.chaos.experiment.figures import EXIT_CODE
 from fusion.chaos.experiment.interference import describe_foreign_faults, explain_unhealed
@@ -32,7 +31,7 @@ def notices_of(evidence: Evidence, reasons: OrderReasons) -> tuple[Remark, ...]:
     found = [
         *_foreign_faults(evidence),
         *_violations(evidence),
-        *(notice for fault in run.faults for notice in _of_fault(fault, evidence.verdict)),
+        *(notice for fault in run.faults for notice in _of_fault(fault, evidence.verdict.why)),
         *_overfilled(run),
         *_orders(run, reasons),
         *_failed_checks(evidence),
@@ -58,14 +57,13 @@ def _violations(evidence: Evidence) -> Iterator[Remark]:
         yield Remark("violation without faults", violation)
 
 
-def _of_fault(fault: ObservedFault, verdict: Verdict) -> Iterator[Remark]:
-    why = verdict.why
+def _of_fault(fault: ObservedFault, why: str) -> Iterator[Remark]:
     problems = {"missed": explain_unapplied([fault]), "not healed": explain_unhealed(fault)}
     yield from (Remark(label, text) for label, text in problems.items() if text not in ("", why))
     if fault.why_empty:
         yield Remark("empty target", f"{format_names(fault.targets, NAMED)}: {fault.why_empty}")
     if fault.spared_links:
-        yield Remark("spared", fault.spared_links, is_detail=verdict.judgement is Judgement.FAIL)
+        yield Remark("spared", fault.spared_links)
     if fault.further_hosts:
         hosts = format_names(fault.further_hosts, NAMED)
         yield Remark("also struck", f"{hosts}, {SHARED_PROCESS}")
