@@ -9,12 +9,14 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
+from itertools import pairwise
 
 from fusion.chaos.experiment.evidence import Run
 from fusion.chaos.experiment.figures import (
     ERROR_BUDGET_USED,
     FIGURES,
     LATENCY,
+    READY_SHARE,
     Approximation,
     FigureScope,
 )
@@ -74,7 +76,7 @@ class ShortcutErrors:
             case Approximation.DELAYS:
                 return self._error_of_delays(about)
             case Approximation.LOADS:
-                return math.inf if self.has_sampled_loads else 0.0
+                return self._error_of_loads(about)
             case Approximation.SPACE:
                 return self.unwritten_share
             case Approximation.ENTRIES:
@@ -136,6 +138,21 @@ class ShortcutErrors:
     @property
     def _prompt_s(self) -> float:
         return PROMPT * max((each.time_limit_s for each in self.datacenter.clients), default=0.0)
+
+    def _error_of_loads(self, about: Condition) -> float:
+        if self.has_sampled_loads:
+            return math.inf
+        if about.figure != READY_SHARE or not self.run.outcomes.get(key_of(about)):
+            return 0.0
+        # A VM may join or leave a busy host a heartbeat sooner or later, at worst during a peak.
+        shift_s = _ENDS * self.datacenter.heartbeat_interval_s
+        return shift_s / max(self._time_at_peak_load_s(), shift_s)
+
+    def _time_at_peak_load_s(self) -> float:
+        """Return the time in which the highest CPU load of the run would do all its work."""
+        loads = [(look.at_s, look.values.get("cpu_used_share", 0.0)) for look in self.run.looks]
+        work_s = sum(load * (to_s - from_s) for (from_s, load), (to_s, _) in pairwise(loads))
+        return work_s / max(load for _, load in loads) if work_s else 0.0
 
     def _error_of_entries(self, about: Condition) -> float:
         if self._has_lost_unwritten_entries(about):

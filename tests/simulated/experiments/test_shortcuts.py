@@ -182,6 +182,18 @@ def test_no_skip_begins_before_a_step_of_a_load_has_raised_its_alarm(tmp_path):
     assert short.outcomes["ready_share"] == pytest.approx(exact.outcomes["ready_share"], abs=0.002)
 
 
+@pytest.mark.parametrize(("margin", "is_repeated"), [(0.005, True), (0.2, False)])
+def test_cpu_ready_near_its_limit_is_measured_exactly(margin, is_repeated, tmp_path):
+    full = {"kind": "constant", "percent": 100}
+    busy = db_with(name="db-{}", count=2, initial_host=["h1", "h1"], vcpus=8, workload=full)
+    file = write_experiment(tmp_path, busy, [SPARE_HOST_DIES], 150)
+    limit = run_of(file, is_exact=True).outcomes["ready_share"] + margin
+    limits = [f"ready_share <= {limit:.1%}"]
+    file = write_experiment(tmp_path, busy, [SPARE_HOST_DIES], 150, expectations=limits)
+    is_exact = run_of(file, is_exact=False).left_out is None
+    assert is_exact is is_repeated
+
+
 def test_a_lossy_link_meets_the_messages_of_the_exact_run(tmp_path):
     lossy = fault("slow_link", 40, lasts=20, loss="20%", planes=["service"])
     file = write_experiment(tmp_path, SHOP, [lossy], 160)
