@@ -51,14 +51,20 @@ def within(answer: Answer, most_words: int) -> Answer:
         answer = step(answer)
     left_out: list[Remark] = []
     shortened = answer
-    # A pass is in doubt by its caveats, and any other verdict needs its reasons.
-    parts = ("other_findings", "why", "notices", "caveats")
-    for part in parts if answer.judgement.is_success else reversed(parts):
+    for part in _least_important_first(answer.judgement):
         while _words(shortened) > most_words and (remarks := getattr(answer, part)):
             left_out.append(remarks[-1])
             answer = replace(answer, **{part: remarks[:-1]})
             shortened = replace(answer, caveats=(*answer.caveats, _count_of(left_out)))
     return shortened
+
+
+def _least_important_first(judgement: Judgement) -> tuple[str, ...]:
+    if judgement.is_success:  # caveats can reverse it
+        return "other_findings", "why", "notices", "caveats"
+    if judgement is Judgement.FAIL:
+        return "caveats", "notices", "why", "other_findings"
+    return "caveats", "why", "other_findings", "notices"  # notices say what spoiled the run
 
 
 def _words(answer: Answer) -> int:
