@@ -17,8 +17,8 @@ from tests.support.generated.plans import Plan, Step
 _WATCHING_KEYS = ("clients", "services", "traffic")
 _CLIENTS = [{"name": "user", "vms": "all", "every": "1s"}]
 
-#: A client meets a full datastore up to a renewal before its host does, and shifts all messages.
-_ERROR_S = 6.0
+#: Clients shift all messages.
+_SHIFT_S = 3.0
 _SETTLES_S = 30.0
 
 
@@ -34,11 +34,13 @@ def check_watchers(plan: Plan, findings: Findings, folder: Path) -> None:
     findings.reached.add("experiment")
     unwatched, watched = map(_outages, runs)
     exempt = {vm.spec.name for vm in loaded.datacenter.vms if _follows_its_users(vm.spec)}
+    # A run waits for the first responses, so its faults meet another phase of the renewals.
+    error_s = loaded.datacenter.renewal_s + _SHIFT_S
     for vm in sorted((unwatched.keys() | watched.keys()) - exempt):
         without, with_clients = unwatched.get(vm, []), watched.get(vm, [])
-        agrees = _are_within(without, with_clients) and _are_within(with_clients, without)
+        uncovered_s = max(_uncovered_s(without, with_clients), _uncovered_s(with_clients, without))
         message = f"{vm} was down {without} without clients, and {with_clients} with them"
-        findings.expect("watchers.outages", agrees, message)
+        findings.expect("watchers.outages", uncovered_s <= error_s, message)
 
 
 def _spread(steps: Iterable[Step]) -> Iterator[Step]:
@@ -65,8 +67,8 @@ def _outages(run: Run) -> dict[str, list[tuple[float, float]]]:
     }
 
 
-def _are_within(outages: list[tuple[float, float]], others: list[tuple[float, float]]) -> bool:
-    """Return whether ``others`` cover each of ``outages``, except for the allowed error."""
+def _uncovered_s(outages: list[tuple[float, float]], others: list[tuple[float, float]]) -> float:
+    """Return the most time of one of ``outages`` that ``others`` don't cover."""
     covered_s = (sum(b - a for a, b in within(others, *outage)) for outage in outages)
     lengths_s = (to_s - from_s for from_s, to_s in outages)
-    return all(s - covered <= _ERROR_S for s, covered in zip(lengths_s, covered_s, strict=True))
+    return max((s - covered for s, covered in zip(lengths_s, covered_s, strict=True)), default=0.0)
