@@ -134,6 +134,14 @@ CASES = {
         (),
         [order("vm clone app twin")],
     ),
+    copies.moves_without_used_data: Case(
+        on_arrays(used=None),
+        "orders_s <= 250s",
+        20,
+        {"condition": "orders_s <= 260s"},
+        (),
+        [{"at": 5, "move_volume": "app", "to": "new"}],
+    ),
     copies.moves_beside_disk_loads: Case(
         on_arrays(disk=WRITES),
         "orders_s <= 45s",
@@ -209,6 +217,13 @@ def test_thick_volumes_count_towards_the_full_ratio_of_ceph(tmp_path):
     file["vms"] = [vm("app", 2, volumes=[{"size": "90GiB", "thin": False}])]
     case = Case(file, "downtime_s <= 1m", 20, {}, [{"kind": "vrm_crash", "at": 1, "lasts": 2}])
     assert sentences(tmp_path, pools.ceph_full_ratio, case)
+
+
+@pytest.mark.parametrize(("at", "is_named"), [(250, True), (270, False)])
+def test_a_fault_can_meet_the_evacuation_of_full_volumes(tmp_path, at, is_named):
+    steps = [crash("h3", at)], [order("datastore evacuate old")]
+    case = Case(on_arrays(used=None), "downtime_s <= 1s", 300, {}, *steps)
+    assert bool(sentences(tmp_path, copies.moves_without_used_data, case)) is is_named
 
 
 def test_every_limit_has_a_case():

@@ -73,6 +73,20 @@ def copies_without_used_data(question: Question) -> Iterator[str]:
             yield f"'{order.command.name}' takes no time or space for {amount} of 'used'."
 
 
+def moves_without_used_data(question: Question) -> Iterator[str]:
+    """Yield a remark if full volumes would break a limit on orders, or still move at a fault."""
+    site, run = question.site, question.run
+    for order in (it for it in run.orders if it.command.name in _MOVING and not it.refused):
+        volumes = (it for spec in _vms_of(order, question) for it in spec.volumes)
+        moved = [it for it in volumes if order.datastore in ("", it.datastore)]
+        empty_bytes = sum(volume.size_bytes for volume in moved if not volume.data_bytes)
+        full_s = empty_bytes / (site.move_bytes_s or USUAL_MOVE_BYTES_S)
+        meets_fault = any(order.at_s <= fault.began_s < order.at_s + full_s for fault in run.faults)
+        is_late = question.limits_orders and question.could_fail_after(full_s)
+        if empty_bytes and (is_late or meets_fault):
+            yield f"Without 'used', volumes move at once; full ones take {format_span(full_s)}."
+
+
 def moves_beside_disk_loads(question: Question) -> Iterator[str]:
     """Yield a remark if a move and disk loads would have slowed each other down."""
     orders = [order for order in question.run.orders if order.command.name in _MOVING]

@@ -35,6 +35,7 @@ KNOWN_LIMITS: tuple[KnownLimit, ...] = (
     space.used_data_at_second_site,
     copies.quick_migrations,
     copies.copies_without_used_data,
+    copies.moves_without_used_data,
     copies.moves_beside_disk_loads,
     copies.instant_snapshot_merges,
     copies.early_retry_of_copies,
