@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+import warnings
 from dataclasses import replace
 from pathlib import Path
 
@@ -23,6 +25,9 @@ _AT_S, _LASTS_S = 600.0, 1800.0
 
 #: The tools meet other phases of heartbeats, renewals, retries and samples of DRS.
 _PHASES_S, _PHASES_SHARE = 35.0, 0.1
+
+#: Warning of a launch in which a VM has found no room. Experiments refuse such a file.
+_INCOMPLETE_LAUNCH = ".* VMs did not start"
 
 
 def check_shortcuts(loaded: Loaded, findings: Findings) -> None:
@@ -57,8 +62,12 @@ def check_shortcuts(loaded: Loaded, findings: Findings) -> None:
 def check_tools(plan: Plan, findings: Findings, folder: Path) -> None:
     """Ask all tools what the death of the host of ``db-1`` costs."""
     try:
-        answers = answers_to(Question(plan.file, "db-1", _AT_S, _LASTS_S), folder)
-    except (InvalidInput, Refused) as refusal:
+        with warnings.catch_warnings():
+            warnings.filterwarnings("error", _INCOMPLETE_LAUNCH, RuntimeWarning)
+            answers = answers_to(Question(plan.file, "db-1", _AT_S, _LASTS_S), folder)
+    except (InvalidInput, Refused, RuntimeWarning) as refusal:
+        if isinstance(refusal, RuntimeWarning) and not re.match(_INCOMPLETE_LAUNCH, str(refusal)):
+            raise
         findings.refused["file"] = str(refusal)
         return
     findings.reached.add("file")
