@@ -24,6 +24,8 @@ _OF_STOPPED_VMS = ("vm.halted", "vm.failover.gave-up", "vm.failover.waits", "vm.
 _LOCAL = "a local datastore of"
 #: Words of a start that has failed at an array.
 _SILENT_ARRAY = "did not open its volumes"
+#: Words of a start that admission control has refused.
+_NO_RESERVE = "would not keep enough failover capacity"
 #: Tasks that create VMs by an order, and may start them.
 _CREATING = ("vm.create", "vm.clone", "template.deploy")
 #: Orders and keys of the file after which a VM need not run.
@@ -62,12 +64,18 @@ def remains(dc: Datacenter, truth: Truth, plan: Plan) -> dict[str, list[str]]:
 
 def _is_final_start(alarm: Row, plan: Plan) -> bool:
     """Return whether ``alarm`` is of a start that nothing repeats: the only host with the VM's
-    disks could not take it, or an operator has ordered it while its array was silent.
+    disks could not take it, an operator has ordered it while its array was silent, or the file has
+    scheduled it for a time without a failover reserve.
     """
     if alarm["name"] != "vm.start":
         return False
     is_ordered = any(step.order == f"vm start {alarm['vm']}" for step in plan.script)
-    return _LOCAL in alarm["message"] or (is_ordered and _SILENT_ARRAY in alarm["message"])
+    is_scheduled = any(vm["name"] == alarm["vm"] and "created_at" in vm for vm in plan.file["vms"])
+    return (
+        _LOCAL in alarm["message"]
+        or (is_ordered and _SILENT_ARRAY in alarm["message"])
+        or (is_scheduled and _NO_RESERVE in alarm["message"])
+    )
 
 
 def lacks_memory(reason: str, plan: Plan) -> bool:
