@@ -97,7 +97,11 @@ def _check_agreement(quick: TrialResult, exact: TrialResult, within_s: float) ->
 
 
 def _restarts(result: TrialResult) -> set[tuple[str, str, str]]:
-    return {(each.vm, each.to_host, each.outcome) for each in result.recoveries}
+    """Return how each restart has ended, whether or not the VRM has heard of it by the end."""
+    return {
+        (each.vm, each.to_host, "running" if each.has_recovered else each.outcome)
+        for each in result.recoveries
+    }
 
 
 #: Two hosts with DRS. The web server and the database are on one of them, with different arrays.
