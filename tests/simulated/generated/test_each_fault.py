@@ -52,6 +52,8 @@ def test_status_library_report_console_and_metrics_have_the_same_lost_time(kind:
 @pytest.mark.parametrize("kind", rest_at_night([it for it in FaultKind if "gateway" not in it]))
 def test_a_fault_has_the_same_effect_without_clients(kind: FaultKind) -> None:
     plan = _plan_of(kind)
+    if kind is FaultKind.SLOW_LINK:  # after a boot, only a guest with clients has entries to read
+        plan = replace(plan, script=plan.script[1:])
     findings = check(replace(plan, check=Check.WATCHERS))
     assert not findings.failures
     assert "watchers.outages" in findings.reached
