@@ -9,6 +9,7 @@ import math
 from collections import Counter
 from dataclasses import dataclass
 
+from fusion.spec import Datacenter
 from fusion.units import MIB
 
 #: Rate without the key ``storage.move_rate``. Real moves usually reach 200 to 800 MB/s.
@@ -19,6 +20,11 @@ PATIENCE_LEASES = 3
 
 #: Kind of the event with which a move begins to copy such data.
 COPYING = "volume.migrate.copying"
+
+
+def move_bytes_s(datacenter: Datacenter) -> float:
+    """Return the rate of ``storage.move_rate``, or else the usual one."""
+    return datacenter.move_bytes_s or USUAL_MOVE_BYTES_S
 
 
 @dataclass(slots=True, eq=False)

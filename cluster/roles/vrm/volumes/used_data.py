@@ -25,9 +25,9 @@ from fusion.errors import Refused
 from fusion.storage.data_copies import (
     COPYING,
     PATIENCE_LEASES,
-    USUAL_MOVE_BYTES_S,
     DataCopies,
     DataCopy,
+    move_bytes_s,
 )
 from fusion.storage.evacuation import Space
 from fusion.units import format_duration, format_size
@@ -49,7 +49,7 @@ class UsedDataCopies:
         datacenter = self.core.inventory.datacenter
         self._check_s = datacenter.renewal_s
         self._patience_s = PATIENCE_LEASES * datacenter.lease_s
-        self._model = DataCopies(datacenter.move_bytes_s or USUAL_MOVE_BYTES_S)
+        self._model = DataCopies(move_bytes_s(datacenter))
         self._under_way: dict[Task, DataCopy] = {}
         self._ended_s = -math.inf
         self.core.hooks.add_skip_conditions.follow(self._add_skip_conditions)

@@ -12,7 +12,7 @@ from fusion.chaos.experiment.line_loads import RPO
 from fusion.health.accounts.words import format_span
 from fusion.hosts.states import HostState
 from fusion.spec import VmSpec
-from fusion.storage.data_copies import USUAL_MOVE_BYTES_S
+from fusion.storage.data_copies import move_bytes_s
 from fusion.units import format_size
 
 #: Rate of one migration, and its time beside the copy, in published task logs of Proxmox VE.
@@ -80,7 +80,7 @@ def moves_without_used_data(question: Question) -> Iterator[str]:
         volumes = (it for spec in _vms_of(order, question) for it in spec.volumes)
         moved = [it for it in volumes if order.datastore in ("", it.datastore)]
         empty_bytes = sum(volume.size_bytes for volume in moved if not volume.data_bytes)
-        full_s = empty_bytes / (site.move_bytes_s or USUAL_MOVE_BYTES_S)
+        full_s = empty_bytes / move_bytes_s(site)
         meets_fault = any(order.at_s <= fault.began_s < order.at_s + full_s for fault in run.faults)
         is_late = question.limits_orders and question.could_fail_after(full_s)
         if empty_bytes and (is_late or meets_fault):
@@ -96,7 +96,7 @@ def moves_beside_disk_loads(question: Question) -> Iterator[str]:
         yield "A volume move slows no guest down; a real one loads both arrays."
     moved = [spec for order in orders for spec in _vms_of(order, question)]
     writers = {spec.name: _written_bytes_s(spec) for spec in moved if _written_bytes_s(spec)}
-    busy_share = sum(writers.values()) / (question.site.move_bytes_s or USUAL_MOVE_BYTES_S)
+    busy_share = sum(writers.values()) / move_bytes_s(question.site)
     lasted_s = question.finding.value or 0.0
     is_endless = busy_share >= 1.0
     is_in_doubt = is_endless or question.could_fail_after(lasted_s / (1.0 - busy_share) - lasted_s)
@@ -113,7 +113,7 @@ def instant_snapshot_merges(question: Question) -> Iterator[str]:
         for spec in (vm.spec for vm in question.site.vms if vm.spec.name == order.vm):
             size_bytes = sum(volume.size_bytes for volume in spec.volumes)
             grown_bytes = min(_written_bytes_s(spec) * kept_s, size_bytes)
-            merge_s = grown_bytes / (question.site.move_bytes_s or USUAL_MOVE_BYTES_S)
+            merge_s = grown_bytes / move_bytes_s(question.site)
             if merge_s > question.condition.bound:
                 grown = format_size(grown_bytes)
                 yield f"Deleting the snapshot takes no time; a real one has {grown} to merge."
