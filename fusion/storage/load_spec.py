@@ -34,6 +34,10 @@ class DiskRate:
         """Operations that an array counts: a large one is several."""
         return max(self.iops, self.bytes_s / TRANSFER_BYTES)
 
+    @property
+    def written_bytes_s(self) -> float:
+        return self.bytes_s * (1.0 - self.read_share)
+
 
 @dataclass(frozen=True, slots=True)
 class DiskLoad:

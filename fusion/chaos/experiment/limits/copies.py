@@ -166,5 +166,4 @@ def _data_behind(order: OperatorRequest, question: Question) -> int:
 
 
 def _written_bytes_s(spec: VmSpec) -> float:
-    rates = (load.works for _, _, load in spec.disk_loads())
-    return sum(rate.bytes_s * (1.0 - rate.read_share) for rate in rates)
+    return sum(load.works.written_bytes_s for _, _, load in spec.disk_loads())

@@ -29,7 +29,7 @@ def thin_growth(question: Question) -> Iterator[str]:
     written_bytes = Counter[str]()
     for vm in (vm for vm in question.site.vms if vm.start):
         for _, volume, load in vm.spec.disk_loads():
-            in_run = load.works.bytes_s * (1.0 - load.works.read_share) * question.run.lasted_s
+            in_run = load.works.written_bytes_s * question.run.lasted_s
             unwritten_bytes = volume.size_bytes - volume.data_bytes if volume.thin else 0
             written_bytes[volume.datastore] += min(round(in_run), unwritten_bytes)
     for store in _datastores(question) if written_bytes else ():

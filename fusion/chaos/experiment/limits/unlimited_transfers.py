@@ -64,10 +64,7 @@ def loads_over_narrow_links(question: Question) -> Iterator[str]:
 def migrations_over_poor_links(question: Question) -> Iterator[str]:
     """Yield a remark on each fault that would have slowed down a migration."""
     run = question.run
-    slowing = {fault.name for fault in question.faults if _lowers_throughput(fault.parameters)}
-    for fault in run.faults:
-        if fault.name not in slowing or "migration" not in fault.planes:
-            continue
+    for fault in _slowing_faults(question, "migration"):
         vms = {migration.vm for migration in run.migrations if _crosses(migration, fault)}
         if vms:
             yield (
@@ -83,11 +80,15 @@ def moves_over_poor_links(question: Question) -> Iterator[str]:
     if not (began_s and question.limits_orders):
         return
     ended_s = max(order.ended_s or run.lasted_s for order in run.orders)
-    slowing = {fault.name for fault in question.faults if _lowers_throughput(fault.parameters)}
-    for fault in run.faults:
-        overlaps = fault.began_s < ended_s and fault.ended_s > min(began_s)
-        if fault.name in slowing and STORAGE in fault.planes and overlaps:
+    for fault in _slowing_faults(question, STORAGE):
+        if fault.began_s < ended_s and fault.ended_s > min(began_s):
             yield f"The fault {fault.kind} did not slow the move down; lower storage.move_rate."
+
+
+def _slowing_faults(question: Question, plane: str) -> list[ObservedFault]:
+    """Return the faults of the run that lower the throughput of links on ``plane``."""
+    slowing = {fault.name for fault in question.faults if _lowers_throughput(fault.parameters)}
+    return [it for it in question.run.faults if it.name in slowing and plane in it.planes]
 
 
 def _lowers_throughput(parameters: object) -> bool:
