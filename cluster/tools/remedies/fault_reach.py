@@ -11,8 +11,10 @@ from cluster.tools.chaos.actions.faults import all_planned_faults
 from fusion.availability.guest_record.entries import DownCause
 from fusion.chaos.experiment.evidence import Evidence, ObservedFault, Span
 from fusion.chaos.experiment.quorum_losses import QuorumLosses
-from fusion.chaos.faults.kinds import Extent, FaultKind, FaultSpec, PartyRole, spec_of
+from fusion.chaos.faults.drawing import GATEWAY
+from fusion.chaos.faults.kinds import Extent, FaultKind, FaultSpec, spec_of
 from fusion.chaos.faults.parameters import LinkFault
+from fusion.chaos.faults.party_names import ARBITER
 from fusion.chaos.faults.schedule import Fault
 from fusion.chaos.splits.ends import pairs_of
 from fusion.chaos.splits.lanes import MANAGEMENT, STORAGE, Lanes
@@ -22,7 +24,6 @@ from fusion.health.faults import AFTER_INSTANT_S
 from fusion.hosts.states import HostState
 from fusion.spec import Datacenter
 
-_ARBITER = PartyRole.ARBITER.value
 _OUT_OF_SERVICE = (HostState.MAINTENANCE, HostState.BOOTING, HostState.FAULTY)
 
 
@@ -109,7 +110,7 @@ class FaultReach:
 
     def without_users(self, hosts: Sequence[str]) -> set[str]:
         lanes = self._links.lanes_with_users()
-        return {host for host in hosts if lanes.is_cut(host, PartyRole.GATEWAY.value)}
+        return {host for host in hosts if lanes.is_cut(host, GATEWAY)}
 
     def are_all_apart(self, parties: Sequence[str]) -> bool:
         """Return whether there are several ``parties``, and no link works between any two."""
@@ -123,7 +124,7 @@ class FaultReach:
         return max(sides, key=lambda side: (len(side), self.reaches_witness(side)), default=[])
 
     def reaches_witness(self, parties: Sequence[str]) -> bool:
-        return any(not self.management.is_cut(party, _ARBITER) for party in parties)
+        return any(not self.management.is_cut(party, ARBITER) for party in parties)
 
     def lacks_witness(self, pair: str) -> bool:
         """Return whether a node of an array or the VRM is left alone, and without the witness."""
