@@ -41,7 +41,7 @@ class PromptGuests:
 
 def has_prompt_storage(datacenter: Datacenter) -> bool:
     """Return whether no array delays entries by its load, and none are copied to another site."""
-    return datacenter.second_site is None and not any(busy_arrays(datacenter))
+    return datacenter.second_site is None and not busy_arrays(datacenter)
 
 
 def may_swap(world: SimulatedWorld) -> bool:

@@ -8,8 +8,7 @@ that nothing has changed for a while is no proof.
 from __future__ import annotations
 
 import math
-from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from typing import Protocol
 
 from cluster.roles.vm_locations import VmLocation
@@ -19,14 +18,12 @@ from cluster.simulated.world.fingerprints import fingerprint_of_faults, fingerpr
 from cluster.simulated.world.world import SimulatedWorld
 from fusion.chaos.experiment.shortcut_errors import PROMPT
 from fusion.spec import ClientSpec, Datacenter
+from fusion.storage.busy_arrays import loaded_arrays
 from fusion.vms.guest.client_log import RequestOutcome
 
 #: Time before and after a change of faults in which clients send, since a request that is under way
 #: then decides when an outage begins or ends.
 AWAKE_S = 2.0
-
-#: Share of the operations of an array that clients may use without delaying each other.
-LIGHT = 0.25
 
 
 class KnownOutcomes(Protocol):
@@ -151,15 +148,8 @@ class SteadyOutcomes:
         return any(span.ended_s is not None for span in self._world.faults)
 
 
-def busy_arrays(datacenter: Datacenter) -> Iterator[str]:
-    """Yield the arrays on which an entry may have to wait for long."""
-    specs = {planned.spec.name: planned.spec for planned in datacenter.vms}
-    yield from (array for vm in specs.values() if vm.disk_loads() for array in vm.arrays)
-    writes_s = defaultdict[str, float](float)
-    for client in datacenter.clients:
-        for array in {array for vm in client.vms for array in specs[vm].arrays}:
-            writes_s[array] += 1.0 / client.every_s
+def busy_arrays(datacenter: Datacenter) -> set[str]:
+    """Return the arrays on which an entry may have to wait for long."""
     prompt_s = PROMPT * min((client.time_limit_s for client in datacenter.clients), default=0.0)
-    for each in datacenter.arrays:
-        if writes_s[each.name] > LIGHT * each.iops or each.service_s > prompt_s:
-            yield each.name
+    slow = {array.name for array in datacenter.arrays if array.service_s > prompt_s}
+    return loaded_arrays(datacenter) | slow
