@@ -50,7 +50,10 @@ def _delays(datacenter: Datacenter, chassis: Iterable[str]) -> dict[str, _Delay]
     """
     names, interval_s = list(chassis), datacenter.heartbeat_interval_s
     delays = {}
-    late = delays_s(datacenter.seed, interval_s, len(names)).tolist()
+    # In part of a datacenter, hosts keep the delays that they have in the whole.
+    kept = datacenter.process_numbers[: len(names)]
+    numbers = [*kept, *range(len(kept), len(names))]
+    late = delays_s(datacenter.seed, interval_s, max(numbers, default=0) + 1)[numbers].tolist()
     for name, late_s in zip(names, late, strict=True):
         power_s = late_s * min(1.0, LONGEST_DELAY_S / interval_s)
         delays[name] = _Delay(power_s, late_s - power_s)

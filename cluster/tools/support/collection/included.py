@@ -160,7 +160,7 @@ DATACENTER_FIELDS = _words(
     services failure_rates notes study alarms standby_vrm second_site site_groups guest_clusters
     host_history platform manager on_guest_fault starts_overfull written_keys memory_profiles
     unknowns
-    packs_automatically separate_hosts
+    packs_automatically separate_hosts process_numbers
     """
 )
 
