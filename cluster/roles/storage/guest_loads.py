@@ -99,6 +99,11 @@ class GuestLoads:
         for load in filter(None, self._loads.values()):
             load.forget(vm_numbers)
 
+    @property
+    def wanted(self) -> float:
+        """See ``ArrayLoad.wanted``."""
+        return sum(load.wanted for load in self._loads.values())
+
     def columns(self, now_s: float) -> Wanted:
         """Return what all guests want; see ``ArrayLoad.columns``."""
         return stacked([load.columns(now_s) for load in self._loads.values() if load])

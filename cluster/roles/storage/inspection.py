@@ -73,6 +73,10 @@ class ArrayInspection:
         """Return the disk loads of guests as their hosts reported them, unless they have ended."""
         return self._load.columns(now_s)
 
+    def wanted_operations_s(self) -> float:
+        """Return the operations per second that guests wanted at the last division of capacity."""
+        return self._load.wanted
+
     def follow(self, written: Callable[[Sequence[Write]], None]) -> None:
         """Call ``written`` with all writes as soon as they took effect."""
         self._controller.written.follow(written)
