@@ -19,6 +19,12 @@ def fates_at(
     """Return the fate of each VM that has been down by ``at_s``. Those still down come first."""
     of_vms = {account.name: account for account in accounts if account.kind is AccountKind.VM}
     fates = [_fate(each, at_s, of_vms.get(each.vm)) for each in downtimes if each.total_s(at_s)]
+    return in_order(fates)
+
+
+def in_order(fates: Iterable[VmFate]) -> tuple[VmFate, ...]:
+    """Return the VMs that are still down by name, and then the others by their downtime."""
+    fates = list(fates)
     down = sorted((fate for fate in fates if fate.is_down), key=lambda fate: fate.vm)
     others = sorted((fate for fate in fates if not fate.is_down), key=lambda it: -it.downtime_s)
     return (*down, *others)

@@ -151,10 +151,13 @@ def _of_wiring(part: Part, kind: Kind, datacenter: Datacenter) -> Failure:
     return replace(failure, further_hosts=further_hosts(fault, datacenter))
 
 
+def host_death(host: str) -> Failure:
+    return Failure(Part("host", host), "dies", Kind.HOST_CRASH, Selector(names=(host,)))
+
+
 def _deaths(datacenter: Datacenter) -> Iterator[Failure]:
     for host in datacenter.hosts:
-        one = Selector(names=(host.name,))
-        yield Failure(Part("host", host.name), "dies", Kind.HOST_CRASH, one)
+        yield host_death(host.name)
     for rack in dict.fromkeys(host.rack for host in datacenter.hosts):
         yield Failure(Part("rack", rack), "loses power", Kind.HOST_CRASH, Selector(rack=rack))
     for array in datacenter.arrays:

@@ -42,6 +42,9 @@ FIRST_S = 2.0
 #: Assumed time after a repair until an operator starts the VMs that nothing else starts.
 OPERATOR_S = 1_800.0
 
+#: Time before the repair at which a trial reads who is waiting for it.
+STUCK_LEAD_S = 1.5
+
 #: Time after the end of a trial in which its last state is read.
 _BEYOND_RUN_S = 3.0
 
@@ -101,7 +104,7 @@ class Case:
     @property
     def stuck_s(self) -> float:
         """Instant that shows who waits for the repair."""
-        return self.repair_s - 1.5
+        return self.repair_s - STUCK_LEAD_S
 
     @property
     def end_s(self) -> float:
@@ -277,6 +280,14 @@ class TrialResult:
     has_other_losses: bool = False
     #: Clause on why a long run of the case has extrapolated time; empty if none has.
     why_extrapolated: str = ""
+    #: Instant of the ``fates``: just before the repair, or the end of a run without one.
+    observed_s: float = 0.0
+    #: Most operations per second that guests have wanted of each array, for disks and swap files.
+    array_loads: Mapping[str, float] = field(default_factory=dict)
+    #: Whether a VM of the VRM has failed, on which all cells depend.
+    hits_manager: bool = False
+    #: Whether its effects have crossed cells, so that it had to be tried in the whole datacenter.
+    has_spread: bool = False
 
     @property
     def no_harm(self) -> Harm:
@@ -344,6 +355,7 @@ class TrialResult:
             timed_out=frozenset(timed_out_s),
             timed_out_s=timed_out_s,
             from_copies=from_copies,
+            observed_s=min(case.stuck_s, run.lasted_s),
             has_other_losses=any(it.lost_durable for it in run.clients if it.vm not in from_copies),
         )
 

@@ -50,6 +50,7 @@ from cluster.tools.survey.analysis.vm_fates import down_until, fates_before_repa
 from cluster.tools.survey.simulation.bystanders import Bystanders
 from cluster.tools.survey.simulation.shortcuts import depends_on_order, pinned_vms
 from fusion.availability.services.clients import EVERY_S
+from fusion.cells.spread import hits_manager
 from fusion.chaos.experiment.evidence import Measurement, Run
 from fusion.chaos.experiment.recovery import CALM_LOOKS, all_answered
 from fusion.chaos.experiment.shortcut_errors import PROMPT
@@ -102,13 +103,13 @@ class Worlds:
     A run uses up its world. So each trial runs in a copy of the process that has launched them.
     """
 
-    def __init__(
-        self, loaded: Loaded, stack: ExitStack, interrupted: Callable[[], bool] = never_interrupted
-    ) -> None:
+    def __init__(self, loaded: Loaded, stack: ExitStack, settled_s: float = 0.0) -> None:
         # Each trial chooses its own shortcuts, so the launch takes none.
         self.loaded = replace(loaded, is_exact=True)
-        #: Ends a launch or a run early. It may be replaced after a launch.
-        self.interrupted = interrupted
+        #: Ends a launch or a run early. It may be replaced at any time.
+        self.interrupted: Callable[[], bool] = never_interrupted
+        #: Instant of a world before which no run begins.
+        self.settled_s = settled_s
         self._stack = stack  # closes the worlds
         self._settled: dict[bool, SettledDatacenter] = {}  # by whether hosts are packed
 
@@ -123,29 +124,45 @@ class Worlds:
                 loaded = replace(loaded, datacenter=packed)
             launch = settled_datacenter(loaded, interrupted=self._is_interrupted)
             self._settled[is_packed] = self._stack.enter_context(launch)
+            self.settle_until(self.settled_s)
         return self._settled[is_packed]
+
+    def settle_until(self, at_s: float) -> None:
+        """Let each world run without a failure until ``at_s``, also those launched later."""
+        self.settled_s = at_s
+        for settled in self._settled.values():
+            if settled.has_settled and settled.world.loop.now_s < at_s:
+                settled.world.run_until(at_s)
 
     def _is_interrupted(self) -> bool:
         return self.interrupted()
 
 
 class Trial:
-    """Tries a case. This is the work that a campaign gives to its worker processes."""
+    """Tries a case in one datacenter, which may be a cell of a larger one."""
 
-    def __init__(self, loaded: Loaded, packs: bool, worlds: Worlds | None = None) -> None:
+    def __init__(
+        self, loaded: Loaded, packs: bool, worlds: Worlds | None = None, settled_s: float = 0.0
+    ) -> None:
         #: The datacenter, and an experiment without faults.
         self.loaded = loaded
         #: Whether any request is for a packed trial, so that ``launched`` prepares that world too.
         self.packs = packs
         #: None in a process to which this object was sent, since worlds cannot be pickled.
         self.worlds = worlds
+        #: See ``Worlds.settled_s``.
+        self.settled_s = settled_s
 
-    def __reduce__(self) -> tuple[type[Trial], tuple[Loaded, bool]]:
-        return Trial, (self.loaded, self.packs)
+    @staticmethod
+    def of(worlds: Worlds, *, packs: bool) -> Trial:
+        return Trial(worlds.loaded, packs, worlds, worlds.settled_s)
+
+    def __reduce__(self) -> tuple[type[Trial], tuple[Loaded, bool, None, float]]:
+        return Trial, (self.loaded, self.packs, None, self.settled_s)
 
     def __call__(self, request: TrialRequest) -> TrialResult:
         with ExitStack() as stack:
-            worlds = self.worlds or Worlds(self.loaded, stack)
+            worlds = self.worlds or Worlds(self.loaded, stack, self.settled_s)
             short = self._run(request, worlds, _RunKind.SHORT)
             is_packed = request.method is TrialMethod.PACKED
             if is_packed and depends_on_order(short.result, pinned_vms(self.loaded.datacenter)):
@@ -167,7 +184,7 @@ class Trial:
         datacenter = without_rare_requests(without_plans(self.loaded.datacenter))
         loaded = replace(self.loaded, datacenter=datacenter)
         with ExitStack() as stack:
-            return self._run(request, Worlds(loaded, stack), kind)
+            return self._run(request, Worlds(loaded, stack, self.settled_s), kind)
 
     def _run(self, request: TrialRequest, worlds: Worlds, kind: _RunKind) -> _EndedRun:
         """Prepare a world, run the case in it once, and evaluate the record of the run."""
@@ -184,13 +201,13 @@ class Trial:
         lost_before = pools.vms_with(Condition.LOST)
 
         is_packed = method is TrialMethod.PACKED
-        if method is not TrialMethod.EXACT and settled.has_settled and world.gateway is not None:
+        if not (settled.has_settled or is_packed):
+            method = TrialMethod.EXACT
+        elif method is not TrialMethod.EXACT and settled.has_settled and world.gateway is not None:
             # The gateway runs the clients. It leaves out the requests whose outcome is sure.
             bystanders = Bystanders(world, case, settled.placement(), rough=is_packed)
             world.gateway.spare_requests(SteadyOutcomes(world, bystanders, monitor.expects_change))
             world.gateway.serve_only_readers()
-        elif not is_packed:
-            method = TrialMethod.EXACT
         takes_shortcuts = method is not TrialMethod.EXACT
         skips_time = takes_shortcuts or kind is not _RunKind.SHORT
 
@@ -221,6 +238,8 @@ class Trial:
             fates=down_until(Until.NEVER, lost, fates),
             unfinished=monitor.unfinished,
             why_extrapolated=monitor.skips.why_extrapolated,
+            array_loads=monitor.array_loads,
+            hits_manager=hits_manager(record, self.loaded.datacenter),
         )
         needed_long_runs = monitor.runs_with_late_effects & _runs_with_vms_down(result, record)
         return _EndedRun(result, record, needed_long_runs)
@@ -243,6 +262,8 @@ class _RunMonitor:
         self.unfinished = ""
         #: Guests that are past their disk timeouts now, each with the instant when that was seen.
         self.timed_out_s: dict[str, float] = {}
+        #: See ``TrialResult.array_loads``.
+        self.array_loads: dict[str, float] = {}
         self._case = case
         self._kind = kind
         self._world = world
@@ -271,6 +292,7 @@ class _RunMonitor:
         self._now_s = self._world.loop.now_s - self._began_s
         if self._has_disk_timeouts:
             self._note_timeouts()
+        self._note_array_loads()
         is_served = all_answered(looks, max(self._measured_since_s, self._case.last_s))
 
         awaits_last_failure = self._now_s <= self._case.last_s + LOOK_S
@@ -359,6 +381,11 @@ class _RunMonitor:
         delays_s = (agent.guest_service.longest_delay_s(prompt_s) for agent in agents)
         return self._cuts_uplinks or any(delay_s > prompt_s for delay_s in delays_s)
 
+    def _note_array_loads(self) -> None:
+        for name, array in self._world.arrays.items():
+            if array.facts is not None and (wanted := array.facts.wanted_operations_s()):
+                self.array_loads[name] = max(wanted, self.array_loads.get(name, 0.0))
+
     def _note_timeouts(self) -> None:
         """Ask the hosts, since the record of guests shows a timeout only once storage is back."""
         timed_out_s = {}
@@ -404,6 +431,7 @@ def _with_doubts(result: TrialResult, long: TrialResult) -> TrialResult:
         problem=result.problem or long.problem,
         unfinished=result.unfinished or long.unfinished,
         why_extrapolated=result.why_extrapolated or long.why_extrapolated,
+        hits_manager=result.hits_manager or long.hits_manager,
     )
 
 
@@ -411,8 +439,8 @@ def _with_doubts(result: TrialResult, long: TrialResult) -> TrialResult:
 def launched(trial: Trial) -> Iterator[Trial]:
     """Yield ``trial`` with its worlds launched, in the process of which workers are copies."""
     with ExitStack() as stack:
-        worlds = trial.worlds or Worlds(trial.loaded, stack)
+        worlds = trial.worlds or Worlds(trial.loaded, stack, trial.settled_s)
         worlds.settled(TrialMethod.EXACT)
         if trial.packs:
             worlds.settled(TrialMethod.PACKED)
-        yield Trial(trial.loaded, trial.packs, worlds)
+        yield Trial.of(worlds, packs=trial.packs)

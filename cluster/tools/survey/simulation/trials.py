@@ -1,33 +1,45 @@
-"""Simulated trials of failures, each in a copy of one settled datacenter."""
+"""Simulated trials of failures, each in copies of the settled cells that it can reach."""
 
 from __future__ import annotations
 
 import math
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import ExitStack, contextmanager
-from dataclasses import replace
-from functools import cached_property
+from collections.abc import Callable, Generator, Iterable, Iterator, Mapping, Sequence
+from contextlib import ExitStack, closing, contextmanager
+from dataclasses import dataclass, replace
 
 from cluster.simulated.runs.campaign import Campaign, Nodes
 from cluster.simulated.runs.failure import RunFailure
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.runner import never_interrupted
 from cluster.tools.survey.analysis.disk_timeouts import with_disk_timeouts
+from cluster.tools.survey.analysis.failures import Failure, Part
 from cluster.tools.survey.analysis.harm import FIRST_S, Case, TrialMethod, TrialResult
 from cluster.tools.survey.analysis.late_effects import with_lost_writes, with_rebuilds
+from cluster.tools.survey.analysis.merging import CellResult, merged
 from cluster.tools.survey.analysis.missed_needs import with_missed_needs
 from cluster.tools.survey.analysis.outlook import Outlook
 from cluster.tools.survey.analysis.restart_time import longest_restart_s
 from cluster.tools.survey.costs.rates import rates_of, repairs_s
-from cluster.tools.survey.simulation.shortcuts import depends_on_order, pinned_vms, quickest_method
-from cluster.tools.survey.simulation.trial import Trial, TrialRequest, Worlds, launched
+from cluster.tools.survey.simulation.estate import CellCase, CellRequest, Estate, launched_cells
+from cluster.tools.survey.simulation.shortcuts import depends_on_order, pinned_vms
+from cluster.tools.survey.simulation.trial import TrialRequest
 from fusion.availability.services.clients import with_service_clients
+from fusion.cells.split import Cell, cells_of
 from fusion.chaos.experiment.spec import Experiment
 from fusion.errors import Refused
 from fusion.spec import Datacenter
 
 SETTLE_S = 5.0
+
+
+@dataclass(frozen=True, eq=False)
+class _Plan:
+    """The runs that give the result of an ``order``, each with its ``CellCase.delay_s``."""
+
+    order: TrialRequest
+    runs: Mapping[CellRequest, float]
+    is_whole: bool
 
 
 class Trials:
@@ -38,22 +50,25 @@ class Trials:
     """
 
     def __init__(
-        self, worlds: Worlds, jobs: int, nodes: Nodes | None = None, *, exact: bool = False
+        self, estate: Estate, jobs: int, nodes: Nodes | None = None, *, exact: bool = False
     ) -> None:
-        datacenter = self.datacenter = worlds.loaded.datacenter
+        datacenter = self.datacenter = estate.datacenter
+        self.cells = estate.cells
         self.services = datacenter.services
         self.known: dict[Case, TrialResult] = {}
-        self.quickest = TrialMethod.EXACT if exact else quickest_method(datacenter)
+        self.quickest = TrialMethod.EXACT if exact else estate.quickest_method()
         #: Results that a more exact trial has refuted.
         self.refuted: list[TrialResult] = []
         #: Cases whose repetition did not end, each with the reason. They keep their results.
         self.unrepeated: dict[Case, str] = {}
-        self._worlds = worlds
+        self._estate = estate
+        #: Results of the cells. Racks and arrays reach many cells, and pairs need them again.
+        self._of_cells: dict[CellRequest, TrialResult] = {}
         self._outlook = Outlook(datacenter)
         self._pinned = pinned_vms(datacenter)
         self._jobs, self._nodes = jobs, nodes
         #: Host of each VM before any failure.
-        self.placement: Mapping[str, str] = worlds.settled(TrialMethod.EXACT).placement()
+        self.placement: Mapping[str, str] = estate.placement
         #: Length of failures to which the harms of all trials are converted.
         self.lasts_s = longest_restart_s(datacenter, self.placement)
         vms = [vm for service in self.services for vm in service.vms]
@@ -109,18 +124,20 @@ class Trials:
             and len(failures) > 1
             and all(failure.deadly for failure in failures)
             and (is_host if first is None else not depends_on_order(first, self._pinned))
-            and self._packs
         ):
             restarts = tuple((each.vm, each.to_host) for each in first.recoveries) if first else ()
             return TrialRequest(case, TrialMethod.PACKED, restarts)
         return TrialRequest(case, min(self.quickest, TrialMethod.SPARED))
 
-    @cached_property
-    def _packs(self) -> bool:
-        """Whether the packed datacenter settles with VMs and standbys on the same hosts."""
-        exact, packed = map(self._worlds.settled, (TrialMethod.EXACT, TrialMethod.PACKED))
-        same = packed.placement() == self.placement and packed.standbys() == exact.standbys()
-        return packed.has_settled and same
+    def cells_reached(self, failure: Failure) -> tuple[Cell, ...]:
+        """Return the cells that ``failure`` can affect, unless its trial shows that it spreads."""
+        return self.cells if self._hits_manager(failure) else self._estate.cells_reached(failure)
+
+    def _hits_manager(self, failure: Failure) -> bool:
+        return any(
+            failure.part == Part("VM", vm) or self._outlook.carries(failure, vm, self.placement)
+            for vm in self.datacenter.manager.vms
+        )
 
     def _slowest_repair_s(self, case: Case) -> float:
         rates = (rate for _, each in case.failures for rate in rates_of(self.datacenter, each))
@@ -130,29 +147,93 @@ class Trials:
     def _results(
         self, orders: Sequence[TrialRequest], interrupted: Callable[[], bool]
     ) -> Iterator[TrialResult]:
-        def lost(number: int, failure: RunFailure) -> TrialResult:
-            case, method, _ = orders[number]
-            return TrialResult(case, problem=failure.text, method=method, is_missing=True)
+        """Yield the result of each order, once its runs in all cells have ended."""
+        plans = [self._plan(order) for order in orders]
+        while plans:
+            planned, plans = plans, []
+            with closing(self._ended(planned, interrupted)) as ended:
+                for plan, results in ended:
+                    if not plan.is_whole and self._has_spread(results):
+                        # The campaign starts anew, so that this case keeps its place in the order.
+                        whole = self._plan(plan.order, is_whole=True)
+                        plans = [whole, *planned]
+                        break
+                    yield self._merged(plan, results)
 
-        if orders:
-            packs = any(order.method is TrialMethod.PACKED for order in orders)
-            trial = Trial(self._worlds.loaded, packs, self._worlds)
-            campaign: Campaign[TrialRequest, TrialResult] = Campaign(
-                orders.__getitem__,
-                range(len(orders)),
+    def _plan(self, order: TrialRequest, *, is_whole: bool = False) -> _Plan:
+        """Return the runs of ``order``. A failure that hits a VM of the VRM runs in the whole."""
+        estate, case = self._estate, order.case
+        is_whole |= len(self.cells) == 1 or any(self._hits_manager(it) for _, it in case.failures)
+        runs = {}
+        for own in [CellCase(estate.whole, case)] if is_whole else estate.cases_of_cells(case):
+            is_pair = len(own.case.failures) > 1
+            request = order._replace(case=own.case)
+            if order.method is TrialMethod.PACKED and not (is_pair and estate.packs(own.cell)):
+                request = TrialRequest(own.case, TrialMethod.SPARED)
+            runs[CellRequest(own.cell, request)] = own.delay_s
+        return _Plan(order, runs, is_whole)
+
+    def _ended(
+        self, plans: list[_Plan], interrupted: Callable[[], bool]
+    ) -> Generator[tuple[_Plan, list[TrialResult]]]:
+        """Carry out the runs of ``plans``. Remove and yield each plan as soon as it is done."""
+        results = dict(self._of_cells)
+        awaiting: dict[CellRequest, list[_Plan]] = {}
+        for plan in plans:
+            for run in plan.runs:
+                if run not in results:
+                    awaiting.setdefault(run, []).append(plan)
+
+        def complete(among: Iterable[_Plan]) -> Iterator[tuple[_Plan, list[TrialResult]]]:
+            for plan in [it for it in among if it.runs.keys() <= results.keys()]:
+                plans.remove(plan)
+                yield plan, [results[run] for run in plan.runs]
+
+        yield from complete(plans)
+        for run, result in self._outcomes(list(awaiting), interrupted):
+            results[run] = result
+            if run.cell != self._estate.whole and not result.is_missing:
+                self._of_cells[run] = result
+            yield from complete(awaiting[run])
+
+    def _outcomes(
+        self, runs: Sequence[CellRequest], interrupted: Callable[[], bool]
+    ) -> Iterator[tuple[CellRequest, TrialResult]]:
+        def lost(number: int, failure: RunFailure) -> tuple[CellRequest, TrialResult]:
+            case, method, _ = runs[number].request
+            missing = TrialResult(case, problem=failure.text, method=method, is_missing=True)
+            return runs[number], missing
+
+        if runs:
+            campaign: Campaign[CellRequest, tuple[CellRequest, TrialResult]] = Campaign(
+                runs.__getitem__,
+                range(len(runs)),
                 self._jobs,
-                trial,
+                self._estate.work_for(runs),
                 lost,
                 copies=True,
-                prepare=launched,
+                prepare=launched_cells,
                 nodes=self._nodes,
             )
-            for result in campaign.outcomes(interrupted):
-                with_timeouts = with_disk_timeouts(
-                    result, self._outlook, self._slowest_repair_s(result.case)
-                )
-                with_needs = with_missed_needs(with_timeouts, self._outlook)
-                yield with_lost_writes(with_rebuilds(with_needs, self._outlook), self._outlook)
+            yield from campaign.outcomes(interrupted)
+
+    def _has_spread(self, results: Sequence[TrialResult]) -> bool:
+        """Return whether the ``results`` of cells show an effect on other cells."""
+        is_busy = self._estate.shared_arrays.is_any_busy(it.array_loads for it in results)
+        return is_busy or any(it.hits_manager for it in results)
+
+    def _merged(self, plan: _Plan, results: Sequence[TrialResult]) -> TrialResult:
+        case, method, _ = plan.order
+        completed = [self._with_late_effects(result, case) for result in results]
+        if plan.is_whole:
+            return replace(completed[0], has_spread=len(self.cells) > 1)
+        cells = list(map(CellResult, completed, plan.runs.values()))
+        return merged(case, method, cells, (service.name for service in self.services))
+
+    def _with_late_effects(self, result: TrialResult, case: Case) -> TrialResult:
+        result = with_disk_timeouts(result, self._outlook, self._slowest_repair_s(case))
+        result = with_rebuilds(with_missed_needs(result, self._outlook), self._outlook)
+        return with_lost_writes(result, self._outlook)
 
 
 def in_order(
@@ -186,19 +267,20 @@ def trials(
     *,
     interrupted: Callable[[], bool] = never_interrupted,
     exact: bool = False,
+    splits: bool = True,
 ) -> Iterator[Trials]:
     """Launch ``datacenter`` in a simulated world, with clients of all VMs of its services.
 
     Cases run on ``nodes``, if given, else in ``jobs`` processes here; if ``exact``, without any
-    shortcut. Raises ``KeyboardInterrupt`` if ``interrupted`` returns true during the launch.
+    shortcut. Unless it ``splits`` the datacenter into cells, each case runs in all of it. Raises
+    ``KeyboardInterrupt`` if ``interrupted`` returns true during the launch.
     """
     experiment = Experiment(
         "survey", "", source, FIRST_S, (), settle_s=SETTLE_S, seed=datacenter.seed
     )
+    whole = tuple(cluster.name for cluster in datacenter.clusters)
+    # The survey's own clients only measure, so they don't count as a load that joins clusters.
+    cells = cells_of(datacenter) if splits and not exact else [whole]
     with ExitStack() as stack:
-        worlds = Worlds(Loaded(source, experiment, watched(datacenter)), stack, interrupted)
-        worlds.settled(TrialMethod.EXACT)
-        if interrupted():
-            raise KeyboardInterrupt
-        worlds.interrupted = never_interrupted  # runs have a time limit of their own
-        yield Trials(worlds, jobs, nodes, exact=exact)
+        estate = Estate(Loaded(source, experiment, watched(datacenter)), cells, stack, interrupted)
+        yield Trials(estate, jobs, nodes, exact=exact)
