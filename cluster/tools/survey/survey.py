@@ -34,6 +34,10 @@ its repair. The forecast counts only the last phase, because the others last for
 of a pair is the harm that it adds to the harms of its two failures alone. Time may run out, so the
 pairs that could add most to the forecast are tried first.
 
+**Cells.** A trial simulates only the *cells* that its failures can reach: groups of clusters that
+are independent of the others (``fusion.cells``). Two deaths without a common cell can't add to each
+other's harm, so they are no pair.
+
 **Shortcuts.** A trial may take shortcuts, which its ``TrialMethod`` names. A *packed* trial runs
 all hosts in one process. That shifts the timing of heartbeats, and so changes a measured loss a
 little. ``findings.confirmation`` repeats trials with fewer shortcuts. A repetition that disagrees
@@ -71,6 +75,7 @@ from cluster.tools.survey.costs.absences import Absences
 from cluster.tools.survey.costs.pair_costs import PairBounds, Risk
 from cluster.tools.survey.simulation.shortcuts import deviation_s
 from cluster.tools.survey.simulation.trials import Trials
+from fusion.cells.split import Cell
 from fusion.policy.availability.failover_times import stall_s
 
 #: A pair interacts if a service loses this much more than through both failures alone.
@@ -356,16 +361,31 @@ class Survey:
 
         An untried pair of a phase that the forecast does not count adds 0 to its entry.
         """
-        if self._untried is None:  # nothing is planned, so any two different deaths count
-            deaths = Counter(self.bounds.risk_of(each) for each in self._deaths)
-            return {
-                (first, second): deaths[first] * (deaths[second] - (first == second))
-                for first, second in product(deaths, deaths)
-            }
+        if self._untried is None:
+            return self._possible_pairs()
         counts = Counter[tuple[Risk, Risk]]()
         for pair in self._untried.values():
             counts[self._risks(pair)] += pair.counted
         return counts
+
+    def _possible_pairs(self) -> Mapping[tuple[Risk, Risk], int]:
+        """Return the number of pairs of different deaths that have a cell in common, by risks."""
+        all_cells = frozenset(self.run.cells)
+        # Until the trial of a death has ended, nobody knows whether it spreads.
+        deaths = Counter(
+            (self.bounds.risk_of(it), self._cells_of(it) if self._is_tried(it) else all_cells)
+            for it in self._deaths
+        )
+        counts = Counter[tuple[Risk, Risk]]()
+        for first, second in product(deaths, deaths):
+            (first_risk, first_cells), (second_risk, second_cells) = first, second
+            if not first_cells.isdisjoint(second_cells):
+                others = deaths[second] - (first == second)
+                counts[first_risk, second_risk] += deaths[first] * others
+        return counts
+
+    def _is_tried(self, failure: Failure) -> bool:
+        return self.alone(self._class_of[failure][0]) in self.run.known
 
     def revise(self, interrupted: Callable[[], bool] = never_interrupted) -> None:
         """Examine all results again, since repetitions have replaced some.
@@ -436,7 +456,9 @@ class Survey:
         first = firsts[0]
         room_at_launch = self.equality.room
         hit_services = [name for name, harm in first_result.harms.items() if harm.lost_s]
-        candidates = [each for each in self._deaths if self._can_meet(first, each)]
+        first_cells = self._cells_of(first)
+        interacting = (it for it in self._deaths if not first_cells.isdisjoint(self._cells_of(it)))
+        candidates = [each for each in interacting if self._can_meet(first, each)]
         dead_hosts = self.outlook.hosts_of(first)
         # A pair is not to blame for VMs that find no other host after one of its deaths alone.
         homeless_by_first = room_at_launch.homeless(dead_hosts)
@@ -473,6 +495,12 @@ class Survey:
                 else:
                     yield pair
             yield from unrelated.values()
+
+    def _cells_of(self, failure: Failure) -> frozenset[Cell]:
+        """Return the cells that ``failure`` can affect, as far as the trials so far show."""
+        tried = self.run.known.get(self.alone(self._class_of[failure][0]))
+        has_spread = tried is not None and tried.has_spread
+        return frozenset(self.run.cells if has_spread else self.run.cells_reached(failure))
 
     def _can_meet(self, first: Failure, second: Failure) -> bool:
         """Return whether ``second`` is a death that can follow ``first``: it stops other parts."""

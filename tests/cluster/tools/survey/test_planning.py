@@ -78,6 +78,10 @@ class MadeUpTrials:
         self.lasts_s = LASTS_S
         self.known: dict[Case, TrialResult] = {}
         self.refuted: list[TrialResult] = []
+        self.cells = (("default",),)
+
+    def cells_reached(self, _):
+        return self.cells
 
     def run(self, cases: Sequence[Case], _: Callable[[], bool]) -> Iterator[TrialResult]:
         for case in (each for each in cases if len(each.failures) == 1):
