@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator, Sequence
 
-from cluster.files.datacenter.schema.host_schema import HostGroup
+from cluster.tools.survey.analysis.assumed_parts import has_only_default_rack
 from cluster.tools.survey.analysis.failures import has_disk_losses
 from cluster.tools.survey.analysis.harm import OPERATOR_S
 from cluster.tools.survey.analysis.services import Basis
@@ -177,8 +177,7 @@ def _rare_samples(datacenter: Datacenter) -> Iterator[str]:
 def _single_parts(datacenter: Datacenter) -> Iterator[str]:
     """Yield the parts that everything stands on. A file that is silent about them has one each."""
     stated = {each.kind for each in datacenter.unknowns}
-    names_no_rack = all(host.rack == HostGroup.rack for host in datacenter.hosts)
-    if names_no_rack and len(datacenter.hosts) > 1 and UnknownKind.RACK not in stated:
+    if has_only_default_rack(datacenter) and UnknownKind.RACK not in stated:
         yield "All hosts are assumed to be in one rack, since the file names no second one."
     has_one_array = len(datacenter.arrays) == 1 and not datacenter.pools
     if has_one_array and not datacenter.arrays[0].standby and UnknownKind.ARRAY not in stated:
