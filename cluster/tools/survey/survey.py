@@ -7,7 +7,7 @@ users who are *stuck* until the repair. The survey has two outputs. A ``Finding`
 operator should see. A ``MeasuredCost`` goes into the *forecast*, which weighs costs with the rates
 of failures to estimate each service's downtime in a year.
 
-1. ``try_singles`` tries one failure of each *class* of equal failures.
+1. ``try_singles`` tries one failure of each *class* of equal failures, the most harmful first.
 2. ``try_pairs`` tries each class of first failures alone, to see when and where VMs restart.
 3. From that, ``_pairs`` plans a pair for each first failure, phase, and class of second failures.
 4. ``_try_planned`` tries the pairs, and ``_examine`` records the harm that each of them adds.
@@ -71,6 +71,7 @@ from cluster.tools.survey.analysis.harm import (
     ended_s,
 )
 from cluster.tools.survey.analysis.outlook import Outlook, Room
+from cluster.tools.survey.analysis.trial_order import most_harmful_first
 from cluster.tools.survey.costs.absences import Absences
 from cluster.tools.survey.costs.pair_costs import PairBounds, Risk
 from cluster.tools.survey.simulation.shortcuts import deviation_s
@@ -143,7 +144,7 @@ class MeasuredCost:
     harms: dict[str, Harm]
     #: For a single failure, all ``equal`` failures; empty for a pair.
     alike: tuple[Failure, ...] = ()
-    #: For a pair, the rank of its case; 0 for a single failure.
+    #: Rank of the case that was tried.
     rank: int = 0
     #: Entry for each service that ``harms`` lacks; None if nothing was measured of these, and for a
     #: pair.
@@ -270,21 +271,37 @@ class Survey:
         """Return the case in which only ``failure`` occurs."""
         return Case.of(failure, self.run.lasts_s)
 
+    @cached_property
+    def singles_by_harm(self) -> list[Failure]:
+        """The first failure of each class, in the order of the trials."""
+        return most_harmful_first(self.classes, self.outlook, self.equality.room)
+
     def try_singles(self, interrupted: Callable[[], bool] = never_interrupted) -> None:
-        """Try one failure of each class; deaths come first."""
-        groups = {self.alone(group[0]): group for group in self.classes}
-        for rank, result in enumerate(self.run.run(list(groups), interrupted), start=1):
-            group = groups[result.case]
-            self.measured += self._costs_of_singles(group, result)
-            for service, harm in result.harms.items():
-                if result.case.is_power_cut:  # all services stop, so only their return matters
-                    is_harmed = harm.stay_down
-                else:
-                    is_harmed = harm.lost_s >= MORE_S or bool(harm.stuck)
-                if is_harmed or result.loses_data(service) or result.problem:
-                    self.findings.append(
-                        Finding(result, service, equal=len(group), more_s=harm.lost_s, rank=rank)
-                    )
+        """Try one failure of each class, the most harmful first."""
+        ranks = {self.alone(group[0]): rank for rank, group in enumerate(self.classes, start=1)}
+        cases = [self.alone(each) for each in self.singles_by_harm]
+        try:
+            for result in self.run.run(cases, interrupted):
+                self._examine_single(result, ranks[result.case])
+        finally:
+            # Reports and forecasts read ``known`` in its order. Other callers hold it too.
+            known, after_singles = self.run.known, len(ranks) + 1
+            for case in sorted(known, key=lambda each: ranks.get(each, after_singles)):
+                known[case] = known.pop(case)
+
+    def _examine_single(self, result: TrialResult, rank: int) -> None:
+        """Record the costs and findings of the class of single failures with this ``rank``."""
+        group = self.classes[rank - 1]
+        for cost in self._costs_of_singles(group, result):
+            insort(self.measured, replace(cost, rank=rank), key=_RANK)
+        for service, harm in result.harms.items():
+            if result.case.is_power_cut:  # all services stop, so only their return matters
+                is_harmed = harm.stay_down
+            else:
+                is_harmed = harm.lost_s >= MORE_S or bool(harm.stuck)
+            if is_harmed or result.loses_data(service) or result.problem:
+                finding = Finding(result, service, equal=len(group), more_s=harm.lost_s, rank=rank)
+                insort(self.findings, finding, key=_RANK)
 
     def _costs_of_singles(
         self, group: Sequence[Failure], result: TrialResult

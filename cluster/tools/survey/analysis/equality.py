@@ -13,7 +13,6 @@ from cluster.tools.survey.analysis.outlook import Outlook, Room
 from cluster.tools.survey.analysis.side_effects import armed_hosts, standby_hosts
 from cluster.tools.survey.analysis.vm_signs import VmSigns, digest
 from fusion.hosts.chassis import chassis_of
-from fusion.policy.availability.restart_plan import vms_with_ha
 from fusion.spec import Datacenter
 
 #: Signs of the VMs that a part has of each service, by the name of the service.
@@ -36,7 +35,6 @@ class Equality:
         self._outlook = outlook
         self._counts_all_vms = counts_all_vms
         self._pinned = {spec.only_host for spec in outlook.specs.values()}
-        self._not_restarted = _not_restarted(outlook)
         self._plain = dict(self._plain_signs())
         self._describe(Room(outlook, placement), VmSigns(outlook), dead=())
 
@@ -124,7 +122,7 @@ class Equality:
         boot times of those that return.
         """
         others = {vm for vm in self._outlook.vms_on(part, self.room) if vm not in self._vms}
-        returning = others.difference(self.room.homeless(dead), self._not_restarted)
+        returning = others.difference(self.room.homeless(dead), self._outlook.not_restarted)
         counted = returning if self._counts_all_vms else ()
         boots_s = sorted(self._outlook.specs[vm].limited_boot_s for vm in counted)
         return len(others) - len(returning), boots_s
@@ -194,12 +192,6 @@ class Equality:
     def serves(self, failure: Failure, service: str) -> bool:
         """Return whether the part that fails has a VM of ``service``."""
         return service in self._content_of(failure)
-
-
-def _not_restarted(outlook: Outlook) -> set[str]:
-    """Return the VMs that HA starts on no other host, whatever room there is."""
-    with_ha = vms_with_ha(outlook.datacenter)
-    return {vm.name for vm in outlook.specs.values() if vm.only_host or vm.name not in with_ha}
 
 
 def _duties(datacenter: Datacenter, placement: Mapping[str, str]) -> dict[str, str]:

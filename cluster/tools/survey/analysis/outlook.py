@@ -15,7 +15,7 @@ from cluster.tools.survey.analysis.restarts import Restarts
 from cluster.tools.survey.analysis.side_effects import stranded
 from fusion.arrays import some
 from fusion.availability.services.spec import Dependencies, in_order
-from fusion.policy.availability.restart_plan import Starter, restart_plans
+from fusion.policy.availability.restart_plan import Starter, restart_plans, vms_with_ha
 from fusion.policy.snapshot import NORMAL, Mask, suitable
 from fusion.spec import Datacenter
 from fusion.vms.boot_needs import NeedMatcher
@@ -113,6 +113,12 @@ class Outlook:
     def starters(self) -> dict[str, Starter]:
         """Starter of each VM after a host failure."""
         return {vm: plan.starter for vm, plan in restart_plans(self.datacenter).items()}
+
+    @cached_property
+    def not_restarted(self) -> frozenset[str]:
+        """VMs that HA starts on no other host, whatever room there is."""
+        with_ha, vms = vms_with_ha(self.datacenter), self.specs.values()
+        return frozenset(vm.name for vm in vms if vm.only_host or vm.name not in with_ha)
 
     @cached_property
     def allowed(self) -> dict[str, Mask]:
