@@ -11,6 +11,7 @@ from cluster.cli.terminal.text import error_width, wrapped
 from cluster.cli.terminal.time_limit import TimeLimit
 from cluster.tools.survey.analysis.harm import TrialMethod
 from cluster.tools.survey.analysis.services import Basis
+from cluster.tools.survey.analysis.trial_weights import trial_weights
 from cluster.tools.survey.findings.confirmation import confirmed_weak_spots
 from cluster.tools.survey.findings.weak_spots import weak_spots
 from cluster.tools.survey.result import surveyed
@@ -45,7 +46,8 @@ class Phases:
                 check_answers(first)
             return limit.ended()
 
-        self._progress.begin("runs of single failures", is_last=False, guess_s=0.0)
+        weights = trial_weights(survey.singles_by_harm, survey.outlook, survey.equality.room)
+        self._progress.begin("runs of single failures", is_last=False, guess_s=0.0, weights=weights)
         survey.try_singles(ended)
         ended()
         self._each_s = (monotonic() - began_s) / max(len(known), 1)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 from cluster.cli.terminal import output
@@ -49,6 +49,8 @@ class RunProgress(StatusLine):
         self._remaining: RemainingTime | None = None
         self._guess_s: float | None = None
         self._phase_began_s = self._began_s
+        #: Relative cost of each run of the phase; empty if all cost the same.
+        self._weights: Sequence[float] = ()
 
     def __enter__(self) -> RunProgress:
         return self
@@ -56,13 +58,23 @@ class RunProgress(StatusLine):
     def __exit__(self, *_: object) -> None:
         self.clear()
 
-    def begin(self, noun: str, *, is_last: bool = True, guess_s: float | None = None) -> None:
+    def begin(
+        self,
+        noun: str,
+        *,
+        is_last: bool = True,
+        guess_s: float | None = None,
+        weights: Sequence[float] = (),
+    ) -> None:
         """Begin a phase whose runs are called ``noun``; their number may not be known yet.
 
         Runs that differ much allow no reliable estimate. A terminal then shows a rough one if there
         is a ``guess_s`` of the time from the end of one run to the next, or 0 for an unknown time.
+        ``weights`` are the relative costs of the runs, in the order in which they end. If they
+        differ, the estimate is always a rough one, and logged lines have it too.
         """
-        self._guess_s = guess_s if self.is_shown else None
+        self._weights = weights if len(set(weights)) > 1 else ()
+        self._guess_s = guess_s if self.is_shown or self._weights else None
         if self._guess_s is not None:
             self._phase_began_s = self._clock()
         self._noun, self._is_last = noun, is_last
@@ -78,7 +90,8 @@ class RunProgress(StatusLine):
         if self._remaining is None:
             self._remaining = RemainingTime(max(total, 1), self._at_once)
         self._remaining.end_parts(done, now_s, lasted_s)
-        self.left_s = self._remaining.left_s(now_s)
+        # A steady speed says nothing about later runs that cost more.
+        self.left_s = None if self._weights else self._remaining.left_s(now_s)
         count = f"{done:,} of {total:,} {self._noun}{result and f', {result}'}"
         left = self._left(self._rough_s(done, total, now_s))
         text = self._titled(f"{count}; elapsed {whole_seconds(now_s - self._began_s)}{left}")
@@ -94,8 +107,14 @@ class RunProgress(StatusLine):
         if self._guess_s is None or done >= total or done + guessed < self._at_once:
             return None
         spent_s = now_s - self._phase_began_s + guessed * self._guess_s
-        left_s = (total - done) * spent_s / (done + guessed)
+        done_runs = self._in_mean_runs(done)
+        left_s = (total - done_runs) * spent_s / (done_runs + guessed)
         return left_s if left_s < 90.0 else 60.0 * round(left_s / 60.0)
+
+    def _in_mean_runs(self, done: int) -> float:
+        """Return how many runs of the mean weight cost as much as the first ``done`` ones."""
+        weights = self._weights
+        return len(weights) * sum(weights[:done]) / sum(weights) if weights else done
 
     def _left(self, rough_s: float | None) -> str:
         """Return the time until the end of the phase, or until the limit if that comes first."""

@@ -9,6 +9,7 @@ import time
 
 import pytest
 
+from cluster.cli.terminal import run_progress
 from cluster.cli.terminal.run_progress import RunProgress
 from cluster.cli.terminal.time_limit import TimeLimit
 
@@ -79,3 +80,25 @@ def test_without_a_terminal_lines_are_rare_and_only_on_request(
         for done in range(200):
             progress.show(done, 200)
     assert [line.split()[0] for line in capsys.readouterr().err.splitlines()] == counts
+
+
+@pytest.mark.parametrize(
+    ("weights", "left"),
+    [
+        ([1] * 32, "about 2s"),
+        ([1] * 30 + [20, 20], "roughly 40s"),
+        ([20, 20] + [1] * 30, "roughly 2s"),
+    ],
+)
+@pytest.mark.parametrize("is_terminal", [True, False])
+def test_the_time_left_counts_the_weights_of_runs(
+    monkeypatch: pytest.MonkeyPatch, weights: list[int], left: str, is_terminal: bool
+) -> None:
+    screen, done = terminal(monkeypatch), 0
+    monkeypatch.setattr(screen, "isatty", lambda: is_terminal)
+    monkeypatch.setattr(run_progress, "_FIRST_LINE_S", sum(weights[:30]))
+    progress = RunProgress(1, logged=True, clock=lambda: float(sum(weights[:done])))
+    progress.begin("runs", guess_s=0.0, weights=weights)
+    for done in range(31):
+        progress.show(done, len(weights))
+    assert screen.lines()[0].endswith(f", {left} left")

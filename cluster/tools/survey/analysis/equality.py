@@ -95,10 +95,10 @@ class Equality:
             return self._vms.of_guest(part.name)
         if part.role == DISKS:
             own_name = part.name if part.name in self._pinned else ""
-            return self._sign_of(_carrier(part)) + own_name
-        if part.role == "uplink" and _carrier(part) in self._plain:
+            return self._sign_of(carrier_of(part)) + own_name
+        if part.role == "uplink" and carrier_of(part) in self._plain:
             card = part.name.rpartition(".")[2]
-            return f"{card} {self._sign_of(_carrier(part))}"
+            return f"{card} {self._sign_of(carrier_of(part))}"
         if hosts := self._outlook.hosts_in(part):
             bare = sorted((self._plain[Part("host", it)], self._duties[it]) for it in hosts)
             dead = hosts.union(self._dead)
@@ -133,7 +133,7 @@ class Equality:
 
     def _content_of(self, failure: Failure) -> _Content:
         """Return the content of the part that fails. It is kept, unlike those behind signs."""
-        part = _carrier(failure.part)
+        part = carrier_of(failure.part)
         if part not in self._contents:
             self._contents[part] = self._new_content(part)
         return self._contents[part]
@@ -211,7 +211,7 @@ def _duties(datacenter: Datacenter, placement: Mapping[str, str]) -> dict[str, s
     return found
 
 
-def _carrier(part: Part) -> Part:
+def carrier_of(part: Part) -> Part:
     """Return the part that has the VMs: of an uplink or of disks, that is their host."""
     if part.role == "uplink":
         return Part("host", part.name.rpartition(".")[0])

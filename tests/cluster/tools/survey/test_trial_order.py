@@ -14,6 +14,7 @@ import yaml
 from cluster.files.datacenter import load
 from cluster.tools.survey.analysis.harm import Case, TrialResult
 from cluster.tools.survey.analysis.services import services_of
+from cluster.tools.survey.analysis.trial_weights import trial_weights
 from cluster.tools.survey.survey import Survey
 from tests.cluster.tools.survey.test_planning import MadeUpTrials
 
@@ -135,3 +136,13 @@ def test_an_interrupted_survey_keeps_the_most_harmful_failures(tmp_path: Path) -
     assert [str(each.failures[0].part) for each in survey.measured] == tried
     assert [str(case.failures[0][1].part) for case in survey.run.known] == tried
     assert [(each.service, each.rank) for each in survey.findings] == [("b1-0", 4)]
+
+
+def test_a_trial_weighs_as_much_as_the_clusters_that_it_hits(tmp_path: Path) -> None:
+    survey = survey_of(tmp_path, estate(networks={}), is_quick=False)
+    weights = trial_weights(survey.failures, survey.outlook, survey.equality.room)
+    by_part = {str(it.part): weight for it, weight in zip(survey.failures, weights, strict=True)}
+    of_a, of_b = 3 + 6, 3 + 3  # hosts and VMs
+    assert by_part["host a1"] == by_part["VM a2-0"] == of_a
+    assert by_part["host b3"] == by_part["uplink b1.eth0"] == of_b
+    assert by_part["rack r3"] == by_part["array x"] == by_part["VRM"] == of_a + of_b
