@@ -27,6 +27,7 @@ from cluster.tools.survey.result import Surveyed, SurveyResult, Verdict, nothing
 from cluster.tools.survey.simulation.trials import trials
 from cluster.tools.survey.survey import Survey
 from cluster.tools.survey.terminal.words import span
+from cluster.tools.survey.trial_count import cost_sentence
 from fusion.base.shared_reasons import sentences
 from fusion.errors import InvalidInput, Refused
 from fusion.hosts.chassis import notes_on_processes, with_own_links
@@ -59,6 +60,8 @@ class Options:
     years: float | None = None
     platform: str | None = None
     is_quick: bool = False
+    #: Options that shorten a survey and are given, so that it doesn't suggest them.
+    given: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -127,12 +130,20 @@ def exit_code(results: Sequence[SurveyResult], stopped: bool) -> int:
     return 3 if incomplete or unverified else 0
 
 
+def _note_cost(design: Design) -> None:
+    options = design.options
+    if cost := cost_sentence(design.datacenter, is_quick=options.is_quick, given=options.given):
+        output.note(f"{design.title}: {cost}")
+
+
 def _surveyed(
     design: Design, jobs: int, nodes: Nodes | None, limit: TimeLimit, progress: RunProgress
 ) -> Surveyed:
     """Survey ``design``; after an interruption, or the end of its time, return what there is."""
     whole, limit = limit, limit.part(_VERIFIED_SHARE if design.options.verifies else 1.0)
     try:
+        with enforced(limit):
+            _note_cost(design)
         with ExitStack() as stack:
             progress.begin("launch")
             launched = trials(

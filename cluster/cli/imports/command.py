@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -163,13 +164,17 @@ def import_estate(
         )
     traces = measured.traces(imported.inventory) if measured else ()
     _write(file, imported.text, traces, force=force)
-    _report_inventory(file, json, imported)
+    _report_inventory(file, json, imported, given=["--cluster"] if cluster else [])
 
 
-def _report_inventory(file: Path, json: bool, imported: Imported) -> None:
-    """Print what was imported, then what was found in it, and the command that comes next."""
+def _report_inventory(file: Path, json: bool, imported: Imported, *, given: Sequence[str]) -> None:
+    """Print what was imported, then what was found in it, and the command that comes next.
+
+    The options that were ``given`` are not suggested again.
+    """
     from cluster.cli.imports.findings import findings_of
     from cluster.files.importers.totals import warnings
+    from cluster.tools.survey.trial_count import cost_sentence
 
     inventory = imported.inventory
     hosts = [host.name for host in inventory.hosts]
@@ -180,8 +185,11 @@ def _report_inventory(file: Path, json: bool, imported: Imported) -> None:
     found = findings_of(imported.text, file.parent)
     document = _document(imported) | {"findings": list(found.weak_spots)}
     sentences = (*_sentences(imported), *(f"found: {each}" for each in found.sentences))
-    command = survey_command(file) if found.can_be_surveyed else command_on(file, "validate")
-    _report(file, json, document, sentences, command)
+    command, cost = command_on(file, "validate"), ""
+    if found.can_be_surveyed and found.datacenter is not None:
+        command = survey_command(file)
+        cost = cost_sentence(found.datacenter, is_quick=True, given=given)
+    _report(file, json, document, sentences, command, cost=cost)
 
 
 @contextmanager
@@ -214,9 +222,15 @@ def _write(file: Path, text: str, traces: Iterable[tuple[Path, str]] = (), *, fo
 
 
 def _report(
-    file: Path, json: bool, document: dict[str, Any], sentences: Iterable[str], command: str
+    file: Path,
+    json: bool,
+    document: dict[str, Any],
+    sentences: Iterable[str],
+    command: str,
+    *,
+    cost: str = "",
 ) -> None:
-    """Print the result and the next ``command``.
+    """Print the result and the next ``command`` with its ``cost``.
 
     Where standard output has the file itself, they go to standard error.
     """
@@ -228,8 +242,10 @@ def _report(
     say(f"{title_of(file)}: {first}")
     for sentence in others:
         say(sentence)
+    # A command that is wrapped, or has shortened names, could not be copied.
+    stream = sys.stderr if str(file) == STANDARD_OUTPUT else sys.stdout
     with verbatim():
-        say(next_sentence(file, command))
+        print(next_sentence(file, command, cost), file=stream)
 
 
 def _document(imported: Imported) -> dict[str, Any]:

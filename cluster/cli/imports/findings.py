@@ -39,6 +39,8 @@ class Findings:
     can_be_surveyed: bool
     #: Clauses on guesses that could reverse the finding that all is well.
     caveats: tuple[str, ...] = ()
+    #: The examined datacenter; None if it has errors, or no running VM.
+    datacenter: Datacenter | None = None
 
     @property
     def sentences(self) -> tuple[str, ...]:
@@ -74,7 +76,7 @@ def _examined(text: str, folder: Path) -> Findings:
         room.why_outvoted(datacenter),
     )
     caveats = unknown_sentences(each for each in estate.unknowns if each.kind in _BEST_CASES)
-    return Findings(tuple(filter(None, weak_spots)), not without_room, tuple(caveats))
+    return Findings(tuple(filter(None, weak_spots)), not without_room, tuple(caveats), datacenter)
 
 
 def _overcommitted_room(overview: Overview, datacenter: Datacenter) -> Mapping[str, str]:

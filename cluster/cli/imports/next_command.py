@@ -26,11 +26,12 @@ def command_on(file: Path, name: str) -> str:
     return shell.join(["fusion", name, _word(_saved(file))])
 
 
-def next_sentence(file: Path, command: str) -> str:
-    """Return the last line of an import, which ends with ``command``."""
+def next_sentence(file: Path, command: str, cost: str = "") -> str:
+    """Return the last line of an import, which ends with ``command``, after its ``cost`` if any."""
+    text = f"{cost}: {command}" if cost else command
     if str(file) == STANDARD_OUTPUT:
-        return f"next, with the output saved as {_SAVED}: {command}"
-    return f"next: {command}"
+        return f"next, with the output saved as {_SAVED}: {text}"
+    return f"next: {text}"
 
 
 def _saved(file: Path) -> Path:
