@@ -27,7 +27,7 @@ from typing import Any, Protocol
 from cluster.runtime.children import import_path, python_command
 from cluster.simulated.runs.failure import RunFailure, UnsentWork
 from cluster.system.errors import machine_error_behind
-from cluster.system.lifetime import call_at_end_of_input, exit_at_once
+from cluster.system.lifetime import call_at_end_of_input, die_with_parent, exit_at_once
 from cluster.system.pipes import Connection, pipe_to_parent, start_with_pipe
 from cluster.system.signals import interrupts_blocked
 
@@ -49,15 +49,18 @@ class WorkerProcess(Protocol):
 
 
 class CopiedProcess:
-    """Fork of this process. ``other_pipes`` lead to the other workers."""
+    """Fork of this process. ``other_pipes`` lead to the other workers.
 
-    def __init__(self, job: Job, other_pipes: Sequence[Connection]) -> None:
+    One that ``may_fork`` has no second thread, and is no daemon, which could have no children.
+    """
+
+    def __init__(self, job: Job, other_pipes: Sequence[Connection], *, may_fork: bool) -> None:
         context: Any = multiprocessing.get_context("fork")
         self.pipe: Connection
         self.pipe, theirs = context.Pipe()
         inherited = [self.pipe, *other_pipes]
-        self._process = context.Process(target=_run_copy, args=(theirs, job, inherited))
-        self._process.daemon = True
+        self._process = context.Process(target=_run_copy, args=(theirs, job, inherited, may_fork))
+        self._process.daemon = not may_fork
         with theirs, interrupts_blocked():
             self._process.start()
 
@@ -128,11 +131,14 @@ def _failing_job(error: Exception) -> Job:
     return lambda _: failure
 
 
-def _run_copy(pipe: Connection, job: Job, inherited: Sequence[Connection]) -> None:
+def _run_copy(pipe: Connection, job: Job, inherited: Sequence[Connection], may_fork: bool) -> None:
     # Left open, the parent's ends of the pipes would hide that it hangs up.
     for end in inherited:
         end.close()
-    threading.Thread(target=_end_with_parent, daemon=True).start()
+    if may_fork:
+        _end_with_parent_without_thread()
+    else:
+        threading.Thread(target=_end_with_parent, daemon=True).start()
     with suppress(EOFError, ConnectionError):
         _serve(pipe, job)
 
@@ -143,6 +149,14 @@ def _end_with_parent() -> None:
     assert parent is not None
     wait([parent.sentinel])
     exit_at_once(1)
+
+
+def _end_with_parent_without_thread() -> None:
+    parent = multiprocessing.parent_process()
+    assert parent is not None
+    die_with_parent()
+    if os.getppid() != parent.pid:  # it has ended before that request
+        exit_at_once(1)
 
 
 def _serve(pipe: Connection, job: Job) -> None:

@@ -7,6 +7,7 @@ import signal
 import sys
 import threading
 import time
+from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from multiprocessing import Pipe, active_children
@@ -19,7 +20,7 @@ import pytest
 from cluster.simulated.runs.campaign import Campaign
 from cluster.simulated.runs.outcome import RunOutcome
 from cluster.simulated.runs.run import RunRequest, run
-from cluster.simulated.runs.workers import EXIT_TIMEOUT_S
+from cluster.simulated.runs.workers import EXIT_TIMEOUT_S, Workers
 from tests.support.commands.single_role import PATIENCE_S, alone, begin_alone
 from tests.support.worlds.small_worlds import small_request
 
@@ -142,10 +143,24 @@ def never_done(pipe: Connection, copies: bool) -> None:
     list(Campaign(REQUEST.with_seed, range(1, 9), 1, work, copies=copies).outcomes())
 
 
+def never_done_in_a_worker(pipe: Connection, copies: bool) -> None:
+    workers = Workers(bool, partial(never_done, pipe), jobs=1, may_fork=True)
+    workers.add([copies])
+    list(workers.ended(PATIENCE_S))
+
+
 @pytest.mark.parametrize("copies", [False, True])
 def test_workers_end_with_a_campaign_that_is_killed(copies: bool) -> None:
+    assert_workers_end_when_killed(never_done, copies)
+
+
+def test_a_worker_that_may_fork_ends_with_its_parent_and_takes_its_copies_along() -> None:
+    assert_workers_end_when_killed(never_done_in_a_worker, True)
+
+
+def assert_workers_end_when_killed(work: Callable[[Connection, bool], None], copies: bool) -> None:
     ours, theirs = Pipe(duplex=False)
-    campaign = begin_alone(never_done, theirs, copies)
+    campaign = begin_alone(work, theirs, copies)
     assert ours.poll(PATIENCE_S)
     worker = ours.recv()
     campaign.kill()
