@@ -11,8 +11,8 @@ closer to the limit. *Advice* is an untested sentence against the longest cause 
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Iterator
-from contextlib import suppress
+from collections.abc import Iterator, Sequence
+from contextlib import closing, suppress
 from functools import cached_property
 from typing import Any
 
@@ -21,13 +21,15 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.status_line import StatusLine
 from cluster.files.datacenter.loader import has_groups
+from cluster.system.machine import cores
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.report.lead import PASSES
 from cluster.tools.chaos.runner import ExperimentProgress
 from cluster.tools.remedies.candidates import Candidate, advice_for, candidates_for
+from cluster.tools.remedies.parallel_trials import try_candidates
 from cluster.tools.remedies.sorts import Sort
 from cluster.tools.remedies.table import OF_FAILED_PARTS
-from cluster.tools.remedies.trial import Trial, TrialOutcome, try_candidate
+from cluster.tools.remedies.trial import Trial, TrialOutcome
 from fusion.base.names import some_of
 from fusion.chaos.experiment.evidence import Evidence, Judgement, World
 from fusion.chaos.experiment.formatting import FigureKey
@@ -63,12 +65,18 @@ def check_experiment(loaded: Loaded) -> None:
 
 
 class Remedies:
-    """Remedies for one run. If they ``are_wanted``, the first use of them starts the trials."""
+    """Remedies for one run. If they ``are_wanted``, the first use of them starts the trials.
 
-    def __init__(self, loaded: Loaded, evidence: Evidence, *, are_wanted: bool) -> None:
+    Up to ``jobs`` trials run at a time; by default, one per core.
+    """
+
+    def __init__(
+        self, loaded: Loaded, evidence: Evidence, *, are_wanted: bool, jobs: int | None = None
+    ) -> None:
         self._loaded = loaded
         self._evidence = evidence
         self._are_wanted = are_wanted
+        self._jobs = jobs
 
     def lines(self) -> Iterator[str]:
         """Yield the lines of the summary: remedies, then the other trials, then advice.
@@ -145,27 +153,35 @@ class Remedies:
         Unless remedies are wanted, callers read this only if there are no candidates.
         """
         trials = [Trial(candidate, TrialOutcome.INTERRUPTED) for candidate in self._candidates]
-        with suppress(KeyboardInterrupt), first_interrupt() as interrupted:
-            for place, candidate in enumerate(self._candidates):
-                if not interrupted():
-                    label = f"testing {candidate.title} ({place + 1} of {len(trials)})"
-                    trials[place] = self._try(candidate, label, interrupted)
-        return trials
-
-    def _try(self, candidate: Candidate, label: str, interrupted: Callable[[], bool]) -> Trial:
         status = StatusLine()
 
-        def show(progress: ExperimentProgress) -> None:
-            status.write(f"{label}: {step_text(progress)}")
+        def show(under_way: dict[int, ExperimentProgress]) -> None:
+            status.write(_status_text(trials, under_way))
 
-        try:
-            return try_candidate(
-                candidate, self._loaded, self._evidence, watcher=show, interrupted=interrupted
+        with suppress(KeyboardInterrupt), first_interrupt() as interrupted:
+            ended = try_candidates(
+                self._candidates,
+                self._loaded,
+                self._evidence,
+                jobs=self._jobs or cores(),
+                watcher=show,
+                interrupted=interrupted,
             )
-        except FusionError as problem:
-            return Trial(candidate, TrialOutcome.INCONCLUSIVE, str(problem))
-        finally:
-            status.clear()
+            with closing(ended):
+                for place, trial in ended:
+                    trials[place] = trial
+        status.clear()
+        return trials
+
+
+def _status_text(trials: Sequence[Trial], under_way: dict[int, ExperimentProgress]) -> str:
+    """Return one line: ``1 of 3 changes tested; HA: faults 12 of 30 s``."""
+    tested = sum(trial.outcome is not TrialOutcome.INTERRUPTED for trial in trials)
+    steps = (
+        f"{trials[place].candidate.title}: {step_text(progress)}"
+        for place, progress in under_way.items()
+    )
+    return "; ".join((f"{tested} of {format_count(len(trials), 'change')} tested", *steps))
 
 
 def _edit_lines(trial: Trial) -> Iterator[str]:

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from contextlib import closing
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
 from cluster.tools.chaos.file import Loaded
-from cluster.tools.chaos.runner import ignore_progress, never_interrupted
+from cluster.tools.chaos.runner import ignore_progress
 from cluster.tools.chaos.simulated.settled_datacenter import Watcher
-from cluster.tools.chaos.simulated.simulated_experiment import run_in_new_world
+from cluster.tools.chaos.simulated.shared_launch import SharedLaunch
 from cluster.tools.remedies.addressed_needs import AddressedNeeds
 from cluster.tools.remedies.candidates import Candidate
 from cluster.tools.remedies.escapes import Escapes
@@ -63,30 +64,41 @@ def try_candidate(
     evidence: Evidence,
     *,
     watcher: Watcher = ignore_progress,
-    interrupted: Callable[[], bool] = never_interrupted,
 ) -> Trial:
-    """Test ``candidate`` against the failure that ``evidence`` shows in ``loaded``."""
+    """Test ``candidate`` against the failure that ``evidence`` shows in ``loaded``.
+
+    Raises ``FusionError`` if a run is refused or lost.
+    """
+    launch = SharedLaunch(watcher)
 
     def run_again(edited: Loaded) -> Evidence:
-        run = run_in_new_world(edited, disturbed=True, watcher=watcher, interrupted=interrupted).run
+        run = launch.run(edited)
         verdict = judge(edited.experiment, evidence.control, run)
         return replace(evidence, experiment=edited.experiment, run=run, verdict=verdict)
 
+    with closing(launch):
+        return _run_trial(candidate, loaded, evidence, run_again)
+
+
+def _run_trial(
+    candidate: Candidate,
+    loaded: Loaded,
+    evidence: Evidence,
+    run_again: Callable[[Loaded], Evidence],
+) -> Trial:
     addressed = AddressedNeeds(evidence, loaded.datacenter)
     escapes = Escapes(loaded, evidence.run, addressed.vms, candidate.loaded.datacenter)
     after = run_again(candidate.loaded)
     trial = _judge_first_run(candidate, evidence, after, escapes)
     escapes.record_run(after.run)
-    while (
-        escapes.vms and (trial.outcome is TrialOutcome.PASSED or trial.helps) and not interrupted()
-    ):
+    while escapes.vms and (trial.outcome is TrialOutcome.PASSED or trial.helps):
         following = escapes.follow_vms() if len(trial.findings) < MOST_RUNS else None
         if following is None:
             return _rejected(trial, f"it moves {some_of(escapes.vms)}, and the fault cannot follow")
         after = run_again(addressed.narrow_experiment(candidate.loaded, following))
         trial = _judge_redirected_run(trial, evidence, after, addressed, escapes)
         escapes.record_run(after.run)
-    return Trial(candidate, TrialOutcome.INTERRUPTED) if interrupted() else trial
+    return trial
 
 
 def _judge_first_run(

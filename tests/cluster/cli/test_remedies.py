@@ -7,7 +7,9 @@ import pytest
 
 from cluster.cli.chaos import remedies, single_run
 from cluster.files.datacenter.resolved import resolved_text
-from tests.cluster.tools.remedies.experiments import vm, written
+from cluster.tools.chaos.runner import ExperimentProgress
+from cluster.tools.remedies.trial import Trial, TrialOutcome
+from tests.cluster.tools.remedies.experiments import PAIR_WITHOUT_HA, vm, written
 
 LINE = "ha: true  # in vms: db"
 RUN = ("chaos", "run", "test.yaml")
@@ -40,6 +42,38 @@ def test_json_has_the_trials(fusion):
     assert (trial["lines"], trial["outcome"], trial["runs"]) == ([LINE], "passed", 1)
 
 
+@pytest.mark.parametrize(("option", "jobs"), [((), 7), (("--jobs", "2"), 2)])
+def test_trials_use_all_cores_unless_jobs_are_given(fusion, monkeypatch, option, jobs):
+    given = []
+
+    def try_none(*_, jobs, **__):
+        given.append(jobs)
+        yield from ()
+
+    monkeypatch.setattr(remedies, "cores", lambda: 7)
+    monkeypatch.setattr(remedies, "try_candidates", try_none)
+    assert fusion(*RUN, "--remedies", *option).code == 1
+    assert given == [jobs]
+
+
+def test_trials_keep_their_order_however_they_end(fusion, tmp_path, monkeypatch):
+    written(tmp_path, PAIR_WITHOUT_HA, "3s")
+    titles, lines = [], []
+
+    def end_last_first(candidates, *_, watcher, **__):
+        titles.extend(candidate.title for candidate in candidates)
+        yield len(candidates) - 1, Trial(candidates[-1], TrialOutcome.FAILED)
+        watcher({0: ExperimentProgress("faults", 12.0, 30.0)})
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(remedies, "try_candidates", end_last_first)
+    monkeypatch.setattr(remedies.StatusLine, "write", lambda _, text: lines.append(text))
+    trials = json.loads(fusion(*RUN, "--remedies", "--json").out)["remedies"]
+    assert [trial["title"] for trial in trials] == titles
+    assert [trial["outcome"] for trial in trials] == ["interrupted", "failed"]
+    assert lines[-2:] == [f"1 of 2 changes tested; {titles[0]}: faults 12 of 30 s", ""]
+
+
 def test_a_failure_names_the_option_or_marks_its_advice(fusion, tmp_path):
     assert "--remedies tests 1 change\n" in fusion(*RUN).out
     written(tmp_path, {"platform": "proxmox"})
@@ -48,15 +82,15 @@ def test_a_failure_names_the_option_or_marks_its_advice(fusion, tmp_path):
 
 @pytest.mark.parametrize("presses", [1, 2])
 def test_the_verdict_comes_first_and_outlasts_an_interrupt(fusion, monkeypatch, presses):
-    try_candidate = remedies.try_candidate
+    try_candidates = remedies.try_candidates
 
     def interrupted(*arguments, **options):
         print("trial")
         for _ in range(presses):
             signal.raise_signal(signal.SIGINT if presses > 1 else signal.SIGTERM)
-        return try_candidate(*arguments, **options)
+        return try_candidates(*arguments, **options)
 
-    monkeypatch.setattr(remedies, "try_candidate", interrupted)
+    monkeypatch.setattr(remedies, "try_candidates", interrupted)
     before = signal.signal(signal.SIGINT, signal.default_int_handler)  # background jobs ignore it
     try:
         done = fusion(*RUN, "--remedies")

@@ -28,6 +28,17 @@ def vm(name: str, host: Any = None, gib: int = 1, **keys: Any) -> dict[str, Any]
     return {"name": name, "vcpus": 1, "memory": f"{gib}GiB", "boot": "2s", **place, **keys}
 
 
+#: Two web servers on one host, of which ``app`` needs one.
+PAIR = {
+    "vms": [vm("web-{}", "h1", count=2)],
+    "services": [{"name": "app", "needs": [{"any": "web-*"}]}],
+}
+
+
+#: With a limit of 3 s, it has two candidates: a rule that passes after two runs, and HA.
+PAIR_WITHOUT_HA = PAIR | {"vms": [vm("web-{}", "h1", count=2, ha=False)]}
+
+
 def fault(kind: str = "host_crash", targets: Any = "h1", **keys: Any) -> dict[str, Any]:
     return {"kind": kind, "at": "2s", "targets": targets, **keys}
 

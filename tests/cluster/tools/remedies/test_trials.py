@@ -12,12 +12,8 @@ from cluster.tools.remedies.sorts import Sort
 from cluster.tools.remedies.trial import TrialOutcome, try_candidate
 from cluster.tools.remedies.written_file import WrittenDatacenter
 from fusion.chaos.experiment.evidence import NO_CONTROL, Judgement
-from tests.cluster.tools.remedies.experiments import HOST, fault, hosts, type_in, vm, written
+from tests.cluster.tools.remedies.experiments import HOST, PAIR, fault, hosts, type_in, vm, written
 
-PAIR = {
-    "vms": [vm("web-{}", "h1", count=2)],
-    "services": [{"name": "app", "needs": [{"any": "web-*"}]}],
-}
 RACKS = [hosts(2, rack="r1"), hosts(2, rack="r2", first=3)]
 FULL = [vm("db", "h1", 20), vm("other", "h2", 20)]
 RULE = {"name": "apart", "kind": "vms-to-hosts", "vms": "web-*", "hosts": "h*"}
