@@ -7,6 +7,7 @@ from dataclasses import replace
 
 from fusion.availability.services.spec import Dependencies
 from fusion.hosts.chassis import chassis_of
+from fusion.networks.gateway import GATEWAY
 from fusion.networks.switching.config import NetworkConfig
 from fusion.networks.traffic.specification import Traffic
 from fusion.policy.launch_space import allocated_at_launch
@@ -58,7 +59,7 @@ def heartbeat_arrays(datacenter: Datacenter) -> list[str]:
 def _network_of(network: NetworkConfig, hosts: Set[str]) -> NetworkConfig:
     wiring = replace(
         network.wiring,
-        hosts=tuple(it for it in network.wiring.hosts if it.host in hosts),
+        hosts=tuple(it for it in network.wiring.hosts if it.host in hosts or it.host == GATEWAY),
         cards=tuple(it for it in network.wiring.cards if it.host in hosts),
     )
     firewalls = {host: rules for host, rules in network.firewalls.items() if host in hosts}
