@@ -307,7 +307,9 @@ class _RunMonitor:
             if not self._is_calm(is_served, long_run=_RunKind.LONG_WITHOUT_REPAIR):
                 return False
             may_repair = self._can_be_repaired and self._kind is not _RunKind.LONG_WITHOUT_REPAIR
-            if is_served or not may_repair:
+            # After a power cut, VMs have to show whether they return, even if nobody asks them.
+            needs_repair = not is_served or self._case.is_power_cut
+            if not (needs_repair and may_repair):
                 self.outages_last = not is_served
                 return True
             # Clients whose requests are spared have to send again for AWAKE_S before the repair.
