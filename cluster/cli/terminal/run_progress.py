@@ -7,16 +7,13 @@ import time
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
-from cluster.cli.terminal import output
+from cluster.cli.terminal.progress_log import ProgressLog
 from cluster.cli.terminal.remaining_time import RemainingTime
 from cluster.cli.terminal.status_line import StatusLine
 from fusion.units import format_duration
 
 if TYPE_CHECKING:
     from cluster.cli.terminal.time_limit import TimeLimit
-
-#: Time until the first line where no terminal shows progress; each further one takes twice as long.
-_FIRST_LINE_S = 30.0
 
 
 class RunProgress(StatusLine):
@@ -43,8 +40,7 @@ class RunProgress(StatusLine):
         self.left_s: float | None = None
         self._at_once, self._limit, self._clock = at_once, limit, clock
         self._began_s = clock()
-        self._pause_s = _FIRST_LINE_S if logged and not self.is_shown else math.inf
-        self._next_line_s = self._began_s + self._pause_s
+        self._log = ProgressLog(self._began_s, is_wanted=logged and not self.is_shown)
         self._noun, self._is_last = "", True
         self._remaining: RemainingTime | None = None
         self._guess_s: float | None = None
@@ -96,10 +92,7 @@ class RunProgress(StatusLine):
         left = self._left(self._rough_s(done, total, now_s))
         text = self._titled(f"{count}; elapsed {whole_seconds(now_s - self._began_s)}{left}")
         self.write(text)
-        if now_s >= self._next_line_s:
-            output.note(text)
-            self._pause_s *= 2
-            self._next_line_s = now_s + self._pause_s
+        self._log.write_if_due(text, now_s)
 
     def _rough_s(self, done: int, total: int, now_s: float) -> float | None:
         """Return the time that is left by the mean so far; the guess is a run of each worker."""
