@@ -29,16 +29,17 @@ _PAUSE_SHARE = 1 / 30
 
 
 class TimeLeft(NamedTuple):
-    """Real time until the end of a run that fails, and of one that goes on with its epilogue."""
+    """Real time until the earliest and the latest end of a run; ``how`` says how sure that is."""
 
     least_s: float
     most_s: float
+    how: str = "about"
 
     def __str__(self) -> str:
         least = whole_seconds(self.least_s)
         most = whole_seconds(self.most_s)
         span = most if least == most else f"{least} to {most}"
-        return f"about {span} of real time left"
+        return f"{self.how} {span} of real time left"
 
 
 def progress_text(progress: ExperimentProgress, left: TimeLeft | None = None) -> str:
@@ -125,7 +126,7 @@ class LiveProgress:
             self._log(text, progress.phase, left.most_s if left else 0.0)
 
     def _time_left(self, progress: ExperimentProgress, now: TimeStatus) -> TimeLeft | None:
-        """Return the time until the end of the experiment; None if it is unknown."""
+        """Return the time until the end, without and with the epilogue; None if it is unknown."""
         speed = now.reached_speed if now.is_behind else now.speed
         waits_for_boots = SETTLING_PHASE in self._steps_to_come
         if now.is_held or speed <= 0 or waits_for_boots:
