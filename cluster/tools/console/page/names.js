@@ -3,7 +3,7 @@
  * The state, orders and tables keep full names. `fusion/base/host_names.py` decides which domain is shared.
  * @import { Run } from "./run.js"
  */
-import { boxesOf } from "./boxes.js";
+import { clusterBoxes, rackBoxes } from "./boxes.js";
 
 /** A whole name with a dot. After a slash it is part of a path or a URL, which must stay valid. */
 const DOTTED_WORD = /(?<![\p{L}\p{M}\p{N}_./\\-])[\w-]+(?:\.[\w-]+)+/gu;
@@ -123,7 +123,8 @@ function forksOf(characters) {
 function allNames() {
   const names = known.runs.flatMap(({ about }) => {
     const rows = [...NAMED.flatMap((table) => about[table] ?? []), ...(about.networks?.at(-1)?.groups ?? [])];
-    return [...about.hosts.map(withoutDomain), ...about.vms, ...boxesOf(about).names, ...rows.map(({ name }) => name)];
+    return [...about.hosts.map(withoutDomain), ...about.vms, ...rackBoxes(about).names, ...clusterBoxes(about).names,
+      ...rows.map(({ name }) => name)];
   });
   return [...new Set(names)].filter(Boolean).sort();
 }

@@ -1,6 +1,7 @@
 /**
  * Places of racks, hosts and VMs on the map. One host, twelve and 1,000 use the same code. Hosts keep their places
  * whatever happens to the VMs: a host that gets more of them draws them smaller.
+ * @import { Boxes } from "./boxes.js"
  * @import { Run } from "./run.js"
  * @typedef {{ x: number, y: number }} Place
  * @typedef {{ w: number, h: number }} Size
@@ -10,7 +11,7 @@
  * @typedef {{ columns: number, lines: number, cell: Size, tiles: boolean, score: number }} Cells of the VMs within a host
  * @typedef {Places & Cells & { usual: number, space: number }} Plan
  */
-import { boxesOf } from "./boxes.js";
+import { clusterBoxes, rackBoxes } from "./boxes.js";
 import { columnsOf, withoutDomain } from "./names.js";
 
 /** Width below which a VM has no room for its name. */
@@ -26,6 +27,8 @@ const UNEVEN = 1.15;
 const MOST_NAMED = 60, LIGHTS = 80;
 /** Most lines of VMs within a host. */
 const MOST_LINES = 16;
+/** Share of the window's height that boxes of racks may need. The map's own height would change with a fault. */
+const WINDOW_SHARE = 2 / 3;
 /** Worth of room for names, against the size of a light in pixels. */
 const VM_NAMES = 1000, HOST_NAMES = 100, BOX_NAMES = 20;
 
@@ -39,9 +42,18 @@ function sizes(of) {
 /** Width of the names of hosts, where they stand to the left of the lights. @param {Run["about"]} about */
 const nameWidth = ({ hosts }) => Math.min(110, 12 + 6.2 * Math.max(...hosts.map((name) => columnsOf(withoutDomain(name)))));
 
-/** Height below which hosts could not be told apart; the map scrolls where there is less, as on phones. @param {Run} run @param {number} width */
-export function leastHeight({ about }, width) {
-  const { names, of } = boxesOf(about), most = Math.max(1, ...sizes(of)), free = width - 2 * MARGIN + GAP;
+/** Returns the boxes of racks, or those of clusters if racks don't fit. @param {Run["about"]} about @param {number} width @param {number} windowHeight */
+export function fittingBoxes(about, width, windowHeight) {
+  const racks = rackBoxes(about), clusters = clusterBoxes(about), needed = leastHeight(about, racks, width);
+  return needed > WINDOW_SHARE * windowHeight && leastHeight(about, clusters, width) < needed ? clusters : racks;
+}
+
+/**
+ * Height below which hosts could not be told apart; the map scrolls where there is less, as on phones.
+ * @param {Run["about"]} about @param {Boxes} boxes @param {number} width
+ */
+export function leastHeight(about, { names, of }, width) {
+  const most = Math.max(1, ...sizes(of)), free = width - 2 * MARGIN + GAP;
   const host = about.hosts.length <= MOST_NAMED ? { w: LIGHTS + nameWidth(about), h: 14 } : { w: 20, h: 5 };
   const across = Math.max(1, Math.min(names.length, free / (Math.max(150, host.w + 2 * PAD) + GAP) | 0)),
     hostsAcross = Math.max(1, Math.min(8, (free / across - GAP - 2 * PAD + 5) / (host.w + 5) | 0));
@@ -57,11 +69,11 @@ export function plannedVms(run) {
 
 /**
  * Finds the columns of racks and hosts that give VMs the largest lights, and tiles with names if possible.
- * @param {Run["about"]} about @param {number} vms @param {number} width @param {number} whole height, with the tray
+ * @param {Run["about"]} about @param {Boxes} boxes @param {number} vms @param {number} width @param {number} whole height, with the tray
  * @returns {Places}
  */
-export function arrange(about, vms, width, whole) {
-  const { names, of } = boxesOf(about), counts = /** @type {number[]} */ (new Array(names.length).fill(0)), height = whole - TRAY;
+export function arrange(about, { names, of }, vms, width, whole) {
+  const counts = /** @type {number[]} */ (new Array(names.length).fill(0)), height = whole - TRAY;
   const places = of.map((box) => [box, counts[box]++]), most = Math.max(...counts), boxes = names.length, named = nameWidth(about);
   const titled = 90 + 7.5 * Math.max(...names.map(columnsOf)); // beside the load of the box
   const room = Math.max(1, Math.ceil(UNEVEN * vms / Math.max(1, about.hosts.length - 1))); // after the loss of a host

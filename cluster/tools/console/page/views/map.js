@@ -3,7 +3,7 @@
  * @import { Frame, Run } from "../run.js"
  * @import { Page } from "../types.js"
  */
-import { boxesOf } from "../boxes.js";
+import { rackBoxes } from "../boxes.js";
 import { standbysIn } from "../fault_tolerance.js";
 import { percent, plural } from "../format.js";
 import { drawMap, hostAt, vmAt } from "../map.js";
@@ -43,7 +43,7 @@ export function main(page) {
       paint: (/** @type {HTMLCanvasElement} */ canvas) => drawMap(canvas, run, index, { host, vm }), onpointermove: about.hosts.length > MANY && tip,
       onpointerleave: () => state.tip && go({ tip: null }), onclick: choose }),
     over >= 0 && about.hosts[over] && h("div.tip", { style: `left:${x + 14}px;top:${y + 14}px` }, about.vms[below] ?? about.hosts[over],
-      h("small", [about.vms[below] && (frame.vmHost[below] === over ? STATES[frame.vmState[below]] : "FT standby"), about.vms[below] && about.hosts[over], boxesOf(about).names[boxesOf(about).of[over]], !about.vms[below] && HOST_STATES[frame.hostState[over]]].filter(Boolean).join(" · ")))),
+      h("small", [about.vms[below] && (frame.vmHost[below] === over ? STATES[frame.vmState[below]] : "FT standby"), about.vms[below] && about.hosts[over], rackBoxes(about).names[rackBoxes(about).of[over]], !about.vms[below] && HOST_STATES[frame.hostState[over]]].filter(Boolean).join(" · ")))),
     Parties(page),
     h("div.unseen", about.hosts.length > 100 ? RackTable(run, frame) : HostTable(run, frame),
       standbysIn(run, frame).map((standby) => h("p", `${about.hosts[standby.host]} holds the FT standby of ${about.vms[standby.vm]}.`)),
@@ -63,7 +63,7 @@ function HostTable({ about }, frame) {
 
 /** @param {Run} run @param {Frame} frame */
 function RackTable({ about }, frame) {
-  const { names, of } = boxesOf(about), rows = names.map(() => ({ hosts: 0, up: 0, load: 0 }));
+  const { names, of } = rackBoxes(about), rows = names.map(() => ({ hosts: 0, up: 0, load: 0 }));
   of.forEach((/** @type {number} */ rack, /** @type {number} */ host) => {
     rows[rack].hosts++;
     rows[rack].up += Number(!isDown(frame.hostState[host]));
