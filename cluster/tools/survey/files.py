@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -13,9 +13,11 @@ import yaml
 from cluster.files.output_files import write_text
 from cluster.system.file_names import written_from
 from cluster.tools.chaos.file.writing import fault_entry, service_entry
+from cluster.tools.survey.result import loses_anything
 from cluster.tools.survey.simulation.trials import SETTLE_S
 from cluster.tools.survey.survey import Finding
 from fusion.availability.services.clients import EVERY_S
+from fusion.availability.services.spec import ServiceSpec, vms_of
 from fusion.spec import SERVICE_PORT, Datacenter
 
 
@@ -33,10 +35,12 @@ class Origin:
     datasets: Path | None = None
     platform: str | None = None
 
-    def tree(self, folder: Path) -> dict[str, Any]:
+    def tree(self, folder: Path, harmed: Collection[str]) -> dict[str, Any]:
         """Return the keys that give an experiment in ``folder`` the same datacenter.
 
-        Paths are relative, so that both can be passed on together.
+        Paths are relative, so that both can be passed on together. Derived services are declared
+        only if they are ``harmed``; none of them needs another. Those of the file are not copied,
+        so that the experiment also tests a remedy that changes them.
         """
         is_file = Path(self.source).is_file()
         place = {"datacenter": _relative(Path(self.source), folder)} if is_file else {}
@@ -45,13 +49,14 @@ class Origin:
             tree["datasets"] = _relative(self.datasets, folder)
         if self.platform is not None:
             tree["platform"] = self.platform
+        services = [it for it in self.datacenter.services if self.named or it.name in harmed]
         if not self.named:
-            tree["services"] = [service_entry(service) for service in self.datacenter.services]
-        return {**tree, "clients": self._clients(), "seed": self.datacenter.seed}
+            tree["services"] = [service_entry(service) for service in services]
+        return {**tree, "clients": self._clients(services), "seed": self.datacenter.seed}
 
-    def _clients(self) -> list[dict[str, Any]]:
+    def _clients(self, services: Sequence[ServiceSpec]) -> list[dict[str, Any]]:
         """Return clients of the VMs that answer on a port of their own; services add the others."""
-        served = {vm for service in self.datacenter.services for vm in service.vms}
+        served = set(vms_of(services))
         vms: dict[int, dict[str, None]] = {}
         for client in self.datacenter.clients:
             if client.vm in served and client.port != SERVICE_PORT:
@@ -92,10 +97,18 @@ def experiment_file(number: int, origin: Origin, finding: Finding, folder: Path)
     tree: dict[str, Any] = {
         "experiment": f"weak-spot-{number}",
         "question": f"{case}: what does {finding.service} lose? In the survey, {lost_s:.1f} s.",
-        **origin.tree(folder),
+        **origin.tree(folder, _harmed_services(finding)),
         "settle": f"{SETTLE_S:g}s",
         "duration": f"{case.end_s:g}s",
         "faults": [fault_entry(fault) for fault in case.faults()],
         "expectations": expectations,
     }
     return yaml.safe_dump(tree, sort_keys=False, allow_unicode=True, width=100)
+
+
+def _harmed_services(finding: Finding) -> set[str]:
+    """Return the service of ``finding``, and all others that lose time or data in its trial."""
+    result = finding.result
+    harms = result.harms.items()
+    harmed = {name for name, harm in harms if loses_anything(harm) or result.loses_data(name)}
+    return harmed | {finding.service}

@@ -479,13 +479,18 @@ def _harm(single: SingleFailure) -> tuple[float, float]:
     return -waiting, -sum(each.lost_s for each in single.effects)
 
 
+def loses_anything(harm: Harm) -> bool:
+    """Return whether a service loses time or data."""
+    return bool(harm.lost_s or harm.stuck or harm.loses_data or harm.lost_writes_s)
+
+
 def _effects(
     harms: Mapping[str, Harm], why: Mapping[str, Reason], datacenter: Datacenter
 ) -> tuple[Effect, ...]:
     """Return the effects on services that lose anything, the worst first."""
     found = []
     for name, harm in harms.items():
-        if harm.lost_s or harm.stuck or harm.loses_data or harm.lost_writes_s or name in why:
+        if loses_anything(harm) or name in why:
             periods = periods_of(harm.steps)
             effect = Effect(
                 name,

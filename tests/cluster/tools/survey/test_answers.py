@@ -52,7 +52,7 @@ def test_clients_of_services_use_the_port_that_is_open(tmp_path: Path) -> None:
     datacenter = datacenter_file.load(str(file))
     added = with_service_clients((), datacenter.services, datacenter.vms, datacenter.clients)
     assert {(client.vm, client.port) for client in added} == {("web-1", 443), ("web-2", 443)}
-    [clients] = Origin(str(file), datacenter).tree(file.parent)["clients"]
+    [clients] = Origin(str(file), datacenter).tree(file.parent, ())["clients"]
     assert (clients["vms"], clients["port"]) == (["web-1", "web-2"], 443)
 
 

@@ -17,6 +17,7 @@ from cluster.tools.survey.files import Origin, experiment_file
 from cluster.tools.survey.survey import Finding
 from fusion.availability.services.clients import with_service_clients
 from fusion.availability.services.outages import OutagePeriod
+from fusion.spec import Datacenter
 
 TRACED = """
 hosts: [{name: "h{}", count: 2, cores: 8, mhz: 2600, memory: 32GiB, rack: "2024"}]
@@ -40,7 +41,8 @@ def check(source: str, folder: Path, datasets: Path | None = None) -> None:
     for failure in {each.kind: each for each in failures}.values():
         case = Case.of(failure, 40.0)
         harm = Harm(20.0, steps=(OutagePeriod(2.0, 22.0, 0.0, "any"),))
-        finding = Finding(TrialResult(case, {name: harm}), name, 1, 20.0, 1)
+        harms = {each.name: harm for each in surveyed.services}
+        finding = Finding(TrialResult(case, harms), name, 1, 20.0, 1)
         path = folder / "finding.yaml"
         path.write_text(experiment_file(1, origin, finding, folder), encoding="utf-8")
         assert str(folder.parent) not in path.read_text(encoding="utf-8")
@@ -84,3 +86,57 @@ def test_each_running_vm_is_a_service_without_clients(tmp_path: Path) -> None:
     services = services_of(datacenter_file.load(str(file))).services
     assert [each.name for each in services] == ["web-1", "web-2", "web-3", "web-db"]
     check(str(file), tmp_path)
+
+
+PLAIN = """
+hosts: [{name: "h{}", count: 2, cores: 8, memory: 32GiB}]
+vms:
+  - {name: web, vcpus: 1, memory: 2GiB}
+  - {name: db, vcpus: 1, memory: 2GiB}
+  - {name: wiki, vcpus: 1, memory: 2GiB}
+"""
+
+
+def repeated_in(folder: Path, text: str, harms: dict[str, Harm], lost: float = 0.0) -> Datacenter:
+    """Return the datacenter of the experiment for a finding of the first service in ``harms``."""
+    file, path = folder / "shop.yaml", folder / "finding.yaml"
+    file.write_text(text, encoding="utf-8")
+    written = datacenter_file.load(str(file))
+    surveyed = services_of(written)
+    case = Case.of(next(failures_of(surveyed, ())), 40.0)
+    finding = Finding(TrialResult(case, harms, lost_entries=lost), next(iter(harms)), 1, 20.0, 1)
+    origin = Origin(str(file), surveyed, bool(written.services))
+    path.write_text(experiment_file(1, origin, finding, folder), encoding="utf-8")
+    return load(str(path)).datacenter
+
+
+@pytest.mark.parametrize(
+    ("of_db", "lost", "declared"),
+    [
+        (Harm(0.0), 0.0, ["web"]),
+        (Harm(0.5), 0.0, ["web", "db"]),
+        (Harm(0.0, lost_writes_s=60.0), 0.0, ["web", "db"]),
+        (Harm(0.0), 1.0, ["web", "db", "wiki"]),  # the entries may be those of any service
+    ],
+)
+def test_only_harmed_services_are_declared(
+    tmp_path: Path, of_db: Harm, lost: float, declared: list[str]
+) -> None:
+    harms = {"web": Harm(20.0), "db": of_db, "wiki": Harm(0.0)}
+    datacenter = repeated_in(tmp_path, PLAIN, harms, lost)
+    assert [service.name for service in datacenter.services] == declared
+    assert [client.vm for client in datacenter.clients] == declared
+
+
+def test_a_port_is_asked_only_for_a_harmed_service(tmp_path: Path) -> None:
+    text = f"{PLAIN}clients: [{{vms: [web, db], port: 443}}]"
+    datacenter = repeated_in(tmp_path, text, {"web": Harm(20.0), "db": Harm(0.0)})
+    assert [(client.vm, client.port) for client in datacenter.clients] == [("web", 443)]
+
+
+def test_services_of_the_file_are_inherited_with_those_that_they_need(tmp_path: Path) -> None:
+    shop = "{name: shop, needs: [{any: web}, {service: data}]}"
+    text = f"{PLAIN}services: [{shop}, {{name: data, needs: [{{all: db}}]}}]"
+    datacenter = repeated_in(tmp_path, text, {"shop": Harm(20.0), "data": Harm(0.0)})
+    assert [service.name for service in datacenter.services] == ["shop", "data"]
+    assert "services" not in (tmp_path / "finding.yaml").read_text(encoding="utf-8")

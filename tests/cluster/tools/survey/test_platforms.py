@@ -136,7 +136,7 @@ def test_no_remedy_is_a_response_that_the_cluster_has(tmp_path: Path) -> None:
 def test_the_option_reaches_failures_and_experiments(tmp_path: Path, platform: str) -> None:
     file = design(tmp_path, 3, {}, platform="proxmox")
     found = Design.of(str(file), None, Options(platform=platform))
-    assert found.origin.tree(tmp_path)["platform"] == platform
+    assert found.origin.tree(tmp_path, ())["platform"] == platform
     assert (NETWORK in map(str, failures_of(found.datacenter, ()))) == (platform != "none")
 
 
