@@ -10,13 +10,15 @@ from typing import Any
 
 from cluster.tools.remedies.sorts import Reason
 from cluster.tools.remedies.table import remedy_for
-from cluster.tools.survey.analysis.failures import surveyed_failures
+from cluster.tools.survey.analysis.failures import Failure, surveyed_failures
 from cluster.tools.survey.analysis.harm import Case, Harm, TrialMethod
 from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.analysis.side_effects import lost_voters
 from cluster.tools.survey.costs.rates import YEAR_S
 from cluster.tools.survey.costs.sources import FailureRate, sources_of
+from cluster.tools.survey.findings.ranking import ranked_singles
 from cluster.tools.survey.findings.reasons import Reasons
+from cluster.tools.survey.findings.weak_spots import cause_text
 from cluster.tools.survey.survey import Finding, Survey
 from cluster.tools.survey.yearly.assumptions import (
     assumption_of_bound,
@@ -178,6 +180,8 @@ class SingleFailure:
     overfilled: tuple[str, ...] = ()  # hosts
     #: Fates of all VMs with downtime, just before the repair.
     vms: tuple[VmFate, ...] = ()
+    #: Place by the harm to VMs, from 1 for the worst.
+    rank: int = 0
 
     @property
     def vms_down(self) -> int:
@@ -249,12 +253,14 @@ class Surveyed:
 
 def surveyed(survey: Survey, findings: Iterable[Finding], basis: Basis = Basis.FILE) -> Surveyed:
     """Return what ``survey`` found, with ``findings`` as its weak spots."""
-    spots = _spots_of(findings)
-    result = _of_trials(survey, spots, basis)
-    if survey.is_quick:
-        return Surveyed(result, (), spots)
-    causes = causes_of(survey.run.datacenter, survey.measured, shifts_of(survey))
-    return Surveyed(_with_years(result, survey, causes), causes, spots)
+    result = _of_trials(survey, basis)
+    causes: Sequence[Cause] = ()
+    if not survey.is_quick:
+        causes = causes_of(survey.run.datacenter, survey.measured, shifts_of(survey))
+        result = _with_years(result, survey, causes)
+    spots = _in_order_of_headline(_spots_of(findings), result)
+    weak_spots = tuple(_spot(survey, number, each) for number, each in enumerate(spots, 1))
+    return Surveyed(replace(result, weak_spots=weak_spots), causes, spots)
 
 
 def _with_years(result: SurveyResult, survey: Survey, causes: Sequence[Cause]) -> SurveyResult:
@@ -275,8 +281,8 @@ def _with_years(result: SurveyResult, survey: Survey, causes: Sequence[Cause]) -
     return replace(result, services=services, rates=rates, assumptions=assumptions)
 
 
-def _of_trials(survey: Survey, spots: Sequence[Sequence[Finding]], basis: Basis) -> SurveyResult:
-    """Return all that the trials have shown, without any yearly figure."""
+def _of_trials(survey: Survey, basis: Basis) -> SurveyResult:
+    """Return all that the trials have shown, without weak spots and yearly figures."""
     datacenter = survey.run.datacenter
     methods = [each.method for each in survey.run.known.values()]
     lacked_room = any(trial.lacks_room for trial in survey.run.known.values())
@@ -294,7 +300,7 @@ def _of_trials(survey: Survey, spots: Sequence[Sequence[Finding]], basis: Basis)
             for each in survey.run.known.values()
         ),
         services=(),
-        weak_spots=tuple(_spot(survey, number, each) for number, each in enumerate(spots, 1)),
+        weak_spots=(),
         singles=tuple(_singles(survey)),
         rates=(),
         services_from=basis,
@@ -341,13 +347,24 @@ def nothing_tried(
 
 
 def _spots_of(findings: Iterable[Finding]) -> list[list[Finding]]:
-    """Return the findings of each weak spot, which break several services at once, in the order in
-    which they are shown.
-    """
+    """Return the findings of each weak spot, which break several services at once."""
     found: dict[Case, list[Finding]] = {}
     for finding in findings:
         found.setdefault(finding.result.case, []).append(finding)
     return list(found.values())
+
+
+def _in_order_of_headline(spots: list[list[Finding]], result: SurveyResult) -> list[list[Finding]]:
+    """Return ``spots`` in the order of the failures with which ``result`` begins.
+
+    These are all single failures by their rank, or else the largest cause of downtime of the worst
+    service. The other weak spots follow in their own order.
+    """
+    if result.leads_with_failures:
+        ranks = {single.failure: single.rank for single in result.singles}
+    else:
+        ranks = {cause.failure: 1 for worst in result.services[:1] for cause in worst.causes[:1]}
+    return sorted(spots, key=lambda spot: ranks.get(cause_text(spot[0].result.case), math.inf))
 
 
 def _rank(service: ServiceYear) -> tuple[int, float]:
@@ -439,39 +456,45 @@ def _spot(survey: Survey, number: int, findings: Sequence[Finding]) -> WeakSpot:
 
 
 def _singles(survey: Survey) -> list[SingleFailure]:
-    """Return the single failures that were tried, the most harmful first."""
-    found, datacenter = [], survey.run.datacenter
-    reasons = Reasons(datacenter, survey.outlook, survey.run.placement)
-    for group in survey.classes:
-        result = survey.run.known.get(Case.of(group[0], survey.run.lasts_s))
-        if result is not None:
-            effects = tuple(
-                Loss(
-                    each.name,
-                    each.lost_s,
-                    each.until_repair,
-                    each.after_repair,
-                    rebuilt_s=each.rebuilt_s,
-                    data_lost=each.data_lost,
-                )
-                for each in _effects(result.harms, {}, datacenter)
-            )
-            lost = lost_voters(datacenter, group[:1])
-            votes = (more_votes(datacenter, each, lost) for each in reasons.without_quorum(result))
-            cause, remedy = reasons.cause_of(result), next(votes, "")
-            found.append(
-                SingleFailure(
-                    str(group[0]),
-                    len(group),
-                    effects,
-                    result.problem,
-                    cause,
-                    remedy,
-                    result.overfilled,
-                    result.fates,
-                )
-            )
+    """Return the single failures that were tried, the most harmful to services first."""
+    reasons = Reasons(survey.run.datacenter, survey.outlook, survey.run.placement)
+    ranks = {result.case: rank for rank, result in enumerate(ranked_singles(survey), 1)}
+    found = [
+        _single(survey, group, reasons, ranks[case])
+        for group in survey.classes
+        if (case := survey.alone(group[0])) in ranks
+    ]
     return sorted(found, key=_harm)
+
+
+def _single(survey: Survey, equal: Sequence[Failure], reasons: Reasons, rank: int) -> SingleFailure:
+    """Return the effects of the first of some ``equal`` failures."""
+    datacenter, failure = survey.run.datacenter, equal[0]
+    result = survey.run.known[survey.alone(failure)]
+    effects = tuple(
+        Loss(
+            each.name,
+            each.lost_s,
+            each.until_repair,
+            each.after_repair,
+            rebuilt_s=each.rebuilt_s,
+            data_lost=each.data_lost,
+        )
+        for each in _effects(result.harms, {}, datacenter)
+    )
+    lost = lost_voters(datacenter, [failure])
+    votes = (more_votes(datacenter, each, lost) for each in reasons.without_quorum(result))
+    return SingleFailure(
+        failure=str(failure),
+        equal=len(equal),
+        effects=effects,
+        problem=result.problem,
+        cause=reasons.cause_of(result),
+        remedy=next(votes, ""),
+        overfilled=result.overfilled,
+        vms=result.fates,
+        rank=rank,
+    )
 
 
 def _harm(single: SingleFailure) -> tuple[float, float]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from cluster.tools.chaos.runner import never_interrupted
@@ -11,6 +11,7 @@ from cluster.tools.remedies.sorts import Reason, Sort
 from cluster.tools.survey.analysis.failures import Part
 from cluster.tools.survey.analysis.harm import Case, TrialResult
 from cluster.tools.survey.costs.rates import YEAR_S
+from cluster.tools.survey.findings.ranking import ranked_singles
 from cluster.tools.survey.findings.reasons import Reasons
 from cluster.tools.survey.survey import Finding, Survey
 from cluster.tools.survey.yearly.causes import causes_of
@@ -67,8 +68,9 @@ def weak_spots(
         if each.failures == 1 or each.weakness not in shown:
             alike.setdefault(each.remedy, []).append(each)
     spots: dict[tuple[Sort, str, str, int], list[_Explained]] = {}
-    for group in alike.values():
-        smallest = _smallest(survey, group, interrupted)
+    groups = list(alike.values())
+    for group, example in zip(groups, _examples(survey, groups), strict=True):
+        smallest = _findings_of(survey, group, example, interrupted)
         spot = [_Explained(each, reasons.of(each.result, each.service)) for each in smallest]
         spot = [each for each in spot if _matters(survey, each)]  # a smaller failure may cost less
         if spot:
@@ -98,6 +100,11 @@ def explain(survey: Survey, finding: Finding) -> str:
     return _reasons(survey).of(finding.result, finding.service).text
 
 
+def cause_text(case: Case) -> str:
+    """Return the text that ``case`` has among the causes of yearly downtime."""
+    return ", then ".join(str(failure) for _, failure in case.failures)
+
+
 def _reasons(survey: Survey) -> Reasons:
     return Reasons(survey.run.datacenter, survey.outlook, survey.run.placement)
 
@@ -112,10 +119,24 @@ def _matters(survey: Survey, each: _Explained) -> bool:
     return harm.lost_s > MOST_AT_ONCE * (1.0 - service.objective) * YEAR_S
 
 
-def _smallest(
-    survey: Survey, group: list[_Explained], interrupted: Callable[[], bool]
-) -> list[Finding]:
-    """Return the findings of the smallest failure in ``group``, which have one remedy."""
+def _examples(survey: Survey, groups: Sequence[list[_Explained]]) -> list[Case]:
+    """Return the case that shows each of ``groups``, which is its smallest.
+
+    But the headline of a quick survey names its worst failure. If that would show no group, it
+    shows the one in which it breaks most services.
+    """
+    examples = [_smallest(survey, group) for group in groups]
+    if not (survey.is_quick and groups):
+        return examples
+    worst = ranked_singles(survey)[0].case
+    broken = [sum(each.finding.result.case == worst for each in group) for group in groups]
+    if any(broken) and worst not in examples:
+        examples[broken.index(max(broken))] = worst
+    return examples
+
+
+def _smallest(survey: Survey, group: list[_Explained]) -> Case:
+    """Return the smallest case in ``group``, whose findings have one remedy."""
     services = Counter(each.finding.result.case for each in group)
 
     def size(each: _Explained) -> tuple[float, ...]:
@@ -124,7 +145,13 @@ def _smallest(
         stuck = bool(each.finding.harm.stuck)
         return max(sum(hosts), len(hosts)), -stuck, -services[result.case], each.finding.rank
 
-    case = min(group, key=size).finding.result.case
+    return min(group, key=size).finding.result.case
+
+
+def _findings_of(
+    survey: Survey, group: list[_Explained], case: Case, interrupted: Callable[[], bool]
+) -> list[Finding]:
+    """Return the findings of ``case``, or of a smaller pair, which stand for all of ``group``."""
     equal: dict[frozenset[Part], int] = {}
     for finding in (each.finding for each in group):
         parts = frozenset(failure.part for _, failure in finding.result.case.failures)
@@ -181,10 +208,9 @@ def _in_order(
 
     def harm(spot: list[_Explained]) -> tuple[float, ...]:
         case = spot[0].finding.result.case
-        text = ", then ".join(str(failure) for _, failure in case.failures)
         worst = sum(each.finding.more_s for each in spot)
         usual = spot[0].reason.sort in _USUAL
-        return usual, len(case.failures), -costs.get(text, 0.0), -worst
+        return usual, len(case.failures), -costs.get(cause_text(case), 0.0), -worst
 
     rounds, seen = [], Counter[tuple[Sort, int]]()
     for spot in sorted(spots, key=harm):

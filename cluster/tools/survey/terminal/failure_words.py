@@ -14,11 +14,8 @@ from fusion.health.vm_fates.words import format_fates
 
 def by_harm_to_vms(singles: Sequence[SingleFailure]) -> list[SingleFailure]:
     """Return the failures with any effect. Those that leave most VMs down come first."""
-
-    def harm(single: SingleFailure) -> tuple[int, float]:
-        return -single.vms_down, -sum(fate.downtime_s for fate in single.vms)
-
-    return sorted((it for it in singles if it.vms or it.effects or it.problem), key=harm)
+    with_effect = (it for it in singles if it.vms or it.effects or it.problem)
+    return sorted(with_effect, key=lambda single: single.rank)
 
 
 def failure_headline(result: SurveyResult) -> str:
