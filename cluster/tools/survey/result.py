@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from enum import StrEnum
 from typing import Any
@@ -16,6 +16,7 @@ from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.analysis.side_effects import lost_voters
 from cluster.tools.survey.costs.rates import YEAR_S
 from cluster.tools.survey.costs.sources import FailureRate, sources_of
+from cluster.tools.survey.findings.assumed_failures import assumed_failures, assumed_roles
 from cluster.tools.survey.findings.ranking import ranked_singles
 from cluster.tools.survey.findings.reasons import Reasons
 from cluster.tools.survey.findings.weak_spots import cause_text
@@ -162,6 +163,8 @@ class WeakSpot:
     accounts: tuple[dict[str, Any], ...] = ()
     #: Fates of all VMs with downtime, just before the repair.
     vms: tuple[VmFate, ...] = ()
+    #: Roles of its failed parts that the file only assumes; empty if known parts show it too.
+    assumed: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -182,6 +185,8 @@ class SingleFailure:
     vms: tuple[VmFate, ...] = ()
     #: Place by the harm to VMs, from 1 for the worst.
     rank: int = 0
+    #: Role of its part, if the file only assumes that and all equal parts.
+    assumed: tuple[str, ...] = ()
 
     @property
     def vms_down(self) -> int:
@@ -259,7 +264,8 @@ def surveyed(survey: Survey, findings: Iterable[Finding], basis: Basis = Basis.F
         causes = causes_of(survey.run.datacenter, survey.measured, shifts_of(survey))
         result = _with_years(result, survey, causes)
     spots = _in_order_of_headline(_spots_of(findings), result)
-    weak_spots = tuple(_spot(survey, number, each) for number, each in enumerate(spots, 1))
+    assumed = assumed_failures(survey)
+    weak_spots = tuple(_spot(survey, number, each, assumed) for number, each in enumerate(spots, 1))
     return Surveyed(replace(result, weak_spots=weak_spots), causes, spots)
 
 
@@ -434,7 +440,9 @@ def _causes(causes: Sequence[Cause], total_s: float) -> list[YearlyCause]:
     return sorted(found, key=lambda cause: -cause.seconds)
 
 
-def _spot(survey: Survey, number: int, findings: Sequence[Finding]) -> WeakSpot:
+def _spot(
+    survey: Survey, number: int, findings: Sequence[Finding], assumed: Collection[Failure]
+) -> WeakSpot:
     result, case = findings[0].result, findings[0].result.case
     reasons = Reasons(survey.run.datacenter, survey.outlook, survey.run.placement)
     why = {finding.service: reasons.of(result, finding.service) for finding in findings}
@@ -452,6 +460,7 @@ def _spot(survey: Survey, number: int, findings: Sequence[Finding]) -> WeakSpot:
         confirmed=result.method is TrialMethod.EXACT,
         accounts=tuple(map(account_to_json, result.accounts.values())),
         vms=result.fates,
+        assumed=assumed_roles(case, assumed),
     )
 
 
@@ -459,15 +468,18 @@ def _singles(survey: Survey) -> list[SingleFailure]:
     """Return the single failures that were tried, the most harmful to services first."""
     reasons = Reasons(survey.run.datacenter, survey.outlook, survey.run.placement)
     ranks = {result.case: rank for rank, result in enumerate(ranked_singles(survey), 1)}
+    assumed = assumed_failures(survey)
     found = [
-        _single(survey, group, reasons, ranks[case])
+        replace(
+            _single(survey, group, reasons), rank=ranks[case], assumed=assumed_roles(case, assumed)
+        )
         for group in survey.classes
         if (case := survey.alone(group[0])) in ranks
     ]
     return sorted(found, key=_harm)
 
 
-def _single(survey: Survey, equal: Sequence[Failure], reasons: Reasons, rank: int) -> SingleFailure:
+def _single(survey: Survey, equal: Sequence[Failure], reasons: Reasons) -> SingleFailure:
     """Return the effects of the first of some ``equal`` failures."""
     datacenter, failure = survey.run.datacenter, equal[0]
     result = survey.run.known[survey.alone(failure)]
@@ -493,7 +505,6 @@ def _single(survey: Survey, equal: Sequence[Failure], reasons: Reasons, rank: in
         remedy=next(votes, ""),
         overfilled=result.overfilled,
         vms=result.fates,
-        rank=rank,
     )
 
 

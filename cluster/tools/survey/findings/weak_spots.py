@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from cluster.tools.chaos.runner import never_interrupted
 from cluster.tools.remedies.sorts import Reason, Sort
-from cluster.tools.survey.analysis.failures import Part
+from cluster.tools.survey.analysis.failures import Failure, Part
 from cluster.tools.survey.analysis.harm import Case, TrialResult
 from cluster.tools.survey.costs.rates import YEAR_S
+from cluster.tools.survey.findings.assumed_failures import assumed_failures
 from cluster.tools.survey.findings.ranking import ranked_singles
 from cluster.tools.survey.findings.reasons import Reasons
 from cluster.tools.survey.survey import Finding, Survey
@@ -120,19 +121,33 @@ def _matters(survey: Survey, each: _Explained) -> bool:
 
 
 def _examples(survey: Survey, groups: Sequence[list[_Explained]]) -> list[Case]:
-    """Return the case that shows each of ``groups``, which is its smallest.
+    """Return the case that shows each of ``groups``: its smallest, of known parts if possible.
 
     But the headline of a quick survey names its worst failure. If that would show no group, it
     shows the one in which it breaks most services.
     """
-    examples = [_smallest(survey, group) for group in groups]
+    assumed = assumed_failures(survey)
+    candidates = [_of_known_parts(group, assumed) or group for group in groups]
+    examples = [_smallest(survey, group) for group in candidates]
     if not (survey.is_quick and groups):
         return examples
     worst = ranked_singles(survey)[0].case
-    broken = [sum(each.finding.result.case == worst for each in group) for group in groups]
+    broken = [sum(each.finding.result.case == worst for each in group) for group in candidates]
     if any(broken) and worst not in examples:
         examples[broken.index(max(broken))] = worst
     return examples
+
+
+def _of_known_parts(group: list[_Explained], assumed: Collection[Failure]) -> list[_Explained]:
+    """Return the findings of ``group`` without an assumed part. A full datastore is in one group
+    with its array only because of the array's remedy, so it is no evidence of its own.
+    """
+
+    def is_known(case: Case) -> bool:
+        parts = (failure for _, failure in case.failures)
+        return not any(each in assumed or each.part.role == "datastore" for each in parts)
+
+    return [each for each in group if is_known(each.finding.result.case)]
 
 
 def _smallest(survey: Survey, group: list[_Explained]) -> Case:

@@ -7,7 +7,7 @@ from cluster.files.reports.tables import Cells, grid
 from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.result import Loss, SingleFailure, SurveyResult
 from cluster.tools.survey.terminal.failure_words import by_harm_to_vms, other_effects
-from cluster.tools.survey.terminal.words import span
+from cluster.tools.survey.terminal.words import remarks_on_parts, span
 from fusion.chaos.experiment.formatting import NOTHING, format_count
 from fusion.health.vm_fates.words import format_reasons, format_returned
 
@@ -67,11 +67,11 @@ def failures_of_vms(result: SurveyResult) -> list[Child]:
 
 
 def _cells_of_vms(single: SingleFailure, basis: Basis) -> Cells:
-    equal = f"{single.equal - 1:,} more like it" if single.equal > 1 else None
+    remarks = "; ".join(remarks_on_parts(single.equal - 1, single.assumed))
     count = element("strong", f"{single.vms_down:,}", class_="down") if single.vms_down else "0"
     others = "; ".join(other_effects(single, basis))
     return (
-        [single.failure, element("small", equal) if equal else None],
+        [single.failure, element("small", remarks) if remarks else None],
         count if single.vms or not single.problem else NOTHING,
         [format_reasons(single.vms), element("small", others) if others else None],
         format_returned(single.vms) or NOTHING,

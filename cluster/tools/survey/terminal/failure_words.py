@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.result import SingleFailure, SurveyResult
-from cluster.tools.survey.terminal.words import lasting
+from cluster.tools.survey.terminal.words import lasting, remarks_on_parts, with_remarks
 from fusion.base.names import some_of
 from fusion.chaos.experiment.formatting import format_count
 from fusion.health.vm_fates.words import format_fates
@@ -35,13 +35,15 @@ def failure_headline(result: SurveyResult) -> str:
 def worst_failure(result: SurveyResult) -> str:
     """Return a sentence on the failure that does most harm to VMs; empty if none does any."""
     worst = next((single for single in by_harm_to_vms(result.singles) if single.vms), None)
-    return f"The worst for VMs: {worst.failure}. {format_fates(worst.vms)}." if worst else ""
+    if worst is None:
+        return ""
+    failure = with_remarks(worst.failure, remarks_on_parts(0, worst.assumed))
+    return f"The worst for VMs: {failure}. {format_fates(worst.vms)}."
 
 
 def with_equals(single: SingleFailure) -> str:
-    """Return the failure, with the number of those that it stands for."""
-    more = f" ({single.equal - 1:,} more like it)" if single.equal > 1 else ""
-    return f"{single.failure}{more}"
+    """Return the failure, with the number of those that it stands for, and a mark if assumed."""
+    return with_remarks(single.failure, remarks_on_parts(single.equal - 1, single.assumed))
 
 
 def effect_of(single: SingleFailure, basis: Basis) -> str:

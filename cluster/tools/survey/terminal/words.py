@@ -109,7 +109,7 @@ def by_duration(spot: WeakSpot) -> dict[str, list[Effect]]:
 
 
 def heading(spot: WeakSpot) -> str:
-    return f"{spot.failure} ({'; '.join(said)})" if (said := remarks(spot)) else spot.failure
+    return with_remarks(spot.failure, remarks(spot))
 
 
 def in_brief(spot: WeakSpot, most_names: int) -> str:
@@ -256,5 +256,15 @@ def _shortcuts(result: SurveyResult) -> Iterator[str]:
 
 def remarks(spot: WeakSpot) -> list[str]:
     """Return what is said after the failure of ``spot``."""
-    more = [f"{spot.more_like_it} more like it"] if spot.more_like_it else []
-    return more if spot.confirmed else [*more, "not confirmed"]
+    said = remarks_on_parts(spot.more_like_it, spot.assumed)
+    return said if spot.confirmed else [*said, "not confirmed"]
+
+
+def remarks_on_parts(more_like_it: int, assumed: Sequence[str]) -> list[str]:
+    """Return ``2 more like it`` and ``assumed rack``, as far as they apply to a failure."""
+    more = [f"{more_like_it:,} more like it"] if more_like_it else []
+    return [*more, f"assumed {' and '.join(assumed)}"] if assumed else more
+
+
+def with_remarks(failure: str, said: Sequence[str]) -> str:
+    return f"{failure} ({'; '.join(said)})" if said else failure
