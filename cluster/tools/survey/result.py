@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field, replace
 from enum import StrEnum
@@ -17,6 +18,7 @@ from cluster.tools.survey.analysis.side_effects import lost_voters
 from cluster.tools.survey.costs.rates import YEAR_S
 from cluster.tools.survey.costs.sources import FailureRate, sources_of
 from cluster.tools.survey.findings.assumed_failures import assumed_failures, assumed_roles
+from cluster.tools.survey.findings.harmless_failures import is_harmless
 from cluster.tools.survey.findings.ranking import ranked_singles
 from cluster.tools.survey.findings.reasons import Reasons
 from cluster.tools.survey.findings.weak_spots import cause_text
@@ -168,6 +170,15 @@ class WeakSpot:
 
 
 @dataclass(frozen=True, slots=True)
+class FailedHost:
+    """Host of a single failure, and the ``event`` that strikes it, such as ``dies``."""
+
+    name: str
+    cluster: str
+    event: str
+
+
+@dataclass(frozen=True, slots=True)
 class SingleFailure:
     """Effects of a failure on the services that lose anything; ``equal`` parts have the same.
 
@@ -187,6 +198,10 @@ class SingleFailure:
     rank: int = 0
     #: Role of its part, if the file only assumes that and all equal parts.
     assumed: tuple[str, ...] = ()
+    #: None if the part is no host. Equal hosts are in one cluster.
+    host: FailedHost | None = None
+    #: Whether it causes no more than a failover.
+    harmless: bool = False
 
     @property
     def vms_down(self) -> int:
@@ -233,6 +248,8 @@ class SurveyResult:
     unknown_facts: tuple[str, ...] = ()
     #: Whether it is of ``--quick``, which has no pairs, ``services`` and ``rates``.
     deaths_only: bool = False
+    #: Number of hosts by cluster.
+    cluster_hosts: dict[str, int] = field(default_factory=dict)
 
     @property
     def leads_with_failures(self) -> bool:
@@ -322,6 +339,7 @@ def _of_trials(survey: Survey, basis: Basis) -> SurveyResult:
         why_extrapolated=max((it.why_extrapolated for it in survey.run.known.values()), default=""),
         unknown_facts=facts,
         deaths_only=survey.is_quick,
+        cluster_hosts=_cluster_hosts(datacenter),
     )
 
 
@@ -348,8 +366,13 @@ def nothing_tried(
         assumptions=() if is_quick else assumptions_of(datacenter, basis, (), facts),
         pairs_planned=False,
         deaths_only=is_quick,
+        cluster_hosts=_cluster_hosts(datacenter),
     )
     return Surveyed(result)
+
+
+def _cluster_hosts(datacenter: Datacenter) -> dict[str, int]:
+    return dict(Counter(host.cluster for host in datacenter.hosts))
 
 
 def _spots_of(findings: Iterable[Finding]) -> list[list[Finding]]:
@@ -505,7 +528,16 @@ def _single(survey: Survey, equal: Sequence[Failure], reasons: Reasons) -> Singl
         remedy=next(votes, ""),
         overfilled=result.overfilled,
         vms=result.fates,
+        host=_failed_host(failure, datacenter),
+        harmless=is_harmless(result, reasons),
     )
+
+
+def _failed_host(failure: Failure, datacenter: Datacenter) -> FailedHost | None:
+    if failure.part.role != "host":
+        return None
+    host = next(each for each in datacenter.hosts if each.name == failure.part.name)
+    return FailedHost(host.name, host.cluster, failure.words)
 
 
 def _harm(single: SingleFailure) -> tuple[float, float]:

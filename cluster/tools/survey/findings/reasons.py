@@ -115,11 +115,15 @@ class Reasons:
 
     def cause_of(self, result: TrialResult) -> str:
         """Return what a failure does to the quorum, management or pools; empty if nothing."""
-        specs = (failure.kind.spec for _, failure in result.case.failures)
-        crashes = any(spec.causes(FailureMode.CRASH, PartyRole.VRM) for spec in specs)
-        is_down = self._has_no_management(result) or (crashes and not self._manager.needed_for_ha)
+        is_down = self.stops_management(result)
         cause = str(result.quorum) or ("management is down" if is_down else "")
         return "; ".join(filter(None, (cause, *self._pools.causes(result))))
+
+    def stops_management(self, result: TrialResult) -> bool:
+        """Return whether a failure takes management down, which the fates of VMs may not show."""
+        specs = (failure.kind.spec for _, failure in result.case.failures)
+        crashes = any(spec.causes(FailureMode.CRASH, PartyRole.VRM) for spec in specs)
+        return self._has_no_management(result) or (crashes and not self._manager.needed_for_ha)
 
     def without_quorum(self, result: TrialResult) -> list[str]:
         """Return the clusters in which the hosts that have not failed lack the quorum."""

@@ -6,6 +6,7 @@ from cluster.files.reports.charts.elements import Child, Markup, element
 from cluster.files.reports.tables import Cells, grid
 from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.result import Loss, SingleFailure, SurveyResult
+from cluster.tools.survey.terminal.clusters import by_cluster, ungrouped
 from cluster.tools.survey.terminal.failure_words import by_harm_to_vms, other_effects
 from cluster.tools.survey.terminal.words import remarks_on_parts, span
 from fusion.chaos.experiment.formatting import NOTHING, format_count
@@ -58,12 +59,24 @@ def failures(result: SurveyResult) -> list[Child]:
 
 def failures_of_vms(result: SurveyResult) -> list[Child]:
     """Return what becomes of the VMs in each failure: they are too many for a column each."""
-    harmful = by_harm_to_vms(result.singles)
+    groups, basis = by_cluster(result), result.services_from
+    grouped = by_harm_to_vms([single for group in groups for single in group.harmless])
+    others = by_harm_to_vms(ungrouped(result, groups))
     harmless = [it for it in result.singles if not (it.vms or it.effects or it.problem)]
-    rows = [_cells_of_vms(single, result.services_from) for single in harmful]
+    count = format_count(sum(single.equal for single in grouped), "host failure")
+    heading = element("summary", f"{count} after which all VMs return")
+    folded = element("details", heading, _table_of_vms("Harmless host failures", grouped, basis))
+    return [
+        _table_of_vms("Failures and their VMs", others, basis) if others else None,
+        folded if grouped else None,
+        _harmless(harmless, "VMs"),
+    ]
+
+
+def _table_of_vms(title: str, singles: list[SingleFailure], basis: Basis) -> Markup:
+    rows = [_cells_of_vms(single, basis) for single in singles]
     headings = ("Failure", "#VMs still down", "Which, and why", "Returned by themselves")
-    table = element("div", grid("Failures and their VMs", headings, rows), class_="by-failure")
-    return [table if rows else None, _harmless(harmless, "VMs")]
+    return element("div", grid(title, headings, rows), class_="by-failure")
 
 
 def _cells_of_vms(single: SingleFailure, basis: Basis) -> Cells:

@@ -10,6 +10,7 @@ from cluster.files.reports.page import document, provenance, section
 from cluster.files.reports.tables import Cells, folded_table
 from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.comparison import Comparison
+from cluster.tools.survey.report.clusters import host_failures
 from cluster.tools.survey.report.comparison import changes
 from cluster.tools.survey.report.failures import failures, failures_of_vms
 from cluster.tools.survey.report.services import causes, services
@@ -46,13 +47,14 @@ def page(
     """
     title = failure_headline(result) if result.leads_with_failures else headline(result.services)
     lead = worst_failure(result) if result.leads_with_failures else summary(result)
-    by_failure = section("What becomes of the VMs", failures_of_vms(result))
+    of_vms = section("What becomes of the VMs", failures_of_vms(result))
+    by_failure = [host_failures(result), of_vms] if result.singles else []
     assumptions = section("Assumptions", [element("p", each) for each in result.assumptions])
     years = _years(result)
     if result.leads_with_failures:
-        parts = [by_failure if result.singles else None, *_of_failures(result), *years, assumptions]
+        parts = [*by_failure, *_of_failures(result), *years, assumptions]
     else:
-        parts = [*years, assumptions, *_of_failures(result), by_failure if result.singles else None]
+        parts = [*years, assumptions, *_of_failures(result), *by_failure]
     return document(
         title,
         element(

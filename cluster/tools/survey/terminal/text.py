@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import groupby
 
 from cluster.system import shell
 from cluster.tools.survey.analysis.services import Basis
@@ -15,6 +16,13 @@ from cluster.tools.survey.result import (
     Verdict,
     WeakSpot,
     YearlyCause,
+)
+from cluster.tools.survey.terminal.clusters import (
+    ClusterFailures,
+    by_cluster,
+    harmless_hosts,
+    ungrouped,
+    untried_hosts,
 )
 from cluster.tools.survey.terminal.entries import Entry, entries_of, shown_spots
 from cluster.tools.survey.terminal.failure_words import (
@@ -51,6 +59,9 @@ MOST_VMS = 3
 
 #: Number of single failures that are shown after the services of a file.
 MOST_FAILURES = 5
+
+#: Number of clusters whose harmless host failures are shown, for each kind of failure.
+MOST_CLUSTERS = 40
 
 #: Number of further weak spots that an entry shows, and of the services of each.
 MOST_OTHERS = 3
@@ -120,7 +131,8 @@ def _body(result: SurveyResult, folder: str) -> Iterator[Line]:
 
 def _by_failure(result: SurveyResult, most: int) -> Iterator[Line]:
     """Yield what becomes of the VMs in each failure, the most harmful first."""
-    harmful = by_harm_to_vms(result.singles)
+    groups = by_cluster(result)
+    harmful = by_harm_to_vms(ungrouped(result, groups))
     shown = _worst_of_each_kind(harmful, most)
     yield "", failure_headline(result)
     for single in shown:
@@ -128,6 +140,19 @@ def _by_failure(result: SurveyResult, most: int) -> Iterator[Line]:
     if len(harmful) > len(shown):
         yield "  ", f"and {len(harmful) - len(shown)} more with an effect; --report has all"
     yield "", ""
+    with_harmless = (group for group in groups if group.harmless)
+    for event, clusters in groupby(with_harmless, key=lambda group: group.event):
+        yield "", f"A host {event}, and all VMs return"
+        yield from _clusters(list(clusters), result.services_from)
+        yield "", ""
+
+
+def _clusters(groups: Sequence[ClusterFailures], basis: Basis) -> Iterator[Line]:
+    for group in groups[:MOST_CLUSTERS]:
+        clauses = filter(None, (harmless_hosts(group, basis), untried_hosts(group)))
+        yield "  - ", f"{group.cluster}: {'; '.join(clauses)}"
+    if (more := len(groups) - MOST_CLUSTERS) > 0:
+        yield "  ", f"and {format_count(more, 'more cluster')}; --report has all"
 
 
 def _worst_of_each_kind(singles: Sequence[SingleFailure], most: int) -> list[SingleFailure]:
