@@ -154,6 +154,8 @@ class Reasons:
                 waits.setdefault(wait.cause, wait)
         reasons = (self._of_wait(result, wait) for wait in waits.values())
         reason = min(reasons, key=lambda each: list(Sort).index(each.sort))
+        if result.quorum.without_quorum and reason.text == str(result.quorum):
+            waits.pop(Cause.NO_QUORUM, None)  # the text names these hosts already
         return replace(reason, text=_joined(*map(format_wait, waits.values()), reason.text))
 
     def _of_wait(self, result: TrialResult, wait: Wait) -> Reason:

@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from cluster.files.reports.charts.axis import TimeAxis, union_of
-from cluster.files.reports.charts.elements import Child, Markup, element
+from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.charts.lanes import Bar, Row, key_entry, lane, rows_as_lanes
 from cluster.files.reports.charts.plots import background, scale
+from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.result import Effect, SurveyResult, WeakSpot
 from cluster.tools.survey.terminal.entries import Entry, entries_of, shown_spots
-from cluster.tools.survey.terminal.words import by_duration, in_brief, lost_data, remarks, span
+from cluster.tools.survey.terminal.spot_words import other_vms, outages, reasons
+from cluster.tools.survey.terminal.words import in_brief, lost_data, remarks, span
 from fusion.base.names import format_names
 from fusion.chaos.experiment.formatting import format_count
-from fusion.health.vm_fates.words import format_fates
 
 #: Entries with a timeline, and services in each; the document has everything.
-_MOST_DRAWN, _MOST_SERVICES, _MOST_NAMES, _MOST_REASONS = 40, 8, 12, 5
+_MOST_DRAWN, _MOST_SERVICES, _MOST_NAMES, _MOST_REASONS = 40, 8, 12, 8
 
 #: Share of users without an answer from which a service counts as down.
 _DOWN = 0.99
@@ -34,7 +33,9 @@ def weak_spots(result: SurveyResult) -> list[Markup]:
         class_="legend",
     )
     note = element("p", "Run the commands in the folder of this page.", class_="note")
-    found = [key, note, element("ol", [_entry(each) for each in drawn], class_="spots")]
+    with_vms = result.services_from is not Basis.VMS
+    spots = element("ol", [_entry(each, with_vms=with_vms) for each in drawn], class_="spots")
+    found = [key, note, spots]
     if others:
         items = [element("li", _brief(it.first), _remedies(it), same_remedy(it)) for it in others]
         heading = element("summary", f"and {format_count(len(others), 'less harmful weak spot')}")
@@ -47,7 +48,7 @@ def same_remedy(entry: Entry, *, commands: bool = True) -> Markup | None:
     if not entry.others:
         return None
     items = [
-        element("li", _brief(each), _reasons(each.services), _command(each) if commands else None)
+        element("li", _brief(each), _reasons(each), _command(each) if commands else None)
         for each in entry.others
     ]
     names = list(dict.fromkeys(each.name for spot in entry.others for each in spot.services))
@@ -70,18 +71,20 @@ def _command(spot: WeakSpot) -> Markup:
     return element("p", element("code", f"fusion chaos run finding-{spot.finding}.yaml"))
 
 
-def _entry(entry: Entry) -> Markup:
+def _entry(entry: Entry, *, with_vms: bool) -> Markup:
     spot = entry.first
     more = "; ".join(remarks(spot)) or None
     lost = element("p", lost_data(spot), class_="down") if lost_data(spot) else None
+    vms = other_vms(spot) if with_vms else ""
     return element(
         "li",
         element(
             "div",
             element("h3", f"{spot.finding}. {spot.failure}", element("small", more)),
             lost,
-            _effects(spot),
-            element("p", format_fates(spot.vms), class_="note"),
+            [element("p", each, class_="down") for each in outages(spot, _MOST_NAMES)],
+            _reasons(spot),
+            element("p", vms, class_="note") if vms else None,
             _remedies(entry),
             _command(spot),
         ),
@@ -90,21 +93,8 @@ def _entry(entry: Entry) -> Markup:
     )
 
 
-def _effects(spot: WeakSpot) -> list[Child]:
-    """Return which services are down for how long, and the reasons."""
-    found: list[Child] = []
-    for how, effects in by_duration(spot).items():
-        names = format_names([each.name for each in effects], _MOST_NAMES)
-        found.append(element("p", f"{names} down {how}", class_="down"))
-        found += _reasons(effects)
-    return found
-
-
-def _reasons(effects: Sequence[Effect]) -> list[Markup]:
-    reasons = list(dict.fromkeys(each.why for each in effects))
-    if (more := len(reasons) - _MOST_REASONS) > 0:
-        reasons[_MOST_REASONS:] = [f"and {more:,} more"]
-    return [element("p", reason, class_="note") for reason in reasons]
+def _reasons(spot: WeakSpot) -> list[Markup]:
+    return [element("p", reason, class_="note") for reason in reasons(spot, _MOST_REASONS)]
 
 
 def _timeline(spot: WeakSpot) -> Markup:

@@ -31,8 +31,8 @@ from cluster.tools.survey.terminal.failure_words import (
     failure_headline,
     with_equals,
 )
+from cluster.tools.survey.terminal.spot_words import other_vms, outages, reasons
 from cluster.tools.survey.terminal.words import (
-    by_duration,
     could_add,
     downtime,
     extent,
@@ -49,10 +49,9 @@ from cluster.tools.survey.terminal.words import (
 )
 from fusion.base.names import format_names
 from fusion.chaos.experiment.formatting import format_count
-from fusion.health.vm_fates.words import format_fates
 
 #: Limits of what is shown; the document has everything.
-MOST_SERVICES, MOST_CAUSES, MOST_SPOTS, MOST_NAMES, MOST_REASONS = 8, 4, 20, 5, 3
+MOST_SERVICES, MOST_CAUSES, MOST_SPOTS, MOST_NAMES, MOST_REASONS = 8, 4, 20, 5, 5
 
 #: Number of services that are shown where each VM is one.
 MOST_VMS = 3
@@ -206,8 +205,8 @@ def _cause(cause: YearlyCause, of_s: float) -> Iterator[Line]:
 
 def _entry(entry: Entry, *, with_vms: bool) -> Iterator[Line]:
     yield from _spot(entry.first)
-    if with_vms:
-        yield "       ", format_fates(entry.first.vms)
+    if with_vms and (vms := other_vms(entry.first)):
+        yield "       ", vms
     for remedy in entry.remedies:
         yield "       ", f"may help (not tested): {remedy}"
     yield from other_lines(entry)
@@ -228,11 +227,5 @@ def _spot(spot: WeakSpot) -> Iterator[Line]:
     yield f"{spot.finding:3}  ", heading(spot)
     if lost := lost_data(spot):
         yield "       ", lost
-    for how, effects in by_duration(spot).items():
-        names = format_names([each.name for each in effects], MOST_NAMES)
-        yield "       ", f"{names} down {how}"
-        reasons = list(dict.fromkeys(each.why for each in effects))
-        for reason in reasons[:MOST_REASONS]:
-            yield "       ", reason
-        if len(reasons) > MOST_REASONS:
-            yield "       ", f"and {len(reasons) - MOST_REASONS:,} more"
+    for clause in (*outages(spot, MOST_NAMES), *reasons(spot, MOST_REASONS)):
+        yield "       ", clause
