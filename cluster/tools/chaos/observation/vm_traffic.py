@@ -16,6 +16,7 @@ from cluster.runtime.network import Network
 from cluster.runtime.parties import VRM
 from cluster.tools.chaos.observation.client_results import SLACK_S
 from cluster.tools.chaos.observation.measurements import matching_rows
+from cluster.tools.chaos.observation.warm_up import traffic_warm_up_s, until_reported_s
 from fusion.arrays import Bools, Floats, Ints
 from fusion.availability.services.silences import Periods
 from fusion.base.request_counts import RequestCounts
@@ -23,9 +24,6 @@ from fusion.chaos.experiment.evidence import AT_WORST, TrafficResult
 from fusion.chaos.experiment.share_gauges import NewCounts, ShareGauges
 from fusion.networks.traffic.latencies import CLASSES, MIDDLES_S, classes_of, percentiles_s, weights
 from fusion.networks.traffic.specification import RequestSpec
-
-#: Limit of the time before a run that its first gauges cover.
-LONGEST_WARM_UP_S = 10.0
 
 #: Columns of the totals before those of latencies: requests, answered, unsent.
 _COUNTS = 3
@@ -67,9 +65,7 @@ class VmTraffic:
         #: Latencies above the interval in the last report of each pair. They count while it waits.
         self._slow: Ints = np.zeros((len(requests), CLASSES), np.int64)
         #: Time after the last request of a pair at which the next one has ended and is reported.
-        self._usual_s = np.array(
-            [each.every_s + each.time_limit_s + 2 * interval_s for each in requests]
-        )
+        self._usual_s = np.array([until_reported_s(each, interval_s) for each in requests])
         self._changed_s: Floats = np.full(len(requests), -np.inf)  # when a request was reported
         self._lost: Bools = np.zeros(len(requests), np.bool_)  # all requests reported then
         self._last: dict[str, float] = {}
@@ -81,7 +77,7 @@ class VmTraffic:
     @property
     def warm_up_s(self) -> float:
         """Time after which usual requests of all pairs have ended and are reported."""
-        return min(float(self._usual_s.max()), LONGEST_WARM_UP_S)
+        return traffic_warm_up_s(self._requests, self._interval_s)
 
     async def warm_up(self, time_limit_s: float) -> None:
         """Start the period of the first gauges. Raises ``AioRpcError``."""

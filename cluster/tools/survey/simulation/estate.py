@@ -8,11 +8,12 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.observation.warm_up import warm_up_s
 from cluster.tools.chaos.runner import never_interrupted
 from cluster.tools.survey.analysis.failures import Failure, host_death
 from cluster.tools.survey.analysis.harm import FIRST_S, Case, TrialMethod, TrialResult
 from cluster.tools.survey.simulation.shortcuts import quickest_method
-from cluster.tools.survey.simulation.trial import Trial, TrialRequest, Worlds, launched
+from cluster.tools.survey.simulation.trial import LOOK_S, Trial, TrialRequest, Worlds, launched
 from fusion.cells.extraction import only_clusters
 from fusion.cells.split import Cell, FaultReach
 from fusion.cells.spread import SharedArrays
@@ -75,13 +76,20 @@ class Estate:
                 raise KeyboardInterrupt
             worlds.interrupted = never_interrupted  # runs have a time limit of their own
         if len(own_worlds) > 1:
-            # In one world, all would wait for the slowest. Failures then meet the same renewals.
-            launches = [worlds.settled(TrialMethod.EXACT) for worlds in own_worlds]
-            last_s = max((it.world.loop.now_s for it in launches if it.has_settled), default=0.0)
-            for worlds in own_worlds:
-                worlds.settle_until(last_s)
+            self._align(own_worlds)
         hosts = [worlds.settled(TrialMethod.EXACT).placement() for worlds in own_worlds]
         self.placement = {vm: host for each in hosts for vm, host in each.items()}
+
+    def _align(self, own_worlds: Sequence[Worlds]) -> None:
+        """Let runs in all cells begin when they would in the whole, which waits for the slowest.
+
+        Failures then come at the same point between two lease renewals.
+        """
+        launches = [worlds.settled(TrialMethod.EXACT) for worlds in own_worlds]
+        settled_s = max((it.world.loop.now_s for it in launches if it.has_settled), default=0.0)
+        begins_s = settled_s + warm_up_s(self.datacenter, LOOK_S)
+        for worlds in own_worlds:
+            worlds.settle_until(begins_s - warm_up_s(worlds.loaded.datacenter, LOOK_S))
 
     def quickest_method(self) -> TrialMethod:
         """Return the method with most shortcuts that suits any cell, or the whole."""
