@@ -86,7 +86,8 @@ class Reasons:
             return _with_path(last, self._after_repair(result, last))
         account = replace(account, phases=tuple(phases))
         waits_for_repair = bool(harm.stuck) and phases[-1].cause is not Cause.GUEST_BOOT
-        phase = phases[-1] if waits_for_repair else _avoidable_phase(account)
+        awaited = self._with_first_need(result, service, phases[-1])
+        phase = awaited if waits_for_repair else _avoidable_phase(account)
         groups = self._outlook.dependencies.groups_of(service)
         group = next((each for each in groups if str(each) == phase.need), None)
         if group is None or phase.vm not in self._specs:
@@ -105,6 +106,22 @@ class Reasons:
             reason = self._until_return(result, group, phase)
             reason = replace(reason, text=_joined(reason.text, format_causes(account)))
         return _with_path(phase, reason)
+
+    def _with_first_need(self, result: TrialResult, service: str, phase: Phase) -> Phase:
+        """Return ``phase`` for the first need in the file that is missed for the same reason.
+
+        The account names the need that returns last, which milliseconds can decide.
+        """
+        reasons = {fate.vm: fate.reason for fate in result.fates if fate.is_down}
+        owner = self._outlook.dependencies.by_name[phase.via[-1] if phase.via else service]
+        for need in owner.needs if phase.vm in reasons else ():
+            if str(need) == phase.need:
+                break
+            alike = tuple(vm for vm in need.vms if reasons.get(vm) == reasons[phase.vm])
+            if alike and len(need.vms) - len(alike) < need.least:
+                wait = replace(phase.wait, vm=alike[0])
+                return replace(phase, need=str(need), wait=wait, silent=alike)
+        return phase
 
     def _after_repair(self, result: TrialResult, phase: Phase) -> Reason:
         """Return why a service does not return by itself, although all parts are back."""
