@@ -20,7 +20,7 @@ from __future__ import annotations
 
 import dataclasses
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 
 from cluster.runtime.policies.interface import Report
@@ -55,7 +55,7 @@ class DirectPolicies:
         #: Number of decisions in which agents of either kind have failed, by reason.
         self.failures = Counter[str]()
         #: Whether VMs are kept where they are: plans are then empty, unless VMs wait for room.
-        self.holds_vms = False
+        self.held_clusters: Collection[str] = ()
         #: Gets the cluster after each decision of a user's policy, and why it failed, if it did.
         self._report: Report = lambda cluster, why: None
 
@@ -149,7 +149,7 @@ class DirectPolicies:
         """Plan migrations and power switches; this is ``plan`` without an event loop."""
         from fusion.policy.balancing import planner  # only clusters with DRS or DPM need it
 
-        if self.holds_vms and not state.waiting:
+        if cluster.name in self.held_clusters and not state.waiting:
             return Plan()
         plan = planner.plan(state, self.balancing, self.agents.get(cluster.name))
         has_balancing_failed = plan.failed

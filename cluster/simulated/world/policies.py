@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import AbstractContextManager, nullcontext
 
 from cluster.runtime.clock import Clock
@@ -27,7 +27,7 @@ class WorldPolicies:
         self._sources = policy.all_sources(datacenter)
         self._replaced: dict[str, str] = {}  # by cluster: a packaged policy, or a reference
         self._chosen: tuple[ChosenHost, ...] = ()
-        self._holds_vms = False
+        self._held_clusters: Collection[str] = ()
         #: Times that agents failed to decide, by reason.
         self.failures = Counter[str]()
         self.present = self.renew()  # reports mistakes before anything starts
@@ -44,12 +44,12 @@ class WorldPolicies:
         """Make ``policies`` the present ones, with the replacements since they were made."""
         for cluster, name in self._replaced.items():
             self._replace(policies, cluster, name)
-        policies.holds_vms = self._holds_vms
+        policies.held_clusters = self._held_clusters
         self.present = policies
 
-    def hold_vms(self, *, holds: bool) -> None:
-        """Keep balancing and power management from moving VMs, or let them again."""
-        self._holds_vms = self.present.holds_vms = holds
+    def hold_vms(self, clusters: Collection[str]) -> None:
+        """Keep balancing and power management from moving VMs in ``clusters``, and in no others."""
+        self._held_clusters = self.present.held_clusters = clusters
 
     def replace(self, cluster: str, name: str) -> None:
         """Place VMs of ``cluster`` by a built-in policy, or by a custom one by its reference."""

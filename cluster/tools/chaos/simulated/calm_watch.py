@@ -35,8 +35,11 @@ class CalmWatch:
         self.unfinished = ""
         self._world = world
         self._skips = skips
-        planned = (cluster for cluster in world.datacenter.clusters if cluster.planned)
-        self._plans_s = PLANS * max((it.balancing.interval_s for it in planned), default=0.0)
+        #: Time after a change of faults in which the plans of each cluster count.
+        self._plans_s = {
+            cluster.name: PLANS * cluster.balancing.interval_s if cluster.planned else 0.0
+            for cluster in world.datacenter.clusters
+        }
         #: The faults that have begun and ended, and when that last changed.
         self._faults: object = None
         self._changed_s = world.loop.now_s
@@ -62,9 +65,13 @@ class CalmWatch:
         """
         now_s, skips = self._world.loop.now_s, self._skips
         self._follow_faults()
-        plans_left_s = self._changed_s + self._plans_s - now_s if awaits_plans else 0.0
+        left_s = {
+            cluster: self._changed_s + plans_s - now_s if awaits_plans else 0.0
+            for cluster, plans_s in self._plans_s.items()
+        }
+        plans_left_s = max(left_s.values())
         skips.quiet.follows_plans = plans_left_s > 0
-        self._world.policies.hold_vms(holds=plans_left_s <= 0)
+        self._world.policies.hold_vms({cluster for cluster in left_s if left_s[cluster] <= 0})
         busy = skips.activity.busy()
         if self.exact_s > self.guard_s and not self.unfinished:
             why = busy.why if busy else skips.activity.lasting_obstacle() or skips.quiet.cause

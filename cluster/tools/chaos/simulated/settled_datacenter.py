@@ -81,7 +81,8 @@ def settled_datacenter(
         sampled(world, observers),
         ExitStack() as programs,
     ):
-        world.policies.hold_vms(holds=holds_vms)
+        if holds_vms:
+            world.policies.hold_vms({cluster.name for cluster in loaded.datacenter.clusters})
         network = world.network("operator")
         context = RunContext(
             datacenter=world.launched,
