@@ -39,6 +39,7 @@ from cluster.simulated.world.pool_access import SimulatedPools
 from cluster.simulated.world.world import SimulatedWorld
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.runner import Detail, in_full, never_interrupted
+from cluster.tools.chaos.simulated.array_loads import ArrayLoads
 from cluster.tools.chaos.simulated.calm_watch import GUARD_S, NEVER_S, CalmWatch
 from cluster.tools.chaos.simulated.settled_datacenter import SettledDatacenter, settled_datacenter
 from cluster.tools.chaos.simulated.steady_periods import AWAKE_S, SteadyOutcomes
@@ -238,7 +239,7 @@ class Trial:
             fates=down_until(Until.NEVER, lost, fates),
             unfinished=monitor.unfinished,
             why_extrapolated=monitor.skips.why_extrapolated,
-            array_loads=monitor.array_loads,
+            array_loads=monitor.array_loads.peaks,
             hits_manager=hits_manager(record, self.loaded.datacenter),
         )
         needed_long_runs = monitor.runs_with_late_effects & _runs_with_vms_down(result, record)
@@ -263,7 +264,7 @@ class _RunMonitor:
         #: Guests that are past their disk timeouts now, each with the instant when that was seen.
         self.timed_out_s: dict[str, float] = {}
         #: See ``TrialResult.array_loads``.
-        self.array_loads: dict[str, float] = {}
+        self.array_loads = ArrayLoads()
         self._case = case
         self._kind = kind
         self._world = world
@@ -292,7 +293,7 @@ class _RunMonitor:
         self._now_s = self._world.loop.now_s - self._began_s
         if self._has_disk_timeouts:
             self._note_timeouts()
-        self._note_array_loads()
+        self.array_loads.observe(self._world)
         is_served = all_answered(looks, max(self._measured_since_s, self._case.last_s))
 
         awaits_last_failure = self._now_s <= self._case.last_s + LOOK_S
@@ -382,11 +383,6 @@ class _RunMonitor:
         agents = self._world.supply.living_agents()
         delays_s = (agent.guest_service.longest_delay_s(prompt_s) for agent in agents)
         return self._cuts_uplinks or any(delay_s > prompt_s for delay_s in delays_s)
-
-    def _note_array_loads(self) -> None:
-        for name, array in self._world.arrays.items():
-            if array.facts is not None and (wanted := array.facts.wanted_operations_s()):
-                self.array_loads[name] = max(wanted, self.array_loads.get(name, 0.0))
 
     def _note_timeouts(self) -> None:
         """Ask the hosts, since the record of guests shows a timeout only once storage is back."""
