@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
-from fnmatch import fnmatchcase
 from functools import cached_property
 
 from fusion.availability.services.spec import ServiceGroup, groups_of
+from fusion.chaos.experiment.asked_vms import asked_services, asked_vms
 from fusion.chaos.experiment.deciding import account_for
-from fusion.chaos.experiment.downtime_figure import figure_of
 from fusion.chaos.experiment.evidence import Finding, Run
-from fusion.chaos.experiment.figures import FIGURES, Downtime, FigureScope
+from fusion.chaos.experiment.figures import FIGURES, Downtime
 from fusion.chaos.experiment.margins import Margin, margin_s, margins_of
 from fusion.chaos.experiment.missing_requests import OF_LATENCY, OF_LEDGERS
 from fusion.chaos.experiment.spec import Condition, PlannedFault
@@ -65,11 +64,7 @@ class Question:
 
     @cached_property
     def services(self) -> list[str]:
-        condition = self.condition
-        if FIGURES[condition.figure].by is not FigureScope.SERVICE:
-            return []
-        names = (service.name for service in self.site.services)
-        return [name for name in names if fnmatchcase(name, condition.pattern or "*")]
+        return asked_services(self.condition, self.site)
 
     @cached_property
     def groups(self) -> list[ServiceGroup]:
@@ -78,13 +73,7 @@ class Question:
     @cached_property
     def vms(self) -> set[str]:
         """Names of the VMs that it is about, and of their guest clusters."""
-        site, condition = self.site, self.condition
-        if figure_of(condition, site.services).by is FigureScope.SERVICE:
-            asked = {vm for group in self.groups for vm in group.vms}
-        else:
-            names = [*(vm.spec.name for vm in site.vms), *(it.name for it in site.guest_clusters)]
-            asked = {name for name in names if fnmatchcase(name, condition.pattern or "*")}
-        return asked.union(*(it.vms for it in site.guest_clusters if it.name in asked))
+        return asked_vms(self.condition, self.site)
 
     @cached_property
     def specs(self) -> list[VmSpec]:
