@@ -24,6 +24,7 @@ from cluster.live.run.observer_record import record_problem
 from cluster.live.run.run_state import RunState, home
 from cluster.telemetry.observe import programs
 from cluster.telemetry.observe.addresses import first_page
+from fusion.base.names import some_of
 from fusion.errors import InvalidInput
 from fusion.units import format_duration
 
@@ -204,6 +205,8 @@ def _report_replay(shown: Shown) -> dict[str, Any] | None:
             "note: the run has left out quiet time or requests, which the counters of disks, ports "
             "and heartbeats lack"
         )
+    if left_out := recorded.left_out_clusters:
+        output.note(f"note: the experiment left out the unaffected clusters {some_of(left_out)}")
     if not the_same:
         reasons = differences(recorded.origin, current_origin())[:1]
         text = "the replay has a different digest, so details may differ from the recorded run"

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 
+from fusion.cells.extraction import only_clusters
+from fusion.chaos.experiment.estate_part import EstatePart
 from fusion.chaos.experiment.evidence import Run
 from fusion.spec import Datacenter
 from fusion.storage.busy_arrays import LIGHT
@@ -17,6 +19,20 @@ def hits_manager(run: Run, datacenter: Datacenter) -> bool:
     vms = datacenter.manager.vms
     was_down = any(each.vm in vms and each.outages for each in run.downtimes)
     return was_down or (bool(vms) and any(event.kind == _MANAGEMENT_DOWN for event in run.events))
+
+
+def why_spread(
+    run: Run, whole: Datacenter, part: EstatePart, array_loads: Mapping[str, float]
+) -> str:
+    """Return a clause if the ``run`` of an experiment in ``part`` would affect other clusters."""
+    fails_in_epilogue = any(fate.vm in whole.manager.vms for fate in run.late_fates)
+    if fails_in_epilogue or hits_manager(run, whole):
+        return "a VM of the VRM (vrm.vms) went down"
+    if array_loads:
+        sides = [only_clusters(whole, clusters) for clusters in (part.clusters, part.left_out)]
+        if SharedArrays(sides).is_any_busy([array_loads]):
+            return "guests made an array busy that other clusters use"
+    return ""
 
 
 class SharedArrays:

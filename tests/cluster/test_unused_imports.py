@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from cluster import Datacenter
+from tests.support.experiments.small_estate import write_estate_experiment
 
 PLAIN = {
     "datacenter": "plain",
@@ -96,6 +97,11 @@ def test_a_plain_file_is_validated_without_experiments_and_policies(tmp_path: Pa
     unused = ("grpc", "cluster.roles", "cluster.runtime.policies.loading", "fusion.networks.checks")
     modules = imported_by_command(f"validate {tmp_path / 'plain.yaml'}")
     assert among(modules, (*NEVER, *unused)) == []
+
+
+def test_an_experiment_on_a_small_datacenter_does_not_import_the_split(tmp_path: Path) -> None:
+    modules = imported_by_command(f"chaos run {write_estate_experiment(tmp_path)}", 1)
+    assert among(modules, ("fusion.cells.split", "fusion.cells.extraction")) == []
 
 
 def test_a_healthy_status_and_a_list_need_no_model_of_the_datacenter(

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from cluster.cli.chaos.words import names
 from cluster.tools.chaos.report.answer import account_rows, format_fault
+from cluster.tools.chaos.report.estate_part import explain_whole
 from cluster.tools.chaos.report.left_out import approximation_of, notes_on_shortcuts
 from cluster.tools.chaos.report.notices import MOST_CHECK_LINES
 from cluster.tools.chaos.report.programs import printable
@@ -119,4 +120,5 @@ def _notes(evidence: Evidence, datacenter: Datacenter) -> Iterator[str]:
     if run.programs is not None:
         yield from run.programs.remarks()
     yield explain_waits(run)
+    yield explain_whole(evidence.part)
     yield from notes_on_shortcuts(evidence)

@@ -30,6 +30,8 @@ class RecordedRun:
     experiment_from_s: float = 0.0
     #: Whether it may skip time, or spare requests.
     has_shortcuts: bool = False
+    #: Clusters of a large estate that the experiment did not simulate.
+    left_out_clusters: tuple[str, ...] = ()
 
 
 def is_recorded_run(folder: Path) -> bool:
@@ -49,6 +51,7 @@ def read_recorded_run(folder: Path) -> RecordedRun:
             found.loaded.experiment.name,
             found.began_s,
             has_shortcuts=not found.loaded.is_exact,
+            left_out_clusters=found.left_out_clusters,
         )
     manifest = read_manifest(folder)
 

@@ -276,11 +276,11 @@ def test_experiments_are_compared_seed_by_seed(
 ) -> None:
     found: dict[str, list[SeedOutcome]] = {}
 
-    def tried_once(loaded: Loaded, *how: Any, **options: Any) -> list[SeedOutcome]:
+    def tried_once(loaded: Loaded, *how: Any, **options: Any) -> Iterator[SeedOutcome]:
         """What is told as JSON is told as text again."""
         if loaded.source not in found:
             found[loaded.source] = list(chaos_seeds.run_seeds(loaded, *how, **options))
-        return found[loaded.source]
+        yield from found[loaded.source]
 
     monkeypatch.setattr(many_seeds, "run_seeds", tried_once)
     both = {**EXPERIMENT["faults"][0], "targets": {"role": "host", "count": 2}}

@@ -30,6 +30,7 @@ from cluster.tools.chaos.file.full_names import with_full_names
 from cluster.tools.chaos.file.mistakes import EXAMPLES, TO_THE_END, ExperimentFileError
 from cluster.tools.chaos.file.schema import ExperimentFile
 from cluster.tools.chaos.file.stand_ins import with_stand_ins
+from fusion.chaos.experiment.estate_part import WHOLE, EstatePart
 from fusion.chaos.experiment.spec import Experiment
 from fusion.chaos.faults.kinds import Extent
 from fusion.chaos.faults.plan import random_plan
@@ -69,6 +70,8 @@ class Loaded:
     run_programs: bool = False
     #: Whether a simulation takes no shortcuts.
     is_exact: bool = False
+    #: Clusters that a simulation launches; see ``simulated.parts``.
+    part: EstatePart = WHOLE
 
     def with_seed(self, seed: int) -> Loaded:
         """Return the experiment under another seed, in the same datacenter."""

@@ -6,6 +6,7 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
+from cluster.tools.chaos.report.estate_part import remarks_on_part
 from cluster.tools.chaos.report.fault_spans import shown_faults
 from cluster.tools.chaos.report.notices import notices_of
 from cluster.tools.chaos.report.order_reasons import OrderReasons
@@ -69,6 +70,8 @@ class Answer:
     notices: tuple[Remark, ...] = ()
     caveats: tuple[Remark, ...] = ()
     other_services: tuple[Remark, ...] = ()
+    #: The clusters that were left out. No summary is too short for that.
+    part: tuple[Remark, ...] = ()
     #: The account behind ``why``, if it has one.
     account: OutageAccount | None = None
     #: The VMs that are still down.
@@ -83,6 +86,7 @@ class Answer:
             *self.notices,
             *self.caveats,
             *self.other_services,
+            *self.part,
         ]
 
     @property
@@ -121,6 +125,7 @@ def answer_of(evidence: Evidence) -> Answer:
         notices=notices,
         caveats=evidence.caveats,
         other_services=(*_also_down(run, account), *_budgets(run)),
+        part=remarks_on_part(evidence.part),
         account=account,
         vms_down=tuple(fate for fate in run.fates if fate.is_down),
     )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 
+from fusion.chaos.experiment.estate_part import WHOLE, EstatePart
 from fusion.chaos.experiment.evidence import Judgement
 from fusion.chaos.experiment.formatting import format_count
 from fusion.chaos.experiment.statistics import Difference, Distribution
@@ -32,6 +33,7 @@ class ReportedCampaign:
     differences: tuple[Difference, ...] = ()
     versions: Mapping[str, str] | None = None
     wanted_seeds: int = 0  # seeds of each experiment; fewer ran if it was interrupted
+    part: EstatePart = WHOLE  # the same for all experiments
 
     def with_figures(self, is_kept: Callable[[str], bool]) -> ReportedCampaign:
         """Return it with only the figures whose keys are kept."""

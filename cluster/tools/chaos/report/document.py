@@ -25,7 +25,9 @@ def to_json(evidence: Evidence) -> dict[str, Any]:
     verdict = evidence.verdict
     facts = asdict(evidence)
     findings = facts.pop("verdict")["findings"]
+    del facts["part"]
     for run in (facts["control"], facts["run"]):
+        del run["why_spread"]
         del run["accounts"]
         del run["late_accounts"]
         del run["in_rto"]
@@ -45,6 +47,7 @@ def to_json(evidence: Evidence) -> dict[str, Any]:
         "alerted_after_s": alerted_after_s(evidence.run),
         "recovered_after_s": recovered_after_s(evidence.run),
         "epilogue_s": evidence.run.epilogue_s,
+        "left_out_clusters": list(evidence.part.left_out),
         "findings": plain(findings),
         "vms": plain([asdict(fate) for fate in evidence.run.fates]),
         "accounts": [account_to_json(each) for each in evidence.run.accounts],

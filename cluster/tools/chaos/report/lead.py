@@ -52,7 +52,7 @@ def lead(answer: Answer, remedies: Sequence[str] = ()) -> list[Child]:
         bar = element("div", need, account_bar(account), class_="account")
         why = why[-1:] if account.is_open else ()  # the bar has all but the outlook
     caveats = (caveat for caveat in answer.caveats if not caveat.is_detail)
-    remarks = (*why, *answer.faults, *caveats, *answer.other_services)
+    remarks = (*why, *answer.faults, *caveats, *answer.other_services, *answer.part)
     pairs = [[element("dt", each.label), element("dd", each.text)] for each in remarks]
     return [
         verdict,

@@ -12,6 +12,7 @@ from cluster.files.reports.tables import Cells, folded_table
 from cluster.tools.chaos.report.answer import Answer
 from cluster.tools.chaos.report.campaign import ReportedCampaign, Trials
 from cluster.tools.chaos.report.document import plain
+from cluster.tools.chaos.report.estate_part import part_note
 from cluster.tools.chaos.report.findings import badge
 from cluster.tools.chaos.report.lead import lead
 from cluster.tools.chaos.report.overview import charts, overview
@@ -38,7 +39,7 @@ def many_page(
     question = trials[0].question if alone else f"What differs: {names}?"
     kicker = f"Chaos experiment{'' if alone else 's'} under {campaign.seeds}"
     answers = [section(title, lead(answer)) for title, answer in (leads or {}).items()]
-    results = section("Results", overview(campaign))
+    results = section("Results", [part_note(campaign.part), overview(campaign)])
     return document(
         question,
         element("header", element("p", kicker, class_="kicker"), element("h1", question)),
@@ -69,6 +70,7 @@ def _interrupted(campaign: ReportedCampaign) -> Markup:
 def many_json(campaign: ReportedCampaign) -> dict[str, Any]:
     """Return ``campaign`` as a JSON document (docs/reference/report-files.md)."""
     document: dict[str, Any] = plain({"format": FORMAT, **asdict(campaign)})
+    document["left_out_clusters"] = document.pop("part")["left_out"]
     return document
 
 

@@ -8,6 +8,7 @@ from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.page import document, provenance, section, timers_note
 from cluster.tools.chaos.report.answer import answer_of
 from cluster.tools.chaos.report.blast import blast_radius
+from cluster.tools.chaos.report.estate_part import explain_whole, only_in, part_note
 from cluster.tools.chaos.report.findings import findings, summary
 from cluster.tools.chaos.report.lead import lead, measures
 from cluster.tools.chaos.report.left_out import approximation_of, notes_on_shortcuts
@@ -29,6 +30,7 @@ def page(evidence: Evidence, shown: str = "", remedies: Sequence[str] = ()) -> M
     experiment, run = evidence.experiment, evidence.run
     title = f"{JUDGEMENTS[evidence.verdict.judgement]}: {experiment.question}"
     outages = outages_of(run)
+    timeline_note = "; ".join(filter(None, (only_in(evidence.part), _ended(evidence))))
     return document(
         title,
         element(
@@ -38,12 +40,13 @@ def page(evidence: Evidence, shown: str = "", remedies: Sequence[str] = ()) -> M
             lead(answer_of(evidence), remedies),
         ),
         measures(evidence),
+        part_note(evidence.part),
         _link(shown),
         section("Findings", findings(evidence), summary(evidence))
         if evidence.verdict.findings
         else None,
         checks(run.programs),
-        section("Timeline", timeline(evidence, axis_of(evidence)), _ended(evidence)),
+        section("Timeline", timeline(evidence, axis_of(evidence)), timeline_note),
         section("Outages", outage_table(run, outages, shown), format_count(len(outages), "outage"))
         if outages
         else None,
@@ -73,6 +76,7 @@ def _simulation_details(evidence: Evidence) -> Markup | None:
     errors = ((key, approximation_of(key, evidence.run)) for key in keys)
     notes = [
         *(str(caveat) for caveat in evidence.caveats if caveat.is_detail),
+        *filter(None, [explain_whole(evidence.part)]),
         *notes_on_shortcuts(evidence),
         *(f"{key.title}: {error}." for key, error in errors if error),
     ]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from cluster.files.datacenter_json import from_json, record_from_json, record_to_json, to_json
@@ -12,6 +12,7 @@ from cluster.files.output_files import write_text
 from cluster.simulated.runs.provenance import Provenance, current_origin
 from cluster.simulated.runs.run import RunObserver
 from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.simulated.parts import extracted
 from cluster.tools.chaos.simulated.settled_datacenter import settled_datacenter
 from fusion.chaos.experiment.evidence import Evidence
 from fusion.chaos.experiment.spec import Experiment
@@ -30,6 +31,8 @@ class Repetition:
     began_s: float
     ended_s: float
     origin: Provenance
+    #: Clusters of the estate that the datacenter of ``loaded`` lacks.
+    left_out_clusters: tuple[str, ...] = ()
 
     def run(self, observers: Sequence[RunObserver], interrupted: Callable[[], bool]) -> str:
         """Run it again from its launch on, and return its digest."""
@@ -44,6 +47,7 @@ def write_repetition(loaded: Loaded, evidence: Evidence, folder: Path) -> None:
     if not (evidence.digest and run.looks):
         (folder / REPETITION).unlink(missing_ok=True)
         return
+    launched = extracted(replace(loaded, part=evidence.part))
     tree = {
         "format": _FORMAT,
         "digest": evidence.digest,
@@ -51,8 +55,9 @@ def write_repetition(loaded: Loaded, evidence: Evidence, folder: Path) -> None:
         "began_s": run.began_s,
         "ended_s": run.began_s + run.looks[-1].at_s,
         **current_origin().to_json(),
-        "experiment": record_to_json(loaded.experiment),
-        "configuration": to_json(loaded.datacenter),
+        "experiment": record_to_json(launched.experiment),
+        "configuration": to_json(launched.datacenter),
+        "left_out_clusters": evidence.part.left_out,
     }
     write_text(folder / REPETITION, json.dumps(tree, ensure_ascii=False, allow_nan=False) + "\n")
 
@@ -72,6 +77,7 @@ def read_repetition(folder: Path) -> Repetition:
             float(tree["began_s"]),
             float(tree["ended_s"]),
             Provenance.from_json(tree),
+            tuple(map(str, tree.get("left_out_clusters", ()))),
         )
     except OSError as error:
         raise InvalidInput(f"{path} cannot be read: {error.strerror}") from None

@@ -7,7 +7,7 @@ influence.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager, nullcontext
 from dataclasses import dataclass
 from functools import partial
@@ -47,6 +47,8 @@ class SeedOutcome:
     outcomes: dict[str, float]
     digest: str
     answer: Answer
+    #: See ``Run.why_spread``; it also covers the control.
+    why_spread: str = ""
 
 
 def run_seeds(
@@ -57,11 +59,12 @@ def run_seeds(
     *,
     history_files: Path | None = None,
     nodes: Nodes | None = None,
-) -> Iterator[SeedOutcome]:
+) -> Generator[SeedOutcome, None, None]:
     """Yield the result of every seed as it ends; stop early when ``interrupted`` returns true.
 
     They run on ``nodes``, if given, else in ``jobs`` processes here. Pictures are written to
-    ``history_files``, if given, in a folder for each seed.
+    ``history_files``, if given, in a folder for each seed. The caller chooses the ``part`` of
+    ``loaded``, and has to repeat all seeds whole if any outcome says ``why_spread``.
     """
     first = loaded.with_seed(seeds[0])
     with ExitStack() as launch:
@@ -73,7 +76,9 @@ def run_seeds(
         if interrupted():
             return
         # The parts that the verdict needs; they are sent to every worker.
-        beside = Run(looks=control.looks, outcomes=control.outcomes, aborted=control.aborted)
+        beside = Run(
+            control.looks, control.outcomes, aborted=control.aborted, why_spread=control.why_spread
+        )
         campaign = Campaign(
             loaded.with_seed,
             seeds,
@@ -133,9 +138,13 @@ class _SeedRunner:
             verdict=verdict,
             blast=BlastRadius((), ()),
             command="",
+            part=loaded.part,
         )
         answer = answer_of(with_caveats(evidence, loaded.datacenter))
-        return SeedOutcome(experiment.seed, verdict, found.run.outcomes, found.digest, answer)
+        why_spread = found.run.why_spread or self.control.why_spread
+        return SeedOutcome(
+            experiment.seed, verdict, found.run.outcomes, found.digest, answer, why_spread
+        )
 
     def _run(self, loaded: Loaded, folder: Path | None) -> CompletedRun:
         datacenter, self._datacenter = self._datacenter, None

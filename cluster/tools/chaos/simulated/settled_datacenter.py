@@ -35,6 +35,8 @@ from cluster.tools.chaos.runner import (
     wait_until_up,
 )
 from cluster.tools.chaos.simulated import state_history
+from cluster.tools.chaos.simulated.array_loads import ArrayLoads
+from cluster.tools.chaos.simulated.parts import as_run_of_estate, extracted
 from cluster.tools.chaos.simulated.shortcuts import Shortcuts
 from fusion.chaos.experiment.evidence import Measurement, Run
 from fusion.chaos.experiment.spec import Experiment
@@ -75,9 +77,10 @@ def settled_datacenter(
     is_exact = loaded.is_exact or loaded.datacenter.programs is not None
     if is_exact:
         check_measurements(loaded.experiment)
+    launched = extracted(loaded)
     with (
         silence(),
-        SimulatedWorld(loaded.datacenter, loaded.datacenter.seed) as world,
+        SimulatedWorld(launched.datacenter, launched.datacenter.seed) as world,
         sampled(world, observers),
         ExitStack() as programs,
     ):
@@ -96,7 +99,7 @@ def settled_datacenter(
         shortcuts = None if is_exact else Shortcuts(world, loaded.experiment)
         context = replace(context, shortcuts=shortcuts)
         with sampled(world, [shortcuts] if shortcuts else ()):
-            settled = SettledDatacenter(world, context, loaded, programs)
+            settled = SettledDatacenter(world, context, launched, programs, estate=loaded)
         if shortcuts and settled.has_settled and (why := shortcuts.why_too_long()):
             raise Refused(
                 f"look: too little time can be skipped, since {why}, and "
@@ -109,8 +112,16 @@ class SettledDatacenter:
     """A settled datacenter for one run. Failures are recorded in the evidence of the run."""
 
     def __init__(
-        self, world: SimulatedWorld, context: RunContext, loaded: Loaded, programs: ExitStack
+        self,
+        world: SimulatedWorld,
+        context: RunContext,
+        loaded: Loaded,
+        programs: ExitStack,
+        *,
+        estate: Loaded,
     ) -> None:
+        """``loaded`` is what ``world`` launches: all of ``estate``, or its part."""
+        self._estate = estate
         self._programs = programs
         self._world = world
         self._context = context
@@ -203,7 +214,9 @@ class SettledDatacenter:
         self._world.reseed(experiment.seed)
         run = self._failed
         if run is None:
-            with state_history.taken(self._world, experiment, history_file, disturbed=disturbed):
+            with state_history.taken(
+                self._world, experiment, history_file, disturbed=disturbed, part=self._estate.part
+            ):
                 run = self._try(lambda: self._run(experiment, disturbed))
         found = self._found
         texts = tuple(f"'{each.invariant}' at {each.at_s:.3f} s: {each.text}" for each in found)
@@ -224,7 +237,12 @@ class SettledDatacenter:
             return Run((), {}, aborted=f"The simulated world failed: {failure.text}.")
 
     def _run(self, experiment: Experiment, disturbed: bool) -> Run:
-        run = self._world.run(self._measure(experiment, disturbed))
+        is_part, array_loads = bool(self._estate.part.left_out), ArrayLoads()
+        with sampled(self._world, [array_loads] if is_part else (), first_tick=1):
+            run = self._world.run(self._measure(experiment, disturbed))
+        if is_part:
+            estate = replace(self._estate, experiment=experiment)
+            run = as_run_of_estate(run, estate, array_loads.peaks)
         self._programs.close()
         self._watch.finish(_faults_ended_s(run, self._world))
         return run

@@ -2,7 +2,7 @@
 
 The datacenter is launched once. Control and experiment continue from there with the same seed, in
 two processes, so that the control shows the same run without the faults. Either is repeated exactly
-if its shortcuts could have decided a condition.
+if its shortcuts could have decided a condition. Of a large estate, they launch only a part.
 """
 
 from __future__ import annotations
@@ -20,6 +20,7 @@ from cluster.tools.chaos.preflight.blast_radius import blast_radius
 from cluster.tools.chaos.preflight.consent import check_programs
 from cluster.tools.chaos.runner import ignore_progress, never_interrupted
 from cluster.tools.chaos.simulated.control import ControlLostError, ControlProcess, can_share_launch
+from cluster.tools.chaos.simulated.parts import in_part, in_whole
 from cluster.tools.chaos.simulated.settled_datacenter import (
     CompletedRun,
     Watcher,
@@ -47,7 +48,18 @@ def carry_out(
     check_programs(loaded)
     if not loaded.experiment.has_faults:
         control = NO_CONTROL
-    control, disturbed = _run_both(loaded, control, watcher, interrupted, history_files)
+    run_both = partial(
+        _run_both,
+        control=control,
+        watcher=watcher,
+        interrupted=interrupted,
+        history_files=history_files,
+    )
+    loaded = in_part(loaded)
+    control, disturbed = run_both(loaded)
+    if (why := disturbed.run.why_spread or control.why_spread) and not interrupted():
+        loaded = in_whole(loaded, why)
+        control, disturbed = run_both(loaded)
     experiment, seed = loaded.experiment, loaded.experiment.seed
     evidence = Evidence(
         experiment=experiment,
@@ -65,6 +77,7 @@ def carry_out(
         ),
         versions=provenance.library_versions(),
         digest=disturbed.digest,
+        part=loaded.part,
     )
     return with_caveats(evidence, loaded.datacenter)
 
@@ -152,6 +165,8 @@ def without_close_calls(
     """Return the exact repetition of a run that has close calls, and otherwise the run itself."""
     calls = first.run.left_out.close_calls if first.run.left_out else ()
     if not calls or not loaded.experiment.can_run_exactly or interrupted():
+        return first
+    if first.run.why_spread:  # it is repeated whole anyway
         return first
     exact = run_in_new_world(
         replace(loaded, is_exact=True),

@@ -11,6 +11,8 @@ from cluster.simulated.runs.run import RunRequest
 from cluster.simulated.runs.sampling import sampled
 from cluster.simulated.runs.state_history import HistoryObserver
 from cluster.simulated.world.world import SimulatedWorld
+from cluster.tools.chaos.report.estate_part import only_in
+from fusion.chaos.experiment.estate_part import WHOLE, EstatePart
 from fusion.chaos.experiment.spec import Experiment
 
 #: Names of folders, and what the page says about each.
@@ -20,7 +22,12 @@ _VARIANTS = {True: "with its faults", False: "without them"}
 
 @contextmanager
 def taken(
-    world: SimulatedWorld, experiment: Experiment, folder: Path | None, *, disturbed: bool
+    world: SimulatedWorld,
+    experiment: Experiment,
+    folder: Path | None,
+    *,
+    disturbed: bool,
+    part: EstatePart = WHOLE,
 ) -> Iterator[None]:
     """Record the state history of ``world`` during the block, and write it to ``folder``.
 
@@ -30,7 +37,8 @@ def taken(
         yield
         return
     request = RunRequest(world.datacenter, experiment.duration_s)
-    facts = {"what": experiment.name, "variant": _VARIANTS[disturbed]}
+    what = f"{experiment.name} ({only_in(part)})" if part.left_out else experiment.name
+    facts = {"what": what, "variant": _VARIANTS[disturbed]}
     with ExitStack() as stack:
         try:
             folder.mkdir(parents=True, exist_ok=True)
