@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import closing
 from dataclasses import dataclass, replace
 from enum import StrEnum
+from functools import cached_property
 
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.runner import ignore_progress
+from cluster.tools.chaos.simulated.parts import in_part, in_whole
 from cluster.tools.chaos.simulated.settled_datacenter import Watcher
 from cluster.tools.chaos.simulated.shared_launch import SharedLaunch
 from cluster.tools.remedies.addressed_needs import AddressedNeeds
@@ -69,34 +71,53 @@ def try_candidate(
 
     Raises ``FusionError`` if a run is refused or lost.
     """
-    launch = SharedLaunch(watcher)
-
-    def run_again(edited: Loaded) -> Evidence:
-        run = launch.run(edited)
-        verdict = judge(edited.experiment, evidence.control, run)
-        return replace(evidence, experiment=edited.experiment, run=run, verdict=verdict)
-
-    with closing(launch):
-        return _run_trial(candidate, loaded, evidence, run_again)
+    with closing(SharedLaunch(watcher)) as launch:
+        return _run_trial(candidate, loaded, evidence, _TrialRuns(loaded, evidence, launch))
 
 
-def _run_trial(
-    candidate: Candidate,
-    loaded: Loaded,
-    evidence: Evidence,
-    run_again: Callable[[Loaded], Evidence],
-) -> Trial:
+class _TrialRuns:
+    """Runs edits of ``loaded``, whose result is ``evidence``, each in the part that it needs."""
+
+    def __init__(self, loaded: Loaded, evidence: Evidence, launch: SharedLaunch) -> None:
+        self._loaded = loaded
+        self._evidence = evidence
+        self._launch = launch
+
+    def run_edited(self, edited: Loaded) -> Evidence:
+        edited = in_part(edited)
+        run = self._launch.run(edited)
+        if run.why_spread:
+            edited = in_whole(edited, run.why_spread)
+            run = self._launch.run(edited)
+        experiment, evidence = edited.experiment, self._evidence
+        verdict = judge(experiment, evidence.control, run)
+        return replace(evidence, experiment=experiment, run=run, verdict=verdict, part=edited.part)
+
+    def baseline_for(self, after: Evidence) -> Evidence:
+        """Return the evidence without the edit, with all clusters that ``after`` has.
+
+        Otherwise the edit would be blamed for any outage in the further clusters.
+        """
+        return self._evidence if self._evidence.part.covers(after.part) else self._whole_baseline
+
+    @cached_property
+    def _whole_baseline(self) -> Evidence:
+        whole = in_whole(self._loaded)
+        return replace(self._evidence, run=self._launch.run(whole), part=whole.part)
+
+
+def _run_trial(candidate: Candidate, loaded: Loaded, evidence: Evidence, runs: _TrialRuns) -> Trial:
     addressed = AddressedNeeds(evidence, loaded.datacenter)
     escapes = Escapes(loaded, evidence.run, addressed.vms, candidate.loaded.datacenter)
-    after = run_again(candidate.loaded)
-    trial = _judge_first_run(candidate, evidence, after, escapes)
+    after = runs.run_edited(candidate.loaded)
+    trial = _judge_first_run(candidate, runs.baseline_for(after), after, escapes)
     escapes.record_run(after.run)
     while escapes.vms and (trial.outcome is TrialOutcome.PASSED or trial.helps):
         following = escapes.follow_vms() if len(trial.findings) < MOST_RUNS else None
         if following is None:
             return _rejected(trial, f"it moves {some_of(escapes.vms)}, and the fault cannot follow")
-        after = run_again(addressed.narrow_experiment(candidate.loaded, following))
-        trial = _judge_redirected_run(trial, evidence, after, addressed, escapes)
+        after = runs.run_edited(addressed.narrow_experiment(candidate.loaded, following))
+        trial = _judge_redirected_run(trial, runs.baseline_for(after), after, addressed, escapes)
         escapes.record_run(after.run)
     return trial
 
