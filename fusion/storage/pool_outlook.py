@@ -6,6 +6,24 @@ import math
 
 from fusion.storage.pool_spec import Condition
 from fusion.storage.replication import Pool
+from fusion.units import MIB
+
+#: Growth of a pool's data that delays the end of a rebuild by less than a second.
+_LITTLE_BYTES = 64 * MIB
+
+
+class PoolOutlook:
+    """Remembers ``ends_of_waits`` of a pool until that changes: it plays through all rebuilds."""
+
+    def __init__(self) -> None:
+        self._inputs: object = None
+        self._ends_s: dict[Condition, float] = {}
+
+    def ends_of_waits(self, pool: Pool) -> dict[Condition, float]:
+        inputs = pool, pool.changes, len(pool.volumes), pool.used_bytes // _LITTLE_BYTES
+        if inputs != self._inputs:
+            self._inputs, self._ends_s = inputs, ends_of_waits(pool)
+        return {waiting: max(end_s, pool.now_s) for waiting, end_s in self._ends_s.items()}
 
 
 def ends_of_waits(pool: Pool) -> dict[Condition, float]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections import defaultdict
 
 from cluster.roles.storage.pool_status import status_of
 from cluster.roles.storage.pools.keeper import PoolKeeper, condition_in
@@ -12,7 +13,7 @@ from cluster.rpc.v1.pools_pb2_grpc import ArrayPoolsServicer
 from fusion.base.names import some_of
 from fusion.base.reasons import ObstacleKind, blocked_by
 from fusion.errors import Refused
-from fusion.storage.pool_outlook import ends_of_waits
+from fusion.storage.pool_outlook import PoolOutlook
 from fusion.storage.pool_sentences import rebuild_clause
 from fusion.storage.pool_spec import Condition, Departure
 from fusion.storage.replication import Pool, RebuildStep
@@ -25,6 +26,7 @@ class PoolService(ArrayPoolsServicer):
     def __init__(self, keeper: PoolKeeper, volumes: Volumes) -> None:
         self._keeper = keeper
         self._volumes = volumes
+        self._outlooks = defaultdict[str, PoolOutlook](PoolOutlook)
         self._number = 0  # of the latest list of withdrawn hosts
 
     @unary
@@ -35,7 +37,7 @@ class PoolService(ArrayPoolsServicer):
         for name, pool in keeper.pools.items():
             if pool.condition is not Condition.HEALTHY or pool.absences:
                 reply.pools.append(status_of(name, pool))
-            for waiting, end_s in ends_of_waits(pool).items():
+            for waiting, end_s in self._outlooks[name].ends_of_waits(pool).items():
                 reply.ends.add(datastore=name, condition=waiting, left_s=end_s - pool.now_s)
         if request.version != keeper.version and keeper.unserved:
             for vm in dict.fromkeys([*self._volumes, *self._volumes.shares]):
