@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import sys
-from itertools import islice
 from time import monotonic
 
 from cluster.cli.terminal.run_progress import RunProgress
 from cluster.cli.terminal.text import error_width, wrapped
 from cluster.cli.terminal.time_limit import TimeLimit
-from cluster.tools.survey.analysis.harm import TrialMethod
+from cluster.tools.survey.analysis.harm import Case, TrialMethod
 from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.analysis.trial_weights import trial_weights
 from cluster.tools.survey.findings.confirmation import confirmed_weak_spots
@@ -39,11 +38,14 @@ class Phases:
     def try_singles(self, limit: TimeLimit) -> None:
         """Try all single failures. Raises ``Refused`` if they show nothing of the failures."""
         survey, known, began_s = self._survey, self._survey.run.known, monotonic()
+        checked: set[Case] = set()
 
         def ended() -> bool:
             self._progress.show(len(known), len(survey.classes))
-            for first in islice(known.values(), 1):
-                check_answers(first)
+            # Each result shows only the services of the cells that its failure reaches.
+            for case in [case for case in known if case not in checked]:
+                check_answers(known[case])
+                checked.add(case)
             return limit.ended()
 
         weights = trial_weights(survey.singles_by_harm, survey.outlook, survey.equality.room)
