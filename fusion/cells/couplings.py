@@ -26,6 +26,7 @@ class Layout:
         self.datacenter = datacenter
         self.lasts_s = lasts_s
         self.vms: Mapping[str, VmSpec] = {vm.spec.name: vm.spec for vm in datacenter.vms}
+        self.all_clusters = {cluster.name for cluster in datacenter.clusters}
         self.cluster_of_host = {host.name: host.cluster for host in datacenter.hosts}
         #: Clusters with a volume on each datastore, or with a host that has its disks.
         self.clusters_of_datastore = defaultdict[str, set[str]](set)
@@ -66,8 +67,11 @@ def boot_needs(layout: Layout) -> Iterator[set[str]]:
 
 
 def manager_vms(layout: Layout) -> Iterator[set[str]]:
-    """Keep the VMs of the VRM in one cell. All others need them only if a failure hits one."""
-    yield layout.clusters_of_vms(layout.datacenter.manager.vms)
+    """Keep the VMs of the VRM in one cell. The others count on them to run unless a fault hits."""
+    datacenter = layout.datacenter
+    managers = [vm for vm in datacenter.vms if vm.spec.name in datacenter.manager.vms]
+    always_run = all(vm.lasting and vm.spec.hibernation == NO_PLAN for vm in managers)
+    yield {vm.spec.cluster for vm in managers} if always_run else layout.all_clusters
 
 
 def shared_volumes(layout: Layout) -> Iterator[set[str]]:
@@ -85,7 +89,7 @@ def switch_settings(layout: Layout) -> Iterator[set[str]]:
     """Join all clusters if frames are mirrored, or if it matters which address a VM gets."""
     network = layout.datacenter.network
     if network is not None and (network.mirrors or _has_rules_on_addresses(network)):
-        yield set(layout.cluster_of_host.values())
+        yield layout.all_clusters
 
 
 def shared_processes(layout: Layout) -> Iterator[set[str]]:

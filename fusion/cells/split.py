@@ -76,7 +76,7 @@ class FaultReach:
             case PartyRole.ARRAY_NODE:
                 array = next(it.name for it in self._datacenter.arrays if name in it.nodes)
                 return self._clusters_with_array(array)
-        return {cluster for cell in self.cells for cluster in cell}
+        return layout.all_clusters
 
     def _clusters_with_array(self, array: str) -> set[str]:
         """Return the clusters with volumes on ``array``, or with no other one for heartbeats."""
