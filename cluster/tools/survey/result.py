@@ -248,6 +248,8 @@ class SurveyResult:
     unknown_facts: tuple[str, ...] = ()
     #: Whether it is of ``--quick``, which has no pairs, ``services`` and ``rates``.
     deaths_only: bool = False
+    #: Groups of clusters that were simulated separately; a single one if it was not split.
+    cells: tuple[tuple[str, ...], ...] = ()
     #: Number of hosts by cluster.
     cluster_hosts: dict[str, int] = field(default_factory=dict)
 
@@ -339,6 +341,7 @@ def _of_trials(survey: Survey, basis: Basis) -> SurveyResult:
         why_extrapolated=max((it.why_extrapolated for it in survey.run.known.values()), default=""),
         unknown_facts=facts,
         deaths_only=survey.is_quick,
+        cells=survey.run.cells,
         cluster_hosts=_cluster_hosts(datacenter),
     )
 

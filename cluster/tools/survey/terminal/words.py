@@ -238,6 +238,8 @@ def _shortcuts(result: SurveyResult) -> Iterator[str]:
             f"To save time, {format_count(result.quick_runs, 'run')} sent no requests to "
             "unaffected VMs."
         )
+    if len(result.cells) > 1:
+        yield "Each run simulated only the clusters that its failure can reach."
     if why := result.why_extrapolated:
         yield f"The time until rebuilds and disk timeouts was extrapolated, since {why}."
     if result.unfinished:
