@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 
 from cluster.tools.remedies.sorts import Reason, Sort, reason_of
@@ -113,15 +113,24 @@ class Reasons:
         The account names the need that returns last, which milliseconds can decide.
         """
         reasons = {fate.vm: fate.reason for fate in result.fates if fate.is_down}
-        owner = self._outlook.dependencies.by_name[phase.via[-1] if phase.via else service]
-        for need in owner.needs if phase.vm in reasons else ():
+        for via, need in self._needs_of(service) if phase.vm in reasons else ():
             if str(need) == phase.need:
                 break
             alike = tuple(vm for vm in need.vms if reasons.get(vm) == reasons[phase.vm])
             if alike and len(need.vms) - len(alike) < need.least:
                 wait = replace(phase.wait, vm=alike[0])
-                return replace(phase, need=str(need), wait=wait, silent=alike)
+                return replace(phase, need=str(need), via=via, wait=wait, silent=alike)
         return phase
+
+    def _needs_of(
+        self, service: str, via: tuple[str, ...] = ()
+    ) -> Iterator[tuple[tuple[str, ...], ServiceGroup]]:
+        """Yield the groups of VMs that ``service`` needs, each after the services on the way."""
+        for need in self._outlook.dependencies.by_name[service].needs:
+            if need.service:
+                yield from self._needs_of(need.service, (*via, need.service))
+            else:
+                yield via, need
 
     def _after_repair(self, result: TrialResult, phase: Phase) -> Reason:
         """Return why a service does not return by itself, although all parts are back."""
