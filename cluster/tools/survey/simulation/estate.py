@@ -23,7 +23,8 @@ from fusion.chaos.experiment.selection import candidates
 class CellCase(NamedTuple):
     """The failures of a case that reach a ``cell``, as a ``case`` that begins ``delay_s`` early.
 
-    A case of a cell always begins at ``FIRST_S``, so that many cases of the estate share its run.
+    It begins as early as it can at the same point between two lease renewals, so that many cases of
+    the estate share its run.
     """
 
     cell: Cell
@@ -119,7 +120,8 @@ class Estate:
         for cell in self.cells:
             own = [(at_s, it) for at_s, it in case.failures if cell in self.cells_reached(it)]
             if own:
-                delay_s = own[0][0] - FIRST_S
+                renewal_s = self.datacenter.renewal_s
+                delay_s = (own[0][0] - FIRST_S) // renewal_s * renewal_s
                 failures = tuple((at_s - delay_s, self._within(cell, it)) for at_s, it in own)
                 yield CellCase(cell, Case(failures, case.restart_s), delay_s)
 
