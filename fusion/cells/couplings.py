@@ -70,7 +70,8 @@ def manager_vms(layout: Layout) -> Iterator[set[str]]:
     """Keep the VMs of the VRM in one cell. The others count on them to run unless a fault hits."""
     datacenter = layout.datacenter
     managers = [vm for vm in datacenter.vms if vm.spec.name in datacenter.manager.vms]
-    always_run = all(vm.lasting and vm.spec.hibernation == NO_PLAN for vm in managers)
+    started = [vm for vm in managers if vm.start] or managers
+    always_run = all(vm.lasting and vm.spec.hibernation == NO_PLAN for vm in started)
     yield {vm.spec.cluster for vm in managers} if always_run else layout.all_clusters
 
 
