@@ -450,7 +450,8 @@ class Survey:
         for finding in self.findings:
             if not finding.harm.stuck:
                 _, failure = finding.result.case.failures[0]
-                restart_losses_s[failure.part] = finding.more_s
+                # In steps, so that the phase of a client doesn't decide the rank of a pair.
+                restart_losses_s[failure.part] = MORE_S * round(finding.more_s / MORE_S)
         self.firsts_planned = 0
         for firsts in self._classes_of_firsts(interrupted):
             first_result = self.run.known.get(self.alone(firsts[0]))
