@@ -5,11 +5,13 @@ from __future__ import annotations
 import json
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
 import yaml
 
+from cluster.files.datacenter.loader import has_groups
 from cluster.files.output_files import write_text
 from cluster.system.file_names import written_from
 from cluster.tools.chaos.file.writing import fault_entry, service_entry
@@ -17,11 +19,11 @@ from cluster.tools.survey.result import loses_anything
 from cluster.tools.survey.simulation.trials import SETTLE_S
 from cluster.tools.survey.survey import Finding
 from fusion.availability.services.clients import EVERY_S
-from fusion.availability.services.spec import ServiceSpec, vms_of
+from fusion.availability.services.spec import Dependencies, ServiceSpec, vms_of
 from fusion.spec import SERVICE_PORT, Datacenter
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Origin:
     """Datacenter of a survey, and where it came from.
 
@@ -34,6 +36,11 @@ class Origin:
     named: bool = True
     datasets: Path | None = None
     platform: str | None = None
+
+    @cached_property
+    def lacks_services(self) -> bool:
+        """Whether it is a state without services, to which an experiment can't add any."""
+        return not self.named and not has_groups(self.source)
 
     def tree(self, folder: Path, harmed: Collection[str]) -> dict[str, Any]:
         """Return the keys that give an experiment in ``folder`` the same datacenter.
@@ -49,6 +56,8 @@ class Origin:
             tree["datasets"] = _relative(self.datasets, folder)
         if self.platform is not None:
             tree["platform"] = self.platform
+        if self.lacks_services:
+            return {**tree, "seed": self.datacenter.seed}
         services = [it for it in self.datacenter.services if self.named or it.name in harmed]
         if not self.named:
             tree["services"] = [service_entry(service) for service in services]
@@ -91,7 +100,10 @@ def experiment_file(number: int, origin: Origin, finding: Finding, folder: Path)
     It fails as long as the service loses more than half of what it lost in the survey.
     """
     case, lost_s = finding.result.case, sum(step.lost_s for step in finding.harm.steps)
-    expectations = [f"service_lost_s of {finding.service} <= {max(lost_s / 2, 1.0):.0f}s"]
+    figure = f"service_lost_s of {finding.service}"
+    if origin.lacks_services:
+        figure = f"downtime_s of {_worst_vm(finding, origin.datacenter)}"
+    expectations = [f"{figure} <= {max(lost_s / 2, 1.0):.0f}s"]
     if finding.result.lost_entries:
         expectations.append("lost_durable_entries == 0")
     tree: dict[str, Any] = {
@@ -104,6 +116,12 @@ def experiment_file(number: int, origin: Origin, finding: Finding, folder: Path)
         "expectations": expectations,
     }
     return yaml.safe_dump(tree, sort_keys=False, allow_unicode=True, width=100)
+
+
+def _worst_vm(finding: Finding, datacenter: Datacenter) -> str:
+    """Return the VM of the service of ``finding`` that was down longest."""
+    vms = Dependencies(datacenter.services).vms_of(finding.service)
+    return next((fate.vm for fate in finding.result.fates if fate.vm in vms), vms[0])
 
 
 def _harmed_services(finding: Finding) -> set[str]:

@@ -9,6 +9,7 @@ import pytest
 
 from cluster.files import datacenter as datacenter_file
 from cluster.files.datacenter import scenarios
+from cluster.files.datacenter.resolved import resolved_text
 from cluster.tools.chaos.file import load
 from cluster.tools.survey.analysis.failures import failures_of
 from cluster.tools.survey.analysis.harm import Case, Harm, TrialResult
@@ -126,6 +127,15 @@ def test_only_harmed_services_are_declared(
     datacenter = repeated_in(tmp_path, PLAIN, harms, lost)
     assert [service.name for service in datacenter.services] == declared
     assert [client.vm for client in datacenter.clients] == declared
+
+
+def test_a_state_without_services_gets_a_limit_on_a_vm(tmp_path: Path) -> None:
+    state = resolved_text(repeated_in(tmp_path, PLAIN, {"web": Harm(20.0)}))
+    plain = resolved_text(datacenter_file.load(str(tmp_path / "shop.yaml")))
+    for text, figure in ((plain, "downtime_s"), (state, "service_lost_s")):
+        repeated_in(tmp_path, text, {"web": Harm(20.0)})
+        [expectation] = load(str(tmp_path / "finding.yaml")).experiment.expectations
+        assert (expectation.figure, expectation.pattern) == (figure, "web")
 
 
 def test_a_port_is_asked_only_for_a_harmed_service(tmp_path: Path) -> None:
