@@ -148,22 +148,29 @@ class Trials:
         self, orders: Sequence[TrialRequest], interrupted: Callable[[], bool]
     ) -> Iterator[TrialResult]:
         """Yield the result of each order, once its runs in all cells have ended."""
-        plans = [self._plan(order) for order in orders]
+        plans = [self._plan(it, is_whole=self._needs_whole(it.case)) for it in orders]
         while plans:
-            planned, plans = plans, []
-            with closing(self._ended(planned, interrupted)) as ended:
+            with closing(self._ended(plans, interrupted)) as ended:
                 for plan, results in ended:
                     if not plan.is_whole and self._has_spread(results):
-                        # The campaign starts anew, so that this case keeps its place in the order.
-                        whole = self._plan(plan.order, is_whole=True)
-                        plans = [whole, *planned]
+                        # A new campaign follows, so that this case keeps its place in the queue.
+                        plans[plans.index(plan)] = self._plan(plan.order, is_whole=True)
                         break
+                    plans.remove(plan)
                     yield self._merged(plan, results)
+                else:
+                    return  # all are done, or it was interrupted
 
-    def _plan(self, order: TrialRequest, *, is_whole: bool = False) -> _Plan:
-        """Return the runs of ``order``. A failure that hits a VM of the VRM runs in the whole."""
+    def _needs_whole(self, case: Case) -> bool:
+        """Return whether ``case`` is known to affect all cells at once."""
+        failures = [failure for _, failure in case.failures]
+        tried = (case, *(Case.of(failure, case.restart_s) for failure in failures))
+        has_spread = any(self.known[each].has_spread for each in tried if each in self.known)
+        return len(self.cells) == 1 or has_spread or any(map(self._hits_manager, failures))
+
+    def _plan(self, order: TrialRequest, *, is_whole: bool) -> _Plan:
+        """Return the runs of ``order``: one in the whole, or one in each cell that it reaches."""
         estate, case = self._estate, order.case
-        is_whole |= len(self.cells) == 1 or any(self._hits_manager(it) for _, it in case.failures)
         runs = {}
         for own in [CellCase(estate.whole, case)] if is_whole else estate.cases_of_cells(case):
             is_pair = len(own.case.failures) > 1
@@ -174,9 +181,9 @@ class Trials:
         return _Plan(order, runs, is_whole)
 
     def _ended(
-        self, plans: list[_Plan], interrupted: Callable[[], bool]
+        self, plans: Sequence[_Plan], interrupted: Callable[[], bool]
     ) -> Generator[tuple[_Plan, list[TrialResult]]]:
-        """Carry out the runs of ``plans``. Remove and yield each plan as soon as it is done."""
+        """Carry out the runs of ``plans``. Yield each plan as soon as it is done."""
         results = dict(self._of_cells)
         awaiting: dict[CellRequest, list[_Plan]] = {}
         for plan in plans:
@@ -186,10 +193,11 @@ class Trials:
 
         def complete(among: Iterable[_Plan]) -> Iterator[tuple[_Plan, list[TrialResult]]]:
             for plan in [it for it in among if it.runs.keys() <= results.keys()]:
-                plans.remove(plan)
                 yield plan, [results[run] for run in plan.runs]
 
         yield from complete(plans)
+        if interrupted():
+            return
         for run, result in self._outcomes(list(awaiting), interrupted):
             results[run] = result
             if run.cell != self._estate.whole and not result.is_missing:
