@@ -66,6 +66,8 @@ class Estate:
         self._reach = FaultReach(self.datacenter, self.cells)
         self._reached: dict[Failure, tuple[Cell, ...]] = {}
         self._packs: dict[Cell, bool] = {}
+        #: Cells that campaigns launch, each with whether they also need its packed world.
+        self._used = dict.fromkeys(self.cells, False)
         self._launch(interrupted)
 
     def _launch(self, interrupted: Callable[[], bool]) -> None:
@@ -134,11 +136,14 @@ class Estate:
         return failure if others else host_death(first)
 
     def work_for(self, requests: Iterable[CellRequest]) -> CellTrials:
-        """Return the work of a campaign with these ``requests``."""
-        packs: dict[Cell, bool] = {}
+        """Return the work of a campaign with these ``requests``.
+
+        It keeps the worlds of earlier campaigns, since Ray nodes launch anew if their work changes.
+        """
+        used = self._used
         for cell, request in requests:
-            packs[cell] = packs.get(cell, False) or request.method is TrialMethod.PACKED
-        return CellTrials({cell: Trial.of(self.worlds[cell], packs=packs[cell]) for cell in packs})
+            used[cell] = used.get(cell, False) or request.method is TrialMethod.PACKED
+        return CellTrials({cell: Trial.of(self.worlds[cell], packs=used[cell]) for cell in used})
 
 
 @dataclass(frozen=True, slots=True)
@@ -147,8 +152,8 @@ class CellTrials:
 
     trials: Mapping[Cell, Trial]
 
-    def __call__(self, order: CellRequest) -> tuple[CellRequest, TrialResult]:
-        return order, self.trials[order.cell](order.request)
+    def __call__(self, run: CellRequest) -> tuple[CellRequest, TrialResult]:
+        return run, self.trials[run.cell](run.request)
 
 
 @contextmanager
