@@ -35,9 +35,9 @@ SETTLE_S = 5.0
 
 @dataclass(frozen=True, eq=False)
 class _Plan:
-    """The runs that give the result of an ``order``, each with its ``CellCase.delay_s``."""
+    """The runs that give the result of a ``request``, each with its ``CellCase.delay_s``."""
 
-    order: TrialRequest
+    request: TrialRequest
     runs: Mapping[CellRequest, float]
     is_whole: bool
 
@@ -86,8 +86,8 @@ class Trials:
         Only these are remembered, so nothing depends on the number of processes.
         """
         new = [case for case in dict.fromkeys(cases) if case not in self.known]
-        orders = [] if new and interrupted() else [self._order_of(case) for case in new]
-        for result in in_order(cases, self.known, self._results(orders, interrupted)):
+        requests = [] if new and interrupted() else [self._request_for(case) for case in new]
+        for result in in_order(cases, self.known, self._results(requests, interrupted)):
             self.known[result.case] = result
             yield result
 
@@ -101,10 +101,10 @@ class Trials:
         A missing result neither replaces another one, nor is it compared with one.
         """
         # Results have the time for which their failures lasted, which a new trial finds itself.
-        orders = [
+        requests = [
             TrialRequest(Case(it.failures, it.restart_s), method) for it, method in methods.items()
         ]
-        for result in in_order(methods, {}, self._results(orders, interrupted)):
+        for result in in_order(methods, {}, self._results(requests, interrupted)):
             if result.is_missing:
                 self.unrepeated[result.case] = result.problem
                 continue
@@ -113,7 +113,7 @@ class Trials:
             if not before.is_missing:
                 yield before, result
 
-    def _order_of(self, case: Case) -> TrialRequest:
+    def _request_for(self, case: Case) -> TrialRequest:
         """Pack a pair of deaths unless the restarts after its first one could go another way."""
         failures = [failure for _, failure in case.failures]
         first = self.known.get(Case.of(failures[0], case.restart_s))
@@ -145,16 +145,16 @@ class Trials:
         return max((float(repairs_s(rate).max()) for rate in rates), default=math.inf)
 
     def _results(
-        self, orders: Sequence[TrialRequest], interrupted: Callable[[], bool]
+        self, requests: Sequence[TrialRequest], interrupted: Callable[[], bool]
     ) -> Iterator[TrialResult]:
-        """Yield the result of each order, once its runs in all cells have ended."""
-        plans = [self._plan(it, is_whole=self._needs_whole(it.case)) for it in orders]
+        """Yield the result of each request, once its runs in all cells have ended."""
+        plans = [self._plan(it, is_whole=self._needs_whole(it.case)) for it in requests]
         while plans:
             with closing(self._ended(plans, interrupted)) as ended:
                 for plan, results in ended:
                     if not plan.is_whole and self._has_spread(results):
                         # A new campaign follows, so that this case keeps its place in the queue.
-                        plans[plans.index(plan)] = self._plan(plan.order, is_whole=True)
+                        plans[plans.index(plan)] = self._plan(plan.request, is_whole=True)
                         break
                     plans.remove(plan)
                     yield self._merged(plan, results)
@@ -168,17 +168,17 @@ class Trials:
         has_spread = any(self.known[each].has_spread for each in tried if each in self.known)
         return len(self.cells) == 1 or has_spread or any(map(self._hits_manager, failures))
 
-    def _plan(self, order: TrialRequest, *, is_whole: bool) -> _Plan:
-        """Return the runs of ``order``: one in the whole, or one in each cell that it reaches."""
-        estate, case = self._estate, order.case
+    def _plan(self, request: TrialRequest, *, is_whole: bool) -> _Plan:
+        """Return the runs of ``request``: one in the whole, or one in each cell that it reaches."""
+        estate, case = self._estate, request.case
         runs = {}
         for own in [CellCase(estate.whole, case)] if is_whole else estate.cases_of_cells(case):
             is_pair = len(own.case.failures) > 1
-            request = order._replace(case=own.case)
-            if order.method is TrialMethod.PACKED and not (is_pair and estate.packs(own.cell)):
-                request = TrialRequest(own.case, TrialMethod.SPARED)
-            runs[CellRequest(own.cell, request)] = own.delay_s
-        return _Plan(order, runs, is_whole)
+            in_cell = request._replace(case=own.case)
+            if request.method is TrialMethod.PACKED and not (is_pair and estate.packs(own.cell)):
+                in_cell = TrialRequest(own.case, TrialMethod.SPARED)
+            runs[CellRequest(own.cell, in_cell)] = own.delay_s
+        return _Plan(request, runs, is_whole)
 
     def _ended(
         self, plans: Sequence[_Plan], interrupted: Callable[[], bool]
@@ -231,7 +231,7 @@ class Trials:
         return is_busy or any(it.hits_manager for it in results)
 
     def _merged(self, plan: _Plan, results: Sequence[TrialResult]) -> TrialResult:
-        case, method, _ = plan.order
+        case, method, _ = plan.request
         completed = [self._with_late_effects(result, case) for result in results]
         if plan.is_whole:
             return replace(completed[0], has_spread=len(self.cells) > 1)
