@@ -29,6 +29,7 @@ failed in the last measurements. A guard on the time ends a wait for a world tha
 from __future__ import annotations
 
 import math
+from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import replace
@@ -430,6 +431,7 @@ def _with_doubts(result: TrialResult, long: TrialResult) -> TrialResult:
         unfinished=result.unfinished or long.unfinished,
         why_extrapolated=result.why_extrapolated or long.why_extrapolated,
         hits_manager=result.hits_manager or long.hits_manager,
+        array_loads=Counter(result.array_loads) | Counter(long.array_loads),  # the higher of each
     )
 
 
