@@ -79,11 +79,6 @@ class FaultReach:
         return layout.all_clusters
 
     def _clusters_with_array(self, array: str) -> set[str]:
-        """Return the clusters with volumes on ``array``, or with no other one for heartbeats."""
-        users = self._layout.clusters_of_array
-        clusters = set(users[array])
-        for cell in self.cells:
-            unused = [it for it in heartbeat_arrays(self._datacenter) if users[it].isdisjoint(cell)]
-            if unused == [array]:
-                clusters.update(cell)
-        return clusters
+        """Return the users of ``array``. All need the only array that gets storage heartbeats."""
+        is_only_one = heartbeat_arrays(self._datacenter) == [array]
+        return self._layout.all_clusters if is_only_one else self._layout.clusters_of_array[array]

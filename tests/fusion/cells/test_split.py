@@ -173,10 +173,14 @@ def test_a_fault_reaches_the_cells_that_depend_on_its_target(tmp_path, role, nam
     assert words(FaultReach(datacenter, cells_of(datacenter)).cells_with(role, [name])) == expected
 
 
-def test_the_last_array_for_heartbeats_matters_to_a_cell_without_volumes_there(tmp_path):
-    datacenter = estate(tmp_path, **storage(arrays=[array("san-1", "a", "b"), array("san-2", "c")]))
+@pytest.mark.parametrize(("others", "expected"), [([], SEPARATE), ([array("san-2", "x")], "a b")])
+def test_the_only_array_for_heartbeats_matters_to_all_cells(tmp_path, others, expected):
+    local = [{"name": "ds-c", "hosts": "c*", "capacity": "1TiB"}]
+    datacenter = estate(
+        tmp_path, **storage(arrays=[array("san-1", "a", "b"), *others], local=local)
+    )
     reach = FaultReach(datacenter, cells_of(datacenter))
-    assert words(reach.cells_with(PartyRole.ARRAY, ["san-2"])) == SEPARATE
+    assert words(reach.cells_with(PartyRole.ARRAY, ["san-1"])) == expected
 
 
 def test_a_cell_keeps_its_own_parts_and_one_other_array(tmp_path):
