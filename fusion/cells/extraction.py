@@ -73,7 +73,7 @@ def _arrays_of(whole: Datacenter, part: Datacenter, named: Collection[str]) -> I
     as many, and each further one costs a renewal per host.
     """
     hosts = {host.name for host in part.hosts}
-    used = {volume.array for vm in part.vms for volume in part.volumes_of(vm.spec)}
+    used = {array for vm in part.vms for array in part.arrays_of(vm.spec)}
     left_out_bytes = allocated_at_launch(whole) - allocated_at_launch(part)
     has_spare = False
     for array in whole.arrays:

@@ -39,7 +39,7 @@ class SharedArrays:
     """The arrays on which VMs of several ``cells`` of a datacenter have volumes."""
 
     def __init__(self, cells: Sequence[Datacenter]) -> None:
-        used = [{array for vm in cell.vms for array in vm.spec.arrays} for cell in cells]
+        used = [{it for vm in cell.vms for it in cell.arrays_of(vm.spec)} for cell in cells]
         users = Counter(array for arrays in used for array in arrays)
         self._iops = {
             array.name: array.iops

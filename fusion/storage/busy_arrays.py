@@ -16,7 +16,7 @@ def loaded_arrays(datacenter: Datacenter) -> set[str]:
     with_disk_loads = {array for vm in specs.values() if vm.disk_loads() for array in vm.arrays}
     writes_s = defaultdict[str, float](float)
     for client in datacenter.clients:
-        for array in {array for vm in client.vms for array in specs[vm].arrays}:
+        for array in {array for vm in client.vms for array in datacenter.arrays_of(specs[vm])}:
             writes_s[array] += 1.0 / client.every_s
     with_many_writes = {it.name for it in datacenter.arrays if writes_s[it.name] > LIGHT * it.iops}
     return with_disk_loads | with_many_writes

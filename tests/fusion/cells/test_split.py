@@ -113,6 +113,16 @@ CASES = {
     "a disk load on a shared array": (with_vm(disk="desktop"), FIRST_TWO),
     "light use by clients": (with_iops(56), SEPARATE),
     "more use by clients": (with_iops(55), FIRST_TWO),
+    "a busy volume of a guest cluster": (
+        storage(arrays=[array("san-1", "a", "b"), array("san-2", "c", iops=100)])
+        | {"clients": [{"guest_cluster": "g", "every": "10ms"}]}
+        | {
+            "guest_clusters": [
+                {"name": "g", "vms": "web-*", "volume": {"size": "1GiB", "datastore": "ds-c"}}
+            ]
+        },
+        "ac b",
+    ),
     "a hibernation plan": (with_vm(hibernation={"idle": "10m"}), FIRST_TWO),
     "overcommit that fits": (overcommitted("20GiB"), SEPARATE),
     "overcommit that may swap": (overcommitted("28GiB"), FIRST_TWO),

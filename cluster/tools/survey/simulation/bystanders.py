@@ -117,10 +117,7 @@ def _hosts_struck_by(datacenter: Datacenter, failures: Sequence[Failure]) -> set
 
 
 def _arrays_by_vm(datacenter: Datacenter) -> dict[str, set[str]]:
-    return {
-        vm.spec.name: {volume.array for volume in datacenter.volumes_of(vm.spec)}
-        for vm in datacenter.vms
-    }
+    return {vm.spec.name: datacenter.arrays_of(vm.spec) for vm in datacenter.vms}
 
 
 def _full_datastores(failures: Sequence[Failure]) -> set[str]:
