@@ -10,6 +10,7 @@ from fusion.hosts.chassis import sharing_of
 from fusion.networks.switching.addressing import parse_network
 from fusion.networks.switching.config import NetworkConfig
 from fusion.networks.traffic.specification import TrafficIndex
+from fusion.policy.balancing.packaged import is_custom
 from fusion.policy.hibernation_plan import NO_PLAN
 from fusion.policy.launch import place_launch
 from fusion.policy.swap_room import swap_needs
@@ -93,6 +94,11 @@ def switch_settings(layout: Layout) -> Iterator[set[str]]:
         yield layout.all_clusters
 
 
+def custom_balancing(layout: Layout) -> Iterator[set[str]]:
+    """Join the clusters with a user's policy for DRS, which may keep state for all of them."""
+    yield {it.name for it in layout.datacenter.clusters if is_custom(it.balancing)}
+
+
 def shared_processes(layout: Layout) -> Iterator[set[str]]:
     for hosts in set(sharing_of(layout.datacenter).values()):
         yield layout.clusters_of_hosts(hosts)
@@ -132,6 +138,7 @@ COUPLINGS: tuple[Coupling, ...] = (
     shared_volumes,
     traffic,
     switch_settings,
+    custom_balancing,
     shared_processes,
     pools,
     busy_arrays,

@@ -41,12 +41,12 @@ CLASSES: Mapping[type, FieldClasses] = {
     ClusterSpec: FieldClasses(
         independent="""
             name placement ha cpu_baseline admission isolation_response storage_fault
-            restarts_per_host protected_vms_per_host protected_vcpus_per_host migration balancing
+            restarts_per_host protected_vms_per_host protected_vcpus_per_host migration
             power rules isolation_delay_s storage_fault_delay_s unprotected_vms quorum
             counts_used_memory restart_in_steps restart_timeout_s autostart_timeout_s
             shutdown_policy
         """,
-        coupling="memory_overcommit memory_ratio restart_ratio",  # by swap files
+        coupling="balancing memory_overcommit memory_ratio restart_ratio",
         joining_all="policy",  # the user's code sees all hosts
     ),
     VmSpec: FieldClasses(

@@ -154,6 +154,14 @@ def test_only_a_coupling_joins_clusters(tmp_path, name):
     assert words(cells_of(estate(tmp_path, **keys))) == expected
 
 
+@pytest.mark.parametrize(("selection", "expected"), [("random", SEPARATE), ("my.py:Pick", "ab c")])
+def test_clusters_share_the_state_of_a_custom_drs_policy(tmp_path, selection, expected):
+    datacenter = estate(tmp_path)
+    *first_two, last = datacenter.clusters
+    own = (replace(it, balancing=replace(it.balancing, selection=selection)) for it in first_two)
+    assert words(cells_of(replace(datacenter, clusters=(*own, last)))) == expected
+
+
 def test_a_state_whose_vcenter_is_off_has_no_management_anywhere(tmp_path):
     datacenter = estate(tmp_path, vrm={"vms": ["db"]})
     vms = tuple(replace(vm, start=vm.spec.name != "db") for vm in datacenter.vms)
