@@ -131,19 +131,20 @@ def filling_datastores(layout: Layout) -> Iterator[set[str]]:
             yield layout.clusters_of_datastore[use.name]
 
 
-COUPLINGS: tuple[Coupling, ...] = (
-    services,
-    boot_needs,
-    manager_vms,
-    shared_volumes,
-    traffic,
-    switch_settings,
-    custom_balancing,
-    shared_processes,
-    pools,
-    busy_arrays,
-    filling_datastores,
-)
+#: Each coupling with the words for it.
+COUPLINGS: Mapping[Coupling, str] = {
+    services: "services",
+    boot_needs: "boot_needs",
+    manager_vms: "the VMs of vrm.vms",
+    shared_volumes: "shared volumes",
+    traffic: "traffic between VMs",
+    switch_settings: "port mirrors or security rules",
+    custom_balancing: "custom DRS policies",
+    shared_processes: "shared processes (hosts_per_process)",
+    pools: "pools",
+    busy_arrays: "busy arrays",
+    filling_datastores: "nearly full datastores",
+}
 
 
 def _has_rules_on_addresses(network: NetworkConfig) -> bool:

@@ -10,7 +10,7 @@ from dataclasses import replace
 from fnmatch import fnmatchcase
 
 from fusion.cells.extraction import only_clusters
-from fusion.cells.split import FaultReach, cells_of
+from fusion.cells.split import FaultReach, cells_of, joined_by
 from fusion.chaos.experiment.asked_vms import asked_vms
 from fusion.chaos.experiment.epilogue import longest_epilogue_s
 from fusion.chaos.experiment.estate_part import WHOLE, EstatePart
@@ -70,9 +70,10 @@ def _smallest_part(experiment: Experiment, datacenter: Datacenter) -> EstatePart
     if not experiment.conditions:
         raise _NeedsWhole("no condition names a service or VM")
     epilogue_s = longest_epilogue_s(experiment, datacenter)
-    cells = cells_of(datacenter, experiment.settle_s + experiment.duration_s + epilogue_s)
+    lasts_s = experiment.settle_s + experiment.duration_s + epilogue_s
+    cells = cells_of(datacenter, lasts_s)
     if len(cells) == 1:
-        raise _NeedsWhole("they all depend on each other")
+        raise _NeedsWhole(f"they are joined by {joined_by(datacenter, lasts_s)}")
     needs = _Needs(datacenter, FaultReach(datacenter, cells))
     for condition in (*experiment.conditions, *experiment.aborts):
         needs.add_condition(condition)
@@ -142,11 +143,11 @@ class _Needs:
         command = order.command
         is_plain = command.name in LOCAL_WITHOUT_OPTIONS and not command.arguments
         if not (is_plain or command.name in LOCAL_COMMANDS):
-            raise _NeedsWhole(f"the order '{order.action}' may affect other clusters")
+            raise _NeedsWhole(f"the operation '{order.action}' may affect other clusters")
         if command.name == ROLL_HOSTS:
             self._add_roll(command)
             return
-        targets = self._select(order.targets, [order.role], f"the order '{order.action}'")
+        targets = self._select(order.targets, [order.role], f"the operation '{order.action}'")
         self._add_cells(order.role, targets[order.role])
 
     def check_selectors(self, part: Datacenter) -> None:
@@ -172,7 +173,7 @@ class _Needs:
     ) -> dict[PartyRole, Sequence[str]]:
         """Return parties by role that have the same cells as the matches of ``selector``."""
         if selector.count or selector.share:
-            raise _NeedsWhole(f"the seed draws the targets of {what}")
+            raise _NeedsWhole(f"the targets of {what} are chosen at random")
         found = _matches(selector, roles, self._parties)
         if not found:
             raise _NeedsWhole(f"the targets of {what} don't exist at the launch")

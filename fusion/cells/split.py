@@ -40,6 +40,15 @@ def cells_of(datacenter: Datacenter, lasts_s: float = 0.0) -> tuple[Cell, ...]:
     return tuple(dict.fromkeys(tuple(it for it in names if it in cell_of[name]) for name in names))
 
 
+def joined_by(datacenter: Datacenter, lasts_s: float = 0.0) -> str:
+    """Return what keeps clusters of ``datacenter`` together, such as ``pools and busy arrays``."""
+    if joins_all_clusters(datacenter):
+        return "a second site, real programs, a custom policy or added hosts"
+    layout = Layout(datacenter, max(lasts_s, LEAST_LASTS_S))
+    joining = (it for it in COUPLINGS if any(len(clusters) > 1 for clusters in it(layout)))
+    return " and ".join(COUPLINGS[it] for it in joining) or "clusters without hosts"
+
+
 class FaultReach:
     """Finds which of the ``cells`` of a datacenter a fault can affect."""
 

@@ -27,7 +27,7 @@ from cluster.tools.survey.result import Surveyed, SurveyResult, Verdict, nothing
 from cluster.tools.survey.simulation.trials import trials
 from cluster.tools.survey.survey import Survey
 from cluster.tools.survey.terminal.words import span
-from cluster.tools.survey.trial_count import cost_sentence
+from cluster.tools.survey.trial_count import cost_sentence, joined_sentence
 from fusion.base.shared_reasons import sentences
 from fusion.errors import InvalidInput, Refused
 from fusion.hosts.chassis import notes_on_processes, with_own_links
@@ -134,6 +134,8 @@ def _note_cost(design: Design) -> None:
     options = design.options
     if cost := cost_sentence(design.datacenter, is_quick=options.is_quick, given=options.given):
         output.note(f"{design.title}: {cost}")
+    if not options.exact and (joined := joined_sentence(design.datacenter)):
+        output.note(f"{design.title}: {joined}")
 
 
 def _surveyed(

@@ -10,6 +10,7 @@ from cluster.tools.survey.analysis.failures import surveyed_failures
 from cluster.tools.survey.analysis.outlook import Outlook
 from cluster.tools.survey.analysis.services import services_of
 from fusion.cells.size import is_large
+from fusion.cells.split import cells_of, joined_by
 from fusion.hosts.chassis import with_own_links
 from fusion.spec import Datacenter
 from fusion.units import format_count
@@ -41,6 +42,19 @@ def cost_sentence(datacenter: Datacenter, *, is_quick: bool, given: Collection[s
     *others, last = ways
     listed = f"{', '.join(others)}, or {last}" if others else last
     return f"{cost} (to finish sooner, {listed})"
+
+
+def joined_sentence(datacenter: Datacenter) -> str:
+    """Return why clusters of a large estate are simulated together; empty if none are."""
+    if not is_large(datacenter):
+        return ""
+    largest = max(map(len, cells_of(datacenter)))
+    if largest == 1:
+        return ""
+    return (
+        f"up to {largest} clusters have to be simulated together, which takes longer; they are "
+        f"joined by {joined_by(datacenter)}"
+    )
 
 
 def _count_trials(datacenter: Datacenter, *, is_quick: bool) -> int:

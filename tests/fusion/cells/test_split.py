@@ -8,7 +8,7 @@ import pytest
 from cluster.files.datacenter import load
 from fusion.cells.extraction import only_clusters
 from fusion.cells.fields import CLASSES
-from fusion.cells.split import FaultReach, cells_of
+from fusion.cells.split import FaultReach, cells_of, joined_by
 from fusion.chaos.faults.kinds import PartyRole
 from fusion.policy.launch_space import allocated_at_launch
 from fusion.spec import ClusterSpec, Datacenter, VmSpec
@@ -160,6 +160,11 @@ def test_clusters_share_the_state_of_a_custom_drs_policy(tmp_path, selection, ex
     *first_two, last = datacenter.clusters
     own = (replace(it, balancing=replace(it.balancing, selection=selection)) for it in first_two)
     assert words(cells_of(replace(datacenter, clusters=(*own, last)))) == expected
+
+
+def test_all_that_joins_clusters_is_named(tmp_path):
+    keys = needing({"any": "db"}, {"any": "mail"}) | with_vm(disk="desktop")
+    assert joined_by(estate(tmp_path, **keys)) == "services and busy arrays"
 
 
 def test_a_state_whose_vcenter_is_off_has_no_management_anywhere(tmp_path):

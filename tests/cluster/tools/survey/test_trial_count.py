@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shlex
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -14,7 +15,7 @@ from cluster.files.datacenter import load
 from cluster.tools.survey.analysis.services import services_of
 from cluster.tools.survey.simulation.trials import trials
 from cluster.tools.survey.survey import Survey
-from cluster.tools.survey.trial_count import FEW_TRIALS, cost_sentence
+from cluster.tools.survey.trial_count import FEW_TRIALS, cost_sentence, joined_sentence
 from fusion.cells.size import LARGE_ESTATE_VMS
 from fusion.spec import Datacenter
 from tests.cluster.files.importers.exports import export, sheet
@@ -103,6 +104,15 @@ def test_a_survey_states_its_cost_before_the_launch(
     assert done.document["runs"] == 0
     assert ("survey runs" in done.err) == bool(options)
     assert mentioned(done.err) == options
+
+
+def test_a_large_estate_is_told_what_joins_its_clusters() -> None:
+    separate = handwritten()
+    assert joined_sentence(separate) == ""
+    assert joined_sentence(replace(separate, hosts_per_actor=len(separate.hosts))) == (
+        "up to 2 clusters have to be simulated together, which takes longer; they are joined by "
+        "shared processes (hosts_per_process)"
+    )
 
 
 def handwritten() -> Datacenter:
