@@ -48,7 +48,8 @@ class Phases:
                 checked.add(case)
             return limit.ended()
 
-        weights = trial_weights(survey.singles_by_harm, survey.outlook, survey.equality.room)
+        reached = map(survey.run.cells_reached, survey.singles_by_harm)
+        weights = trial_weights(reached, survey.run.datacenter)
         self._progress.begin("runs of single failures", is_last=False, guess_s=0.0, weights=weights)
         survey.try_singles(ended)
         ended()

@@ -3,26 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
-from cluster.tools.survey.analysis.equality import carrier_of
-from cluster.tools.survey.analysis.failures import Failure
-from cluster.tools.survey.analysis.outlook import Outlook, Room
+from fusion.cells.split import Cell
+from fusion.spec import Datacenter
 
 
-def trial_weights(failures: Iterable[Failure], outlook: Outlook, room: Room) -> list[int]:
-    """Return for each failure the number of hosts and running VMs in the clusters that it hits.
-
-    A part that belongs to no cluster, such as the VRM or a switch, counts as hitting all.
-    """
-    cluster_of_host = {host.name: host.cluster for host in outlook.datacenter.hosts}
-    sizes = Counter(cluster_of_host[host] for host in (*cluster_of_host, *room.placement.values()))
-
-    def weight(failure: Failure) -> int:
-        part = carrier_of(failure.part)
-        vms = [part.name] if part.role == "VM" else outlook.vms_on(part, room)
-        clusters = {outlook.specs[vm].cluster for vm in vms}
-        clusters.update(cluster_of_host[host] for host in outlook.hosts_in(part))
-        return sum(sizes[cluster] for cluster in clusters) or sizes.total()
-
-    return [weight(each) for each in failures]
+def trial_weights(reached: Iterable[Sequence[Cell]], datacenter: Datacenter) -> list[int]:
+    """Return the number of hosts and running VMs in the cells that each trial has ``reached``."""
+    sizes = Counter(host.cluster for host in datacenter.hosts)
+    sizes.update(vm.spec.cluster for vm in datacenter.vms if vm.at_launch)
+    return [sum(sizes[cluster] for cell in cells for cluster in cell) or 1 for cells in reached]

@@ -140,9 +140,7 @@ def test_an_interrupted_survey_keeps_the_most_harmful_failures(tmp_path: Path) -
 
 def test_a_trial_weighs_as_much_as_the_clusters_that_it_hits(tmp_path: Path) -> None:
     survey = survey_of(tmp_path, estate(networks={}), is_quick=False)
-    weights = trial_weights(survey.failures, survey.outlook, survey.equality.room)
-    by_part = {str(it.part): weight for it, weight in zip(survey.failures, weights, strict=True)}
+    reached = [[("a",)], [("b",)], [("a",), ("b",)], [("a", "b")], []]
     of_a, of_b = 3 + 6, 3 + 3  # hosts and VMs
-    assert by_part["host a1"] == by_part["VM a2-0"] == of_a
-    assert by_part["host b3"] == by_part["uplink b1.eth0"] == of_b
-    assert by_part["rack r3"] == by_part["array x"] == by_part["VRM"] == of_a + of_b
+    weights = trial_weights(reached, survey.run.datacenter)
+    assert weights == [of_a, of_b, of_a + of_b, of_a + of_b, 1]
