@@ -57,7 +57,11 @@ def carry_out(
     )
     loaded = in_part(loaded)
     control, disturbed = run_both(loaded)
-    if (why := disturbed.run.why_spread or control.why_spread) and not interrupted():
+    why = disturbed.run.why_spread or control.why_spread
+    if why and interrupted():
+        aborted = f"It was interrupted, and lacks the effects on other clusters: {why}."
+        disturbed = replace(disturbed, run=replace(disturbed.run, aborted=aborted))
+    elif why:
         loaded = in_whole(loaded, why)
         control, disturbed = run_both(loaded)
     experiment, seed = loaded.experiment, loaded.experiment.seed
