@@ -54,7 +54,7 @@ class DirectPolicies:
         self.agents: dict[str, PlanningAgent] = {}
         #: Number of decisions in which agents of either kind have failed, by reason.
         self.failures = Counter[str]()
-        #: Whether VMs are kept where they are: plans are then empty, unless VMs wait for room.
+        #: Clusters whose VMs are kept where they are: plans are empty, unless VMs wait for room.
         self.held_clusters: Collection[str] = ()
         #: Gets the cluster after each decision of a user's policy, and why it failed, if it did.
         self._report: Report = lambda cluster, why: None

@@ -199,9 +199,8 @@ def test_a_fault_reaches_the_cells_that_depend_on_its_target(tmp_path, role, nam
 @pytest.mark.parametrize(("others", "expected"), [([], SEPARATE), ([array("san-2", "x")], "a b")])
 def test_the_only_array_for_heartbeats_matters_to_all_cells(tmp_path, others, expected):
     local = [{"name": "ds-c", "hosts": "c*", "capacity": "1TiB"}]
-    datacenter = estate(
-        tmp_path, **storage(arrays=[array("san-1", "a", "b"), *others], local=local)
-    )
+    arrays = [array("san-1", "a", "b"), *others]
+    datacenter = estate(tmp_path, **storage(arrays=arrays, local=local))
     reach = FaultReach(datacenter, cells_of(datacenter))
     assert words(reach.cells_with(PartyRole.ARRAY, ["san-1"])) == expected
 

@@ -105,7 +105,7 @@ def _returns(singles: Sequence[SingleFailure]) -> str:
     if not most:
         return NONE_DOWN
     restarts = max(sum(fate.kind is FateKind.RESTARTED for fate in it.vms) for it in singles)
-    restarted = f" ({restarts:,} restarted)" if restarts < most else ""
+    restarted = f" affected and {restarts:,} restarted" if restarts < most else ""
     longest = format_longest(fate for single in singles for fate in single.vms)
     return f"at most {format_count(most, 'VM')}{restarted}, back within {longest}"
 

@@ -19,7 +19,7 @@ from fusion.health.vm_fates.words import format_returned
 MOST_DURATIONS = 2
 
 #: Most similar clauses whose subjects are named; more are counted.
-MOST_SIMILAR = 3
+MOST_SIMILAR = 2
 
 #: A semicolon outside parentheses.
 _BETWEEN_CLAUSES = re.compile(r"; (?![^()]*\))")
@@ -96,5 +96,4 @@ def _merged(clauses: Sequence[str], names: Collection[str]) -> str:
             subjects[max(new, key=names.__contains__)] = None
     if not subjects:
         return first
-    whom = ", ".join(subjects) if len(subjects) <= MOST_SIMILAR else f"{len(subjects):,} more"
-    return f"{first}, similarly for {whom}"
+    return f"{first}, similarly for {format_names([*subjects], MOST_SIMILAR)}"

@@ -75,7 +75,8 @@ def test_a_group_hides_no_stall_service_or_overfilled_host() -> None:
     singles += [host("a", n, effects=(Loss("shop", 10.0 * n, False),)) for n in (4, 5)]
     [group] = by_cluster(quick(singles, a=5))
     assert harmless_hosts(group, Basis.FILE) == (
-        "any of 5 hosts, at most 9 VMs (5 restarted), back within 35s; service shop down for up "
+        "any of 5 hosts, at most 9 VMs affected and 5 restarted, back within 35s; "
+        "service shop down for up "
         "to 50 s; restarts overfill hosts in 1 case"
     )
 
