@@ -27,8 +27,8 @@ def command_on(file: Path, name: str) -> str:
 
 
 def next_sentence(file: Path, command: str, cost: str = "") -> str:
-    """Return the last line of an import, which ends with ``command``, after its ``cost`` if any."""
-    text = f"{cost}: {command}" if cost else command
+    """Return the last line of an import, with ``command``, and any ``cost`` as a shell comment."""
+    text = f"{command}  # {cost}" if cost else command
     if str(file) == STANDARD_OUTPUT:
         return f"next, with the output saved as {_SAVED}: {text}"
     return f"next: {text}"

@@ -70,7 +70,7 @@ def _ways(datacenter: Datacenter) -> Iterator[tuple[str, str]]:
     """Yield each option that can shorten the survey, with what it does."""
     if _is_import_of_all_clusters(datacenter):
         yield "--cluster", "import one cluster"
-    yield "--within", "limit the survey's time"
+    yield "--within", "set a time limit"
     yield "--ray-address", "run it on more machines"
 
 

@@ -52,12 +52,12 @@ def mentioned(text: str) -> list[str]:
     return [option for option in OPTIONS if option in text]
 
 
-def test_the_import_of_a_large_estate_states_the_cost_before_the_command(fusion: Fusion) -> None:
+def test_the_import_of_a_large_estate_states_the_cost_after_the_command(fusion: Fusion) -> None:
     source = export_of()
     assert next_line(fusion, source) == (
-        "next: a quick survey runs 14 trials (to finish sooner, import one cluster with --cluster, "
-        "limit the survey's time with --within, or run it on more machines with --ray-address): "
-        f"{COMMAND}"
+        f"next: {COMMAND}  # a quick survey runs 14 trials (to finish sooner, import one cluster "
+        "with --cluster, set a time limit with --within, or run it on more machines with "
+        "--ray-address)"
     )
     assert fusion("import", source, "estate.yaml", "--force", "--json").document["next"] == COMMAND
 
