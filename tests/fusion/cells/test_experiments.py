@@ -167,7 +167,9 @@ def test_a_vm_of_the_vrm_matters_only_if_it_is_hit(tmp_path, cluster, keys, expe
     assert_needs(part_of(tmp_path, managed, **keys), expected)
 
 
-@pytest.mark.parametrize(("needs", "expected"), [(["db"], "ab"), (["db", "mail"], "all depend")])
+@pytest.mark.parametrize(
+    ("needs", "expected"), [(["db"], "ab"), (["db", "mail"], "joined by services")]
+)
 def test_coupled_clusters_stay_together(tmp_path, needs, expected):
     shop = {"name": "shop", "needs": [{"any": "web-*"}, *({"all": name} for name in needs)]}
     assert_needs(part_of(tmp_path, {"services": [shop]}), expected)

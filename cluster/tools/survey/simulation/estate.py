@@ -102,7 +102,9 @@ class Estate:
         """Return whether packing suits ``cell``, and keeps its VMs and standbys on their hosts."""
         if cell not in self._packs:
             worlds = self.worlds[cell]
-            suits = quickest_method(worlds.loaded.datacenter) is TrialMethod.PACKED
+            # With several cells, the method of a request may be one that suits only another.
+            method = quickest_method(worlds.loaded.datacenter)
+            suits = len(self.cells) == 1 or method is TrialMethod.PACKED
             self._packs[cell] = suits and _settles_alike_when_packed(worlds)
         return self._packs[cell]
 

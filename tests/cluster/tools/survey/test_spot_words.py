@@ -40,7 +40,11 @@ def test_shared_and_similar_clauses_are_said_once() -> None:
 
 
 @pytest.mark.parametrize(
-    ("vms", "whom"), [("abc", "b-vm, c-vm"), ("abcd", "b-vm, c-vm and 1 more")]
+    ("vms", "whom"),
+    [
+        ("abc", "b-vm, c-vm"),
+        ("abcd", "b-vm, c-vm and 1 more"),
+    ],
 )
 def test_many_similar_clauses_are_counted(vms: str, whom: str) -> None:
     found = breaking(**{f"{vm}-vm": f"no HA for {vm}-vm" for vm in vms})
