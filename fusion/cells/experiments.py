@@ -6,7 +6,6 @@ Whatever isn't known to stay within the cells of its targets needs the whole dat
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
 from fnmatch import fnmatchcase
 
 from fusion.cells.extraction import only_clusters
@@ -29,7 +28,6 @@ from fusion.chaos.faults.kinds import ENDS, Extent, FaultSpec, PartyRole
 from fusion.errors import NotFound
 from fusion.policy.launch import place_launch
 from fusion.spec import Datacenter
-from fusion.storage.load_boots import longest_boot_s
 
 #: Commands that act only within the cluster of their target, whatever their options.
 LOCAL_COMMANDS = frozenset(
@@ -88,12 +86,7 @@ def _smallest_part(experiment: Experiment, datacenter: Datacenter) -> EstatePart
     needs.check_selectors(extracted)
     if _is_sure_to_hit_manager(experiment, extracted):
         raise _NeedsWhole("the experiment hits a VM of the VRM (vrm.vms)")
-    return replace(part, waits_s=_slowest_boot_s(datacenter) - _slowest_boot_s(extracted))
-
-
-def _slowest_boot_s(datacenter: Datacenter) -> float:
-    started = [vm.spec for vm in datacenter.vms if vm.start and not vm.created_s]
-    return longest_boot_s(datacenter.arrays, started)
+    return part
 
 
 class _Needs:

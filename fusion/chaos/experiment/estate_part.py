@@ -15,9 +15,6 @@ class EstatePart:
     left_out: tuple[str, ...] = ()
     #: Arrays that faults name. The part has them even if its VMs don't use them.
     arrays: tuple[str, ...] = ()
-    #: Time by which the VMs of the other clusters take longer to boot. The part waits for it too,
-    #: so that faults meet the same loads and the same state of DRS as in the whole.
-    waits_s: float = 0.0
     #: Clause on why a large estate runs whole; empty if nobody would expect a split.
     why_whole: str = ""
 

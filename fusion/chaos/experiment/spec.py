@@ -274,6 +274,9 @@ class Experiment:
     random_faults: bool = False  # adds those of the datacenter file, or the usual ones
     sources: dict[str, str] = field(default_factory=dict)  # SHA-256 of every input, by name
     live_expectations: tuple[Condition, ...] = ()
+    #: Instant of a simulated world until which it settles and warms up, so that runs with and
+    #: without some clusters begin alike; 0 to begin as soon as possible.
+    ready_s: float = 0.0
 
     @property
     def has_faults(self) -> bool:

@@ -183,15 +183,3 @@ def test_a_single_cluster_needs_no_explanation(tmp_path):
         "storage": {"arrays": [array("san-1", "a")]},
     }
     assert part_of(tmp_path, alone) == WHOLE
-
-
-@pytest.mark.parametrize(
-    ("slow", "waits_s"),
-    [
-        (vm("erp", "c", boot="65s"), 60.0),
-        (vm("erp", "a", boot="65s"), 0.0),
-        (vm("erp", "c", boot="65s", start=False), 0.0),
-    ],
-)
-def test_the_part_waits_for_slower_boots_elsewhere(tmp_path, slow, waits_s):
-    assert part_of(tmp_path, {"vms": [*VMS, slow]}).waits_s == waits_s

@@ -20,14 +20,15 @@ from tests.support.experiments.small_estate import (
     VMS,
     array,
     as_large_estate,
+    as_unsplit_large_estate,
     estate_experiment,
     hosts,
     vm,
     write_estate_experiment,
 )
 
-#: Any change shifts the phases of heartbeats and renewals.
-SAME_S = 2.5
+#: Only the delays of messages differ.
+SAME_S = 0.05
 
 MANAGED = {"vrm": {"vms": ["vcenter"]}, "vms": [*VMS, vm("vcenter", "a", 2)]}
 #: Only the run shows that this stops the VM of the VRM.
@@ -40,7 +41,8 @@ def in_part(loaded):
 
 
 def in_whole(loaded):
-    return carry_out(loaded, control=NO_CONTROL)
+    with as_unsplit_large_estate():
+        return carry_out(loaded, control=NO_CONTROL)
 
 
 def _run_on_large_estate(*words):

@@ -1,9 +1,11 @@
 """Experiments on three small clusters: ``a`` and ``b`` use ``san-1``, and ``c`` uses ``san-2``."""
 
 import json
+from contextlib import contextmanager
 from unittest.mock import patch
 
 from cluster.tools.chaos.file import load
+from fusion.chaos.experiment.estate_part import WHOLE
 
 CLUSTERS = "abc"
 
@@ -57,3 +59,10 @@ def estate_experiment(folder, datacenter=None, **keys):
 def as_large_estate():
     """Let any datacenter count as a large estate."""
     return patch("fusion.cells.size.LARGE_ESTATE_VMS", 1)
+
+
+@contextmanager
+def as_unsplit_large_estate():
+    """Let a large estate run whole, with the same shortcuts as its part."""
+    with as_large_estate(), patch("fusion.cells.experiments.part_for", return_value=WHOLE):
+        yield

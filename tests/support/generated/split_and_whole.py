@@ -28,7 +28,7 @@ from cluster.tools.survey.survey import Survey
 from fusion.cells.split import cells_of
 from fusion.health.vm_fates.fates import FateKind
 from fusion.hosts.chassis import with_own_links
-from tests.support.experiments.small_estate import as_large_estate
+from tests.support.experiments.small_estate import as_large_estate, as_unsplit_large_estate
 from tests.support.generated.several_clusters import write_file
 
 #: Difference that times of return may have.
@@ -74,11 +74,9 @@ def differences_of_experiments(file: Path, seed: int) -> list[str]:
     loaded = _draw_experiment(file, Random(seed))
     with as_large_estate():
         split = carry_out(loaded)
-    whole = carry_out(loaded)
-    # Unlike a survey, the part can't know when the whole would start, so the fault may meet
-    # another phase of the renewals.
-    within_s = WITHIN_S + loaded.datacenter.renewal_s + loaded.datacenter.heartbeat_interval_s
-    found = list(_differences_of_fates(_unpaused(split), _unpaused(whole), within_s))
+    with as_unsplit_large_estate():
+        whole = carry_out(loaded)
+    found = list(_differences_of_fates(_unpaused(split), _unpaused(whole)))
     if split.verdict.judgement is not whole.verdict.judgement:
         found.append(f"verdicts: {split.verdict.why} and {whole.verdict.why}")
     return [f"{loaded.experiment.faults[0].name}: {text}" for text in found]
@@ -131,7 +129,7 @@ def survey_result(file: Path, *, is_quick: bool, splits: bool):
         return surveyed(survey, weak_spots(survey)).result
 
 
-def _differences_of_fates(split, whole, within_s: float = WITHIN_S) -> Iterator[str]:
+def _differences_of_fates(split, whole) -> Iterator[str]:
     ours, theirs = ({fate.vm: fate for fate in fates} for fates in (split, whole))
     for vm in sorted(ours.keys() | theirs.keys()):
         one, other = ours.get(vm), theirs.get(vm)
@@ -139,7 +137,7 @@ def _differences_of_fates(split, whole, within_s: float = WITHIN_S) -> Iterator[
             one is not None
             and other is not None
             and (one.kind, one.reason, one.until) == (other.kind, other.reason, other.until)
-            and (one.is_down or abs(one.downtime_s - other.downtime_s) <= within_s)
+            and (one.is_down or abs(one.downtime_s - other.downtime_s) <= WITHIN_S)
         )
         if not is_same:
             yield f"{one} and {other}"

@@ -11,10 +11,15 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from cluster.tools.chaos.file import Loaded
+from cluster.tools.chaos.observation.warm_up import warm_up_s
 from fusion.cells.size import is_large
-from fusion.chaos.experiment.estate_part import EstatePart
+from fusion.chaos.experiment.estate_part import WHOLE, EstatePart
 from fusion.chaos.experiment.evidence import ObservedFault, Run
 from fusion.chaos.experiment.selection import Parties
+from fusion.storage.load_boots import longest_boot_s
+
+#: Allowance for the hosts of a launch to register, and to get their VMs.
+_HOSTS_UP_S = 4.0
 
 
 def in_part(loaded: Loaded) -> Loaded:
@@ -23,7 +28,7 @@ def in_part(loaded: Loaded) -> Loaded:
         return in_whole(loaded)
     from fusion.cells.experiments import part_for
 
-    return replace(loaded, part=part_for(loaded.experiment, loaded.datacenter))
+    return replace(in_whole(loaded), part=part_for(loaded.experiment, loaded.datacenter))
 
 
 def in_same_part(several: Sequence[Loaded]) -> list[Loaded]:
@@ -36,21 +41,32 @@ def in_same_part(several: Sequence[Loaded]) -> list[Loaded]:
 
 def in_whole(loaded: Loaded, why: str = "") -> Loaded:
     """Return ``loaded`` with all of its clusters. ``why`` is a clause on the reason."""
-    return replace(loaded, part=EstatePart(why_whole=why))
+    experiment, datacenter = loaded.experiment, loaded.datacenter
+    if is_large(datacenter) and len(datacenter.clusters) > 1:
+        experiment = replace(experiment, ready_s=_ready_s(loaded))
+    return replace(loaded, experiment=experiment, part=EstatePart(why_whole=why))
+
+
+def _ready_s(loaded: Loaded) -> float:
+    """Return an instant by which any part is ready to run, and so is the whole.
+
+    If each began as soon as it could, the same seed would give its faults other instants.
+    """
+    experiment, datacenter = loaded.experiment, loaded.datacenter
+    started = [vm.spec for vm in datacenter.vms if vm.at_launch]
+    up_s = _HOSTS_UP_S + experiment.look_s + longest_boot_s(datacenter.arrays, started)
+    return up_s + experiment.settle_s + warm_up_s(datacenter, experiment.look_s)
 
 
 def extracted(loaded: Loaded) -> Loaded:
     """Return the part of ``loaded`` as an experiment in a datacenter of its own."""
-    part, experiment = loaded.part, loaded.experiment
+    part = loaded.part
     if not part.left_out:
         return loaded
     from fusion.cells.extraction import only_clusters
 
-    return replace(
-        in_whole(loaded),
-        experiment=replace(experiment, settle_s=experiment.settle_s + part.waits_s),
-        datacenter=only_clusters(loaded.datacenter, part.clusters, part.arrays),
-    )
+    datacenter = only_clusters(loaded.datacenter, part.clusters, part.arrays)
+    return replace(loaded, datacenter=datacenter, part=WHOLE)
 
 
 def as_run_of_estate(run: Run, loaded: Loaded, array_loads: Mapping[str, float]) -> Run:

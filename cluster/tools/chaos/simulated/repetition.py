@@ -47,7 +47,7 @@ def write_repetition(loaded: Loaded, evidence: Evidence, folder: Path) -> None:
     if not (evidence.digest and run.looks):
         (folder / REPETITION).unlink(missing_ok=True)
         return
-    launched = extracted(replace(loaded, part=evidence.part))
+    launched = extracted(replace(loaded, experiment=evidence.experiment, part=evidence.part))
     tree = {
         "format": _FORMAT,
         "digest": evidence.digest,
