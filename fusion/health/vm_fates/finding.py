@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 
-from fusion.base.periods import covers, within
+from fusion.base.periods import Period, covers, joined, within
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 from fusion.health.accounts.waits import Wait
 from fusion.health.vm_fates.downtime import VmDowntime
 from fusion.health.vm_fates.fates import FateKind, VmFate
 from fusion.health.vm_fates.words import PAUSED, reason_for, reason_of
+
+#: A guest that works for less, as between the end of a hang and its fencing, has not returned.
+_LEAST_RETURN_S = 0.1
 
 
 def fates_at(
@@ -43,9 +46,16 @@ def _fate(downtime: VmDowntime, at_s: float, account: OutageAccount | None) -> V
         vm=downtime.vm,
         kind=kind,
         downtime_s=downtime.total_s(at_s),
-        longest_s=max(to_s - from_s for from_s, to_s in periods),
+        longest_s=max(to_s - from_s for from_s, to_s in _uninterrupted(periods)),
         reason=_reason(downtime, at_s, account) if kind is FateKind.STILL_DOWN else "",
     )
+
+
+def _uninterrupted(periods: Sequence[Period]) -> list[Period]:
+    """Return ``periods`` without gaps that are too short to count as a return."""
+    widened = joined((from_s, to_s + _LEAST_RETURN_S) for from_s, to_s in periods)
+    ends_s = [to_s for _, to_s in periods]
+    return [(from_s, max(it for it in ends_s if it <= to_s)) for from_s, to_s in widened]
 
 
 def _kind(downtime: VmDowntime, at_s: float) -> FateKind:
