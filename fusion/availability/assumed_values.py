@@ -7,7 +7,12 @@ from typing import NamedTuple
 from fusion.availability.guest_clusters.spec import DEFAULT_TAKEOVER_S
 from fusion.availability.platforms import ASSUMED, PLATFORMS
 from fusion.availability.services.spec import ServiceSpec
-from fusion.availability.written_keys import OBJECTIVE_KEY, is_objective_chosen, written_key
+from fusion.availability.written_keys import (
+    OBJECTIVE_KEY,
+    RACK_KEY,
+    is_objective_chosen,
+    written_key,
+)
 from fusion.spec import ClusterSpec, Datacenter, Manager
 from fusion.storage.pool_spec import DEFAULTS, PoolKind
 from fusion.units import parse_duration
@@ -50,7 +55,7 @@ SHORTEST_RESTART_TIMEOUT_S = 30.0
 LONGEST_RESTART_TIMEOUT_S = 120.0
 
 #: Keys for which a result depends on whether the file states them.
-ASKED_KEYS = (*GUESSES, ARRAY_BOOT_KEY, OBJECTIVE_KEY)
+ASKED_KEYS = (*GUESSES, ARRAY_BOOT_KEY, OBJECTIVE_KEY, RACK_KEY)
 
 
 def assumed_values(site: Datacenter, key: str) -> dict[str, float]:

@@ -7,6 +7,7 @@ from collections.abc import Collection
 from fusion.availability.services.spec import USUAL_OBJECTIVE
 
 OBJECTIVE_KEY = "services.objective"
+RACK_KEY = "hosts.rack"
 
 
 def written_key(key: str, owner: str) -> str:

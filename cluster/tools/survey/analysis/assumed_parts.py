@@ -5,6 +5,7 @@ from __future__ import annotations
 from cluster.files.datacenter.schema.host_schema import HostGroup
 from cluster.files.datacenter.schema.storage_schema import Storage
 from cluster.tools.survey.analysis.failures import Part
+from fusion.availability.written_keys import RACK_KEY, written_key
 from fusion.spec import ArraySpec, Datacenter
 from fusion.unknowns.spec import UnknownKind
 
@@ -12,7 +13,7 @@ from fusion.unknowns.spec import UnknownKind
 def is_assumed(datacenter: Datacenter, part: Part) -> bool:
     """Return whether ``part`` is a rack, an array or an array node that is only an assumption.
 
-    Either the file marks it as unknown, or it is the default of a file that names none.
+    Either the file marks it as unknown, or it is a default that the file never names.
     """
     match part.role:
         case "rack":
@@ -31,7 +32,11 @@ def has_only_default_rack(datacenter: Datacenter) -> bool:
 
 def _is_assumed_rack(datacenter: Datacenter, rack: str) -> bool:
     hosts = {host.name for host in datacenter.hosts if host.rack == rack}
-    return has_only_default_rack(datacenter) or hosts <= _marked(datacenter, UnknownKind.RACK)
+    written = frozenset(datacenter.written_keys)
+    with_rack = {it.name for it in datacenter.hosts if written_key(RACK_KEY, it.name) in written}
+    is_only_unnamed_one = bool(with_rack) and hosts.isdisjoint(with_rack) and rack == HostGroup.rack
+    is_marked = hosts <= _marked(datacenter, UnknownKind.RACK)
+    return has_only_default_rack(datacenter) or is_only_unnamed_one or is_marked
 
 
 def _is_assumed_array(datacenter: Datacenter, array: ArraySpec) -> bool:
