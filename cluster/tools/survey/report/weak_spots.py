@@ -33,8 +33,7 @@ def weak_spots(result: SurveyResult) -> list[Markup]:
         class_="legend",
     )
     note = element("p", "Run the commands in the folder of this page.", class_="note")
-    with_vms = result.services_from is not Basis.VMS
-    spots = element("ol", [_entry(each, with_vms=with_vms) for each in drawn], class_="spots")
+    spots = element("ol", [_entry(each, result.services_from) for each in drawn], class_="spots")
     found = [key, note, spots]
     if others:
         items = [element("li", _brief(it.first), _remedies(it), same_remedy(it)) for it in others]
@@ -71,11 +70,11 @@ def _command(spot: WeakSpot) -> Markup:
     return element("p", element("code", f"fusion chaos run finding-{spot.finding}.yaml"))
 
 
-def _entry(entry: Entry, *, with_vms: bool) -> Markup:
+def _entry(entry: Entry, basis: Basis) -> Markup:
     spot = entry.first
     more = "; ".join(remarks(spot)) or None
     lost = element("p", lost_data(spot), class_="down") if lost_data(spot) else None
-    vms = other_vms(spot) if with_vms else ""
+    vms = other_vms(spot, basis)
     return element(
         "li",
         element(

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Sequence
 
+from cluster.tools.survey.analysis.services import Basis
 from cluster.tools.survey.result import WeakSpot
 from cluster.tools.survey.terminal.words import by_duration, span
 from fusion.base.names import format_names
@@ -59,10 +60,12 @@ def reasons(spot: WeakSpot, most: int) -> list[str]:
     return [*found, f"and {format_count(more, 'other reason')}"] if more > 0 else found
 
 
-def other_vms(spot: WeakSpot) -> str:
+def other_vms(spot: WeakSpot, basis: Basis) -> str:
     """Return how many VMs the failure hits, in or outside services; empty if that is no news."""
     named = {effect.name for effect in spot.services}
-    if all(fate.vm in named for fate in spot.vms):
+    # Where each VM is a service, the table of failures already has those that return.
+    others = (fate for fate in spot.vms if fate.is_down or basis is not Basis.VMS)
+    if all(fate.vm in named for fate in others):
         return ""
     down = sum(fate.is_down for fate in spot.vms)
     still_down = f"{format_count(down, 'VM')} {'is' if down == 1 else 'are'} still down"

@@ -112,7 +112,7 @@ def _body(result: SurveyResult, folder: str) -> Iterator[Line]:
     if entries := entries_of(shown_spots(result)):
         yield "", "Weak spots"
         for entry in entries[:MOST_SPOTS]:
-            yield from _entry(entry, with_vms=not of_vms)
+            yield from _entry(entry, result.services_from)
         if (more := len(entries) - MOST_SPOTS) > 0:
             yield "     ", f"and {more} more{f' in {folder}' if folder else '; --report has all'}"
         yield "", ""
@@ -203,9 +203,9 @@ def _cause(cause: YearlyCause, of_s: float) -> Iterator[Line]:
         yield " " * len(label), rate
 
 
-def _entry(entry: Entry, *, with_vms: bool) -> Iterator[Line]:
+def _entry(entry: Entry, basis: Basis) -> Iterator[Line]:
     yield from _spot(entry.first)
-    if with_vms and (vms := other_vms(entry.first)):
+    if vms := other_vms(entry.first, basis):
         yield "       ", vms
     for remedy in entry.remedies:
         yield "       ", f"may help (not tested): {remedy}"

@@ -77,10 +77,12 @@ def test_many_durations_are_one(times_s: tuple[int, ...], expected: list[str]) -
     assert found == ["db down until the repair", *expected]
 
 
-def test_vms_are_counted_unless_they_are_the_services() -> None:
+@pytest.mark.parametrize("basis", [Basis.FILE, Basis.VMS])
+def test_vms_are_counted_unless_they_are_the_services(basis: Basis) -> None:
     found = breaking(db="no HA for db")
-    assert other_vms(replace(found, vms=down("db"))) == ""
-    assert other_vms(replace(found, vms=down("db", "wiki"))) == "in all, 2 VMs are still down"
+    assert other_vms(replace(found, vms=down("db")), basis) == ""
+    with_wiki = replace(found, vms=down("db", "wiki"))
+    assert other_vms(with_wiki, basis) == "in all, 2 VMs are still down"
 
 
 @pytest.mark.parametrize("basis", [Basis.FILE, Basis.VMS])
