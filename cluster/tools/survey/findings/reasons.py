@@ -90,7 +90,10 @@ class Reasons:
         phase = awaited if waits_for_repair else _avoidable_phase(account)
         groups = self._outlook.dependencies.groups_of(service)
         group = next((each for each in groups if str(each) == phase.need), None)
-        if group is None or phase.vm not in self._specs:
+        if overfilled := self._overfilled_under(result, phase):
+            text = f"restarts overfill the memory of {some_of(overfilled)}, so guests swap"
+            reason = Reason(Sort.NO_ROOM, self._specs[phase.vm].cluster, text)
+        elif group is None or phase.vm not in self._specs:
             reason = Reason(Sort.OTHER, phase.need, format_wait(phase.wait))
         elif waits_for_repair:
             reason = self._with_group(result, group, self._until_repair(result, phase))
@@ -121,6 +124,12 @@ class Reasons:
                 wait = replace(phase.wait, vm=alike[0])
                 return replace(phase, need=str(need), via=via, wait=wait, silent=alike)
         return phase
+
+    def _overfilled_under(self, result: TrialResult, phase: Phase) -> list[str]:
+        """Return the overfilled host of a VM that works, but doesn't answer in time."""
+        if phase.cause is not Cause.NO_ANSWER or phase.vm not in self._specs:
+            return []
+        return [host for host in result.overfilled if host == self._last_host(result, phase.vm)]
 
     def _needs_of(
         self, service: str, via: tuple[str, ...] = ()
