@@ -250,6 +250,8 @@ class SurveyResult:
     deaths_only: bool = False
     #: Groups of clusters that were simulated separately; a single one if it was not split.
     cells: tuple[tuple[str, ...], ...] = ()
+    #: Single failures of racks and arrays that were not tried. They can hit most VMs.
+    untried_racks_and_arrays: tuple[str, ...] = ()
     #: Number of hosts by cluster.
     cluster_hosts: dict[str, int] = field(default_factory=dict)
 
@@ -342,8 +344,16 @@ def _of_trials(survey: Survey, basis: Basis) -> SurveyResult:
         unknown_facts=facts,
         deaths_only=survey.is_quick,
         cells=survey.run.cells,
+        untried_racks_and_arrays=tuple(_untried_racks_and_arrays(survey)),
         cluster_hosts=_cluster_hosts(datacenter),
     )
+
+
+def _untried_racks_and_arrays(survey: Survey) -> Iterator[str]:
+    for group in survey.classes:
+        is_tried = survey.alone(group[0]) in survey.run.known
+        if group[0].part.role in ("rack", "array") and not is_tried:
+            yield from (str(failure.part) for failure in group)
 
 
 def nothing_tried(

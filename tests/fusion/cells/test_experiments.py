@@ -168,7 +168,11 @@ def test_a_vm_of_the_vrm_matters_only_if_it_is_hit(tmp_path, cluster, keys, expe
 
 
 @pytest.mark.parametrize(
-    ("needs", "expected"), [(["db"], "ab"), (["db", "mail"], "joined by services")]
+    ("needs", "expected"),
+    [
+        (["db"], "ab"),
+        (["db", "mail"], "joined by services"),
+    ],
 )
 def test_coupled_clusters_stay_together(tmp_path, needs, expected):
     shop = {"name": "shop", "needs": [{"any": "web-*"}, *({"all": name} for name in needs)]}

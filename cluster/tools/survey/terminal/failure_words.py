@@ -38,7 +38,8 @@ def worst_failure(result: SurveyResult) -> str:
     if worst is None:
         return ""
     failure = with_remarks(worst.failure, remarks_on_parts(0, worst.assumed))
-    return f"The worst for VMs: {failure}. {format_fates(worst.vms)}."
+    of_tried = "" if result.complete else " so far"
+    return f"The worst for VMs{of_tried}: {failure}. {format_fates(worst.vms)}."
 
 
 def with_equals(single: SingleFailure) -> str:

@@ -200,6 +200,8 @@ def extent(result: SurveyResult) -> list[str]:
         which = format_count(left, "pair") if result.pairs_planned else "Pairs"
         verb, who = ("was", "it") if left == 1 else ("were", "they")
         found.append(f"{which} {verb} not tried: {who} {could_add(result)}.")
+    if untried := result.untried_racks_and_arrays:
+        found.append(f"That includes {format_names(untried, 3)}, which could be worse.")
     if lost := result.runs_with_lost_data:
         found.append(f"Acknowledged data was lost in {format_count(lost, 'run')}.")
     else:

@@ -1,13 +1,17 @@
 """Surveys in cells give the answers of the whole datacenter, and run only what they have to."""
 
 import json
+import math
 from unittest.mock import patch
 
 import pytest
 
 from cluster.tools.survey.analysis.harm import Case
+from cluster.tools.survey.findings.weak_spots import weak_spots
+from cluster.tools.survey.result import surveyed
 from cluster.tools.survey.simulation.trials import Trials, trials
 from cluster.tools.survey.survey import Survey
+from cluster.tools.survey.terminal.failure_words import worst_failure
 from fusion.cells import couplings
 from tests.support.commands.single_role import result_alone
 from tests.support.experiments.small_estate import ESTATE, array, hosts, vm
@@ -177,3 +181,27 @@ def test_the_comparison_finds_a_missing_coupling(tmp_path, coupling):
     found = result_alone(_differences_without, coupling, file, failure)
     print(found)
     assert found
+
+
+def _quick_result(file, trials_at_most):
+    with trials(load(file), "", 1) as run:
+        survey = Survey(run, is_quick=True)
+        survey.try_singles(lambda: len(run.known) >= trials_at_most)
+        return surveyed(survey, weak_spots(survey)).result
+
+
+def test_swapping_is_named_as_the_reason_for_missing_answers(tmp_path):
+    result = result_alone(_quick_result, write(tmp_path, **swapping("san-2")), math.inf)
+    reasons = {effect.why for spot in result.weak_spots for effect in spot.services}
+    assert any(why.endswith("so guests swap") for why in reasons)
+    assert not any("unexplained" in why for why in reasons)
+    assert (result.cells, result.untried_racks_and_arrays) == ((("a",), ("b",), ("c",)), ())
+
+
+def test_an_interrupted_survey_names_the_racks_and_arrays_that_it_lacks(tmp_path):
+    result = result_alone(_quick_result, write(tmp_path), 1)
+    [tried] = result.singles
+    parts = {"rack r1", "rack r2", "array san-1", "array san-2", "array spare"}
+    lacking = {part for part in parts if not tried.failure.startswith(part)}
+    assert set(result.untried_racks_and_arrays) == lacking
+    assert " so far: " in worst_failure(result)
