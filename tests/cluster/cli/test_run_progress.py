@@ -9,7 +9,7 @@ import time
 
 import pytest
 
-from cluster.cli.terminal import run_progress
+from cluster.cli.terminal import progress_log
 from cluster.cli.terminal.run_progress import RunProgress
 from cluster.cli.terminal.time_limit import TimeLimit
 
@@ -96,7 +96,7 @@ def test_the_time_left_counts_the_weights_of_runs(
 ) -> None:
     screen, done = terminal(monkeypatch), 0
     monkeypatch.setattr(screen, "isatty", lambda: is_terminal)
-    monkeypatch.setattr(run_progress, "_FIRST_LINE_S", sum(weights[:30]))
+    monkeypatch.setattr(progress_log, "_FIRST_LINE_S", sum(weights[:30]))
     progress = RunProgress(1, logged=True, clock=lambda: float(sum(weights[:done])))
     progress.begin("runs", guess_s=0.0, weights=weights)
     for done in range(31):
