@@ -44,7 +44,11 @@ class Wait:
 
     @property
     def leads_to_boot(self) -> bool:
-        return Cause.GUEST_BOOT in (self.cause, *(step.cause for step in self.then))
+        return self.leads_to(Cause.GUEST_BOOT)
+
+    def leads_to(self, cause: Cause) -> bool:
+        """Return whether it or one of its steps has ``cause``."""
+        return self.cause is cause or cause in [step.cause for step in self.then]
 
     @property
     def needs_operator(self) -> bool:
@@ -84,7 +88,12 @@ class Wait:
         return Step(self.cause, self.subject, until_s=self.due_s, detail=self.detail)
 
     def followed_by(self, *steps: Step) -> Wait:
-        return replace(self, then=(*self.then, *steps))
+        return self.with_steps((*self.then, *steps))
+
+    def with_steps(self, then: tuple[Step, ...]) -> Wait:
+        """Return it with other steps. ``replace`` is too slow for each VM and second."""
+        times_s = self.from_s, self.to_s, self.due_s
+        return Wait(self.vm, self.cause, self.subject, *times_s, self.detail, self.other_key, then)
 
     def ended(self, at_s: float) -> Wait:
         """Return it as ended by ``at_s``."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from operator import is_
+
 from cluster.roles.vrm.core import Core
 from cluster.roles.vrm.inventory.records import Desired, Host, Vm, name_of
 from fusion.policy.availability.restart_plan import RestartPlan, Starter, Stop, restart_plan
@@ -42,7 +44,11 @@ def plan_after(core: Core, vm: Vm, stop: Stop) -> RestartPlan:
     inventory = core.inventory
     host = vm.host or inventory.known_host(vm.last_host)
     cluster = inventory.cluster(vm.spec.cluster)
-    return restart_plan(vm.spec, cluster, inventory.datacenter, stop, host.spec if host else None)
+    inputs = vm.spec, cluster, inventory.datacenter, stop, host.spec if host else None
+    # The plan of each waiting VM is asked for several times a second. Its inputs are immutable.
+    if vm.last_plan is None or not all(map(is_, inputs, vm.last_plan[0])):
+        vm.last_plan = inputs, restart_plan(*inputs)
+    return vm.last_plan[1]
 
 
 def _stop_of(core: Core, vm: Vm) -> Stop:

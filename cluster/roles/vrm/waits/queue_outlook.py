@@ -31,7 +31,8 @@ def with_turns(
         ready_s = {
             vm: max(now_s, *map(_queued_s, own))
             for vm, own in of_cluster.items()
-            if any(map(_leads_to_queue, own)) and not any(wait.needs_operator for wait in own)
+            if any(wait.leads_to(Cause.QUEUE) for wait in own)
+            and not any(wait.needs_operator for wait in own)
         }
         starts_s = {}
         if ready_s:
@@ -105,10 +106,6 @@ class _Turns:
         return sorted([*idle_s, *boot_ends_s, *islice(coming_s, needed)])
 
 
-def _leads_to_queue(wait: Wait) -> bool:
-    return any(it.cause is Cause.QUEUE for it in wait.expected())
-
-
 def _queued_s(wait: Wait) -> float:
     """Return the instant from which only other restarts keep the VM of ``wait`` waiting."""
     return wait.end_before(Cause.QUEUE) if wait.has_timer else math.inf
@@ -124,8 +121,10 @@ def _with_turn(wait: Wait, starts_s: float | None, queue_s: float) -> Wait:
     if wait.cause is Cause.QUEUE and starts_s is not None:
         detail = wait.detail if starts_s < math.inf else "VMs of a higher priority can't start yet"
         return replace(wait, due_s=starts_s, detail=detail)
+    if not wait.leads_to(Cause.QUEUE):
+        return wait
     steps = (replace(it, lasts_s=queue_s) if it.cause is Cause.QUEUE else it for it in wait.then)
-    return replace(wait, then=tuple(steps))
+    return wait.with_steps(tuple(steps))
 
 
 def _rank(vm: Vm) -> int:
