@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 from random import Random
 from tempfile import TemporaryDirectory
@@ -50,7 +50,7 @@ def draw_failure(file: Path, seed: int) -> str:
     return str(random.choice(random.choice([*by_kind.values()])))
 
 
-def differences_of_failures(file: Path, *names: str) -> list[str]:
+def differences_of_failures(file: Path, *names: str, within_s: float = WITHIN_S) -> list[str]:
     """Return what differs in the trial of one failure, or of two that are 5 s apart."""
     datacenter = load(file)
     by_name = {str(it): it for it in surveyed_failures(datacenter, is_quick=False)}
@@ -60,8 +60,8 @@ def differences_of_failures(file: Path, *names: str) -> list[str]:
         with trials(datacenter, str(file), 1, splits=splits) as run:
             results += run.run([Case(failures, run.lasts_s)])
     split, whole = results
-    found = list(_differences_of_fates(split.fates, whole.fates))
-    if not agree(split, whole, WITHIN_S):
+    found = list(_differences_of_fates(split.fates, whole.fates, within_s))
+    if not agree(split, whole, within_s):
         found.append(f"harms: {_harms(split)} and {_harms(whole)}")
     for name in ("quorum", "lost", "silent", "from_copies", "problem"):
         if getattr(split, name) != getattr(whole, name):
@@ -69,14 +69,14 @@ def differences_of_failures(file: Path, *names: str) -> list[str]:
     return [f"{whole.case}: {text}" for text in found]
 
 
-def differences_of_experiments(file: Path, seed: int) -> list[str]:
+def differences_of_experiments(file: Path, seed: int, within_s: float) -> list[str]:
     """Return what differs in an experiment with one fault, which asks about the first cluster."""
     loaded = _draw_experiment(file, Random(seed))
     with as_large_estate():
         split = carry_out(loaded)
     with as_unsplit_large_estate():
         whole = carry_out(loaded)
-    found = list(_differences_of_fates(_unpaused(split), _unpaused(whole)))
+    found = list(_differences_of_fates(_unpaused(split), _unpaused(whole), within_s))
     if split.verdict.judgement is not whole.verdict.judgement:
         found.append(f"verdicts: {split.verdict.why} and {whole.verdict.why}")
     return [f"{loaded.experiment.faults[0].name}: {text}" for text in found]
@@ -106,13 +106,14 @@ def _unpaused(evidence) -> list:
     return [fate for fate in evidence.run.fates if fate.kind is not FateKind.PAUSED]
 
 
-def differences_of_surveys(file: Path, *, is_quick: bool) -> list[str]:
+def differences_of_surveys(file: Path, within_s: float, *, is_quick: bool) -> list[str]:
     split, whole = (survey_result(file, is_quick=is_quick, splits=it) for it in (True, False))
     found = []
     singles = {it.failure: it for it in whole.singles}
     for single in split.singles:
         other = singles.pop(single.failure)
-        found += [f"{single.failure}: {it}" for it in _differences_of_fates(single.vms, other.vms)]
+        of_fates = _differences_of_fates(single.vms, other.vms, within_s)
+        found += [f"{single.failure}: {it}" for it in of_fates]
     assert not singles
     for summary in (_weak_spots, _verdicts, _causes):
         found += [f"only split: {it}" for it in summary(split) - summary(whole)]
@@ -129,7 +130,7 @@ def survey_result(file: Path, *, is_quick: bool, splits: bool):
         return surveyed(survey, weak_spots(survey)).result
 
 
-def _differences_of_fates(split, whole) -> Iterator[str]:
+def _differences_of_fates(split, whole, within_s: float) -> Iterator[str]:
     ours, theirs = ({fate.vm: fate for fate in fates} for fates in (split, whole))
     for vm in sorted(ours.keys() | theirs.keys()):
         one, other = ours.get(vm), theirs.get(vm)
@@ -137,7 +138,7 @@ def _differences_of_fates(split, whole) -> Iterator[str]:
             one is not None
             and other is not None
             and (one.kind, one.reason, one.until) == (other.kind, other.reason, other.until)
-            and (one.is_down or abs(one.downtime_s - other.downtime_s) <= WITHIN_S)
+            and (one.is_down or abs(one.downtime_s - other.downtime_s) <= within_s)
         )
         if not is_same:
             yield f"{one} and {other}"
@@ -164,16 +165,13 @@ def _causes(result) -> set[tuple]:
     return {(it.failure, it.cause, it.remedy, it.problem) for it in result.singles}
 
 
-COMPARISONS: dict[str, Callable[[Path, int], list[str]]] = {
-    "failure": lambda file, seed: differences_of_failures(file, draw_failure(file, seed)),
-    "experiment": differences_of_experiments,
-    "quick": lambda file, _: differences_of_surveys(file, is_quick=True),
-    "full": lambda file, _: differences_of_surveys(file, is_quick=False),
-}
-
-
-def differences(comparison: str, file: Path, seed: int) -> list[str]:
-    return COMPARISONS[comparison](file, seed)
+def differences(comparison: str, file: Path, seed: int, within_s: float = WITHIN_S) -> list[str]:
+    if comparison == "failure":
+        return differences_of_failures(file, draw_failure(file, seed), within_s=within_s)
+    if comparison == "experiment":
+        return differences_of_experiments(file, seed, within_s)
+    is_quick = {"quick": True, "full": False}[comparison]
+    return differences_of_surveys(file, within_s, is_quick=is_quick)
 
 
 def main(comparison: str, first: str, last: str) -> int:
