@@ -30,20 +30,20 @@ def test_the_default_rack_and_array_are_marked_everywhere(fusion, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("unknown", "vms_in_b", "example"),
+    ("first_rack", "vms_in_b", "example"),
     [
-        ([], 2, "rack-1"),
-        (["rack-1"], 2, "b"),
-        (["rack-1"], 3, "rack-1"),  # its trial stands for the equal rack b
+        ({"rack": "rack-1"}, 2, "rack-1"),
+        ({}, 2, "b"),
+        ({}, 3, "rack-1"),  # its trial stands for the equal rack b
     ],
 )
-def test_what_a_known_part_shows_too_is_not_marked(tmp_path, unknown, vms_in_b, example):
-    hosts = [HOST | {"name": name} for name in ("h1", "h2")]
+def test_what_a_known_part_shows_too_is_not_marked(tmp_path, first_rack, vms_in_b, example):
+    hosts = [HOST | {"name": name} | first_rack for name in ("h1", "h2")]
     hosts += [HOST | {"name": name, "rack": "b"} for name in ("h3", "h4")]
     places = ["h1", "h1", "h2", "h3", "h4", "h3"][: 3 + vms_in_b]
     vms = [VM | {"name": f"vm-{n}", "initial_host": host} for n, host in enumerate(places)]
     # Each rack has half of the votes, so the cluster loses its quorum with either.
-    design = {"hosts": hosts, "vms": vms, "platform": "proxmox", "unknown": {"rack": unknown}}
+    design = {"hosts": hosts, "vms": vms, "platform": "proxmox"}
     [spot] = deaths(tmp_path, design, roles=("rack",), pairs=False).weak_spots
     assert (spot.failure, spot.assumed) == (f"rack {example} loses power", ())
 

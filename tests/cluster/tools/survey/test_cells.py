@@ -200,8 +200,9 @@ def test_swapping_is_named_as_the_reason_for_missing_answers(tmp_path):
 
 def test_an_interrupted_survey_names_the_racks_and_arrays_that_it_lacks(tmp_path):
     result = result_alone(_quick_result, write(tmp_path), 1)
-    [tried] = result.singles
+    tried = " ".join(single.failure for single in result.singles)
     parts = {"rack r1", "rack r2", "array san-1", "array san-2", "array spare"}
-    lacking = {part for part in parts if not tried.failure.startswith(part)}
+    lacking = {part for part in parts if part not in tried}
+    assert lacking
     assert set(result.untried_racks_and_arrays) == lacking
     assert " so far: " in worst_failure(result)
