@@ -48,7 +48,7 @@ def test_a_datacenter_is_launched(laptop):
         assert re.fullmatch("Ray is not installed.* is simulated", launch.splitlines()[0])
     assert "gRPC at 127.0.0.1:" in host
     assert re.search(r"^db +VM +20 .* delivered$", trace, re.MULTILINE)
-    assert "web-01: moved from" in migration
+    assert "web-03: moved from" in migration
     assert "REASON" in drs or "DRS hasn't run yet" in drs
     assert re.search("pay .* protected", pairs)
     assert "# TYPE fusion_vrm_" in metrics
