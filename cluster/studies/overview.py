@@ -20,8 +20,8 @@ from cluster.files.datacenter.loader import CheckedFile
 from cluster.studies.file_datastores import volumes_of_file
 from cluster.studies.overview_copies import with_copies
 from cluster.studies.policies import stopping
-from fusion.policy.launch import requests_from_copies
 from fusion.policy.placement import PlacementPolicy
+from fusion.policy.planned_copies import PlannedCopies
 from fusion.policy.swap_room import with_swap_files
 from fusion.storage.datastores import DatastoreUse
 from fusion.studies.estate import Estate
@@ -73,7 +73,7 @@ def overview_of(checked: CheckedFile, estate: Estate, until_s: float) -> Overvie
     restartable_from_copy: Collection[str] = ()  # names of VMs
     if any(local.replication for local in checked.file.storage.local):
         datacenter = checked.expand()
-        restartable_from_copy = requests_from_copies(datacenter)
+        restartable_from_copy = PlannedCopies(datacenter).restart_requests
         # ``overview`` ignores copies, so the tolerance of a host failure is judged again.
         clusters = with_copies(clusters, datacenter, restartable_from_copy, policies)
     pinned = Counter[str]()

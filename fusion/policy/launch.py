@@ -16,7 +16,6 @@ from fusion.hosts.states import HostState
 from fusion.networks.card_functions import functions_of
 from fusion.policy.amounts import AMOUNTS
 from fusion.policy.availability.overfilling import restart_memory
-from fusion.policy.availability.restart_plan import vms_with_ha
 from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.bounds import Bounds, spares
 from fusion.policy.host_vms import own_vms_of
@@ -39,8 +38,6 @@ from fusion.policy.swap_room import SwapRoom
 from fusion.policy.together import Unit, common_hosts, keep_room, must_share, units
 from fusion.policy.vcpu_limits import most_vcpus
 from fusion.spec import ClusterSpec, Datacenter, HostSpec, PlannedVm, VmSpec
-from fusion.storage.local_copies import Replicas
-from fusion.storage.local_volumes import unbound
 
 OFF = HOST_STATES.index(HostState.POWERED_OFF)
 MAINTENANCE = HOST_STATES.index(HostState.MAINTENANCE)
@@ -393,24 +390,3 @@ def _turns(datacenter: Datacenter) -> Iterator[list[PlannedVm]]:
         for vms in groups.values():
             if vms[first:]:
                 yield vms[first : first + PLACED_AT_ONCE]
-
-
-def requests_from_copies(datacenter: Datacenter) -> dict[str, PlacementRequest]:
-    """Return the requests of the VMs that HA can restart from copies of their local volumes."""
-    replicas = Replicas(datacenter)
-    if not replicas:
-        return {}
-    hosts, request_of = empty_hosts(datacenter)
-    with_ha = vms_with_ha(datacenter)
-    requests = {}
-    for vm in (planned.spec for planned in datacenter.vms):
-        others = replicas.other_hosts(vm)
-        if others and vm.name in with_ha and not vm.pinned_to:
-            request = request_of(unbound(vm))
-            allowed = np.isin(hosts.names, [vm.local_host, *others])
-            if request.allowed is not None:
-                allowed &= request.allowed
-            requests[vm.name] = replace(
-                request, allowed=allowed, bound="it needs a copy of its disks"
-            )
-    return requests

@@ -6,6 +6,7 @@ No block is sent. A copy is a hidden snapshot of the VM, whose number has its in
 from __future__ import annotations
 
 import math
+from collections import Counter
 from collections.abc import Iterable
 from typing import NamedTuple
 
@@ -86,6 +87,19 @@ def event_of_copy(title: str, host: str, lost_s: float | None) -> str:
 def datastores_on(vm: VmSpec, host: str) -> list[str]:
     """Return the datastores on which ``host`` has its copy of each volume of ``vm``."""
     return [f"{entry}.{host}" for entry in _entries_of(vm)]
+
+
+def copy_bytes(vm: VmSpec, host: str) -> Counter[str]:
+    """Return the space that a copy of ``vm`` takes on the datastores of ``host`` at the launch."""
+    space = Counter[str]()
+    for volume, datastore in zip(vm.volumes, datastores_on(vm, host), strict=True):
+        space[datastore] += volume.data_bytes if volume.thin else volume.size_bytes
+    return space
+
+
+def has_room_for_copy(more_bytes: int, free_bytes: int) -> bool:
+    """Return whether a copy may grow by that much. A full datastore would freeze its own VMs."""
+    return more_bytes <= 0 or more_bytes < free_bytes
 
 
 def on_copy(vm: VmSpec, host: str) -> VmSpec:

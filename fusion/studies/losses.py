@@ -29,8 +29,9 @@ from fusion.policy.availability.restarts import Waiting, rank
 from fusion.policy.balancing.estimates import automations_of
 from fusion.policy.balancing.settings import Automation
 from fusion.policy.costs import ROUNDING_MHZ
-from fusion.policy.launch import Launch, requests_from_copies
+from fusion.policy.launch import Launch
 from fusion.policy.placement import POLICIES, PlacementPolicy, place_all
+from fusion.policy.planned_copies import PlannedCopies
 from fusion.policy.snapshot import NORMAL, PlacementRequest, companions
 from fusion.spec import ClusterSpec, Datacenter, VmSpec, VolumeSpec
 from fusion.studies.loss_results import DRS_MAY_HELP, ClusterLoss, Loss
@@ -62,7 +63,7 @@ class Losses:
             name: policies.get(name) or POLICIES[cluster.placement]
             for name, cluster in self._clusters.items()
         }
-        self._from_copies = requests_from_copies(datacenter)
+        self._from_copies = PlannedCopies(datacenter).restart_requests
         running = [vm.spec for vm in datacenter.vms if vm.spec.name in launch.row_of]
         self._own_vms = [vm for vm in running if vm.belongs_to_host]
         workloads = (vm for vm in running if not vm.belongs_to_host)

@@ -11,7 +11,8 @@ from collections.abc import Mapping, Sequence
 import numpy as np
 
 from fusion.base.names import format_names
-from fusion.policy.launch import empty_hosts, requests_from_copies
+from fusion.policy.launch import empty_hosts
+from fusion.policy.planned_copies import PlannedCopies
 from fusion.spec import Datacenter
 from fusion.units import format_count
 
@@ -20,7 +21,7 @@ _MOST_NAMED = 5
 
 def hosts_without_copy(site: Datacenter) -> dict[str, list[str]]:
     """Return such VMs, each with the hosts that lack its copy and that no "must" rule excludes."""
-    requests = requests_from_copies(site)
+    requests = PlannedCopies(site).restart_requests
     if not requests:
         return {}
     hosts, _ = empty_hosts(site)

@@ -12,7 +12,7 @@ from cluster.roles.storage.pools.keeper import PoolKeeper
 from cluster.roles.storage.store import ArrayStore
 from cluster.rpc.v1.disk_moves_pb2 import CopiesOfVm
 from fusion.storage.layers import FIRST_HIDDEN, chain
-from fusion.storage.local_copies import LocalCopy
+from fusion.storage.local_copies import LocalCopy, has_room_for_copy
 from fusion.storage.local_volumes import entry_of
 from fusion.storage.volumes import Volume
 
@@ -90,9 +90,8 @@ class LocalCopies:
         """Replace the copy on ``host`` by the present volumes; return False without room."""
         space, booked = self._space_on(vm, host), self.booked_bytes(vm, host)
         for name, size_bytes in space.items():
-            more_bytes = size_bytes - booked[name]
-            # A full datastore would freeze the VMs of that host.
-            if more_bytes > 0 and more_bytes >= self._volumes.datastore(name).free_bytes:
+            free_bytes = self._volumes.datastore(name).free_bytes
+            if not has_room_for_copy(size_bytes - booked[name], free_bytes):
                 return False
         self.discard(vm, host)
         copy = LocalCopy(at_s, self._place_of[host])

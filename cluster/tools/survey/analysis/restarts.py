@@ -8,8 +8,9 @@ from dataclasses import replace
 from fusion.policy.availability.failover_room import all_turns, without_hosts
 from fusion.policy.availability.restarts import Waiting
 from fusion.policy.availability.scarce_room import fit_anyhow
-from fusion.policy.launch import empty_hosts, requests_from_copies
+from fusion.policy.launch import empty_hosts
 from fusion.policy.placement import POLICIES, HostsSnapshot
+from fusion.policy.planned_copies import PlannedCopies
 from fusion.spec import ClusterSpec, Datacenter
 
 
@@ -22,7 +23,7 @@ class Restarts:
         self._clusters = {cluster.name: cluster for cluster in datacenter.clusters}
         self.rows = {name: row for row, name in enumerate(empty.names)}
         self.requests = {vm.spec.name: request_of(vm.spec) for vm in datacenter.vms}
-        self.requests |= requests_from_copies(datacenter)
+        self.requests |= PlannedCopies(datacenter).restart_requests
         self._waiting = {
             vm.spec.name: Waiting.of(number, vm.spec, self.requests[vm.spec.name])
             for number, vm in enumerate(datacenter.vms)
