@@ -29,9 +29,9 @@ from fusion.studies.estate import Estate
 from fusion.studies.growth import FullWhen
 from fusion.studies.headroom import FewestHosts, Headroom, Planner
 from fusion.studies.loss_results import DRS_MAY_HELP, Loss
-from fusion.studies.losses import Losses
 from fusion.studies.lost_parts import LostPart, lost_parts
 from fusion.studies.oversized import Oversized, oversized
+from fusion.studies.tolerance import Obstacle, Tolerance
 from fusion.unknowns.questions import unknowns_of_demand
 from fusion.unknowns.scope import (
     Scope,
@@ -83,6 +83,8 @@ class Answers:
     replaced: Mapping[str, Replacement] = field(default_factory=dict)
     #: Losses after which the VMs of the file fit, but not all that the hosts really use.
     doubted: Sequence[str] = ()
+    #: Reasons why losses are not tolerated, by the names of the losses.
+    obstacles: Mapping[str, Sequence[Obstacle]] = field(default_factory=dict)
 
 
 def answers(
@@ -116,9 +118,9 @@ def answers(
     basis = basis_of(estate, until_s=until_s)
     until_s = basis.until_s
     demand_mhz = demands(estate, until_s)
-    losses = Losses(datacenter, launch, policies, demand_mhz)
+    tolerance = Tolerance(datacenter, launch, policies, demand_mhz)
     effects = {
-        written: [losses.of(part.name, part.hosts, part.disks) for part in each]
+        written: [tolerance.losses.of(part.name, part.hosts, part.disks) for part in each]
         for written, each in parts.items()
     }
     planner = Planner(*_of_workloads(datacenter, launch, policies), policies, demand_mhz, limits)
@@ -147,6 +149,8 @@ def answers(
         room.with_uncounted if asks_for_reserve or doubted else ()
     )
     more = (*map(str, doubts_on_room(shortages)), *_on_failures(datacenter, effects, questions))
+    if shortage := tolerance.losses.copies.shortage:
+        more += (shortage,)
     unknowns = (*of_questions, *unknowns_in(scope, datacenter))
     return Answers(
         basis=replace(basis, more=(*basis.more, *more), unknowns=unknowns),
@@ -165,6 +169,7 @@ def answers(
         new_hosts=bought is not None,
         replaced=replaced,
         doubted=[loss.what for loss in doubted],
+        obstacles={loss.what: tolerance.obstacles(loss) for loss in all_losses},
         full_when=[planner.full_when(cluster, monthly, tolerated) for cluster in clusters]
         if FULL_WHEN in questions
         else None,

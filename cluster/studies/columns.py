@@ -18,7 +18,6 @@ from fusion.spec import Datacenter, HostSpec, Trace, VmSpec
 from fusion.studies.assumed_power import with_assumed_power
 from fusion.studies.estate import NO_HOST, Estate, Names
 from fusion.studies.load import Load
-from fusion.studies.management import needed_vms, own_vrm_rows
 from fusion.units import format_count
 
 _NO_LOAD = Trace(b"\0", 1.0)
@@ -66,8 +65,6 @@ def estate_of(datacenter: Datacenter) -> Estate:
         hosts_per_actor=datacenter.hosts_per_actor,
         notes=_notes(datacenter),
         settings=datacenter.study,
-        needed_vms=needed_vms(datacenter.manager),
-        own_vrm_rows=own_vrm_rows(datacenter),
         has_protected=any(each.spec.fault_tolerance for each in vms),
         scarce_bytes=scarce,
         swap_bytes=needs,

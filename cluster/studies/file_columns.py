@@ -17,7 +17,6 @@ import numpy as np
 from cluster.files.datacenter.expansion.expansion import (
     cluster_of,
     hosts_of,
-    manager_of,
     notes_of,
     vms_of,
     workloads_of,
@@ -37,7 +36,6 @@ from fusion.spec import Bursts, ClusterSpec, Datacenter, HostSpec, VmSpec
 from fusion.studies.assumed_power import with_assumed_power
 from fusion.studies.estate import NO_HOST, Estate, Names
 from fusion.studies.load import Load
-from fusion.studies.management import needed_vms
 from fusion.unknowns.spec import Unknown
 
 _Item = TypeVar("_Item")
@@ -90,7 +88,6 @@ def estate_of_file(checked: CheckedFile, expanded: Datacenter | None = None) -> 
         notes=_notes(checked, protected),
         settings=study_settings(file.study),
         has_protected=protected > 0,
-        needed_vms=needed_vms(manager_of(file)),
         scarce_bytes=scarce,
         swap_bytes=swap_bytes,
         arrays=arrays,

@@ -2,31 +2,29 @@
 
 ``fusion.studies.overview`` computes the figures of each cluster from the *estate*, which is the
 hosts and VMs of the file as columns. This module adds the parts that need the file itself:
-datastores, custom placement policies, and VMs that can run on one host only.
-
-Local volumes bind a VM to their host. If the volumes are replicated to other hosts, HA may be able
-to restart the VM from such a *copy*, so its cluster may tolerate a host failure after all.
+datastores, custom placement policies, and the failures that each cluster tolerates.
 """
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 from math import isfinite
 from typing import Any
 
+from cluster.files.datacenter.expansion.expansion import expand
 from cluster.files.datacenter.loader import CheckedFile
-from cluster.studies.file_datastores import volumes_of_file
-from cluster.studies.overview_copies import with_copies
 from cluster.studies.policies import stopping
+from fusion.policy.launch import place_launch
 from fusion.policy.placement import PlacementPolicy
-from fusion.policy.planned_copies import PlannedCopies
-from fusion.policy.swap_room import with_swap_files
+from fusion.spec import Datacenter
 from fusion.storage.datastores import DatastoreUse
+from fusion.studies.capacity.pools import datastores
+from fusion.studies.demands import demands
 from fusion.studies.estate import Estate
 from fusion.studies.filling import Share
 from fusion.studies.overview import ClusterOverview, overview
+from fusion.studies.tolerance import Obstacle, Tolerance
 from fusion.unknowns.uncounted_memory import MeasuredRoom, uncounted_by_host
 
 
@@ -38,21 +36,25 @@ class Overview:
     clusters: Sequence[ClusterOverview]
     #: The fullest datastore is first.
     datastores: Sequence[DatastoreUse]
-    #: Number of VMs that can run on one host only, by cluster: they are pinned to the host, or have
-    #: local volumes there and cannot restart from a copy.
-    pinned: Mapping[str, int]
     #: Used space beside thick volumes and swap files, by datastore; only of those that have some.
     other_bytes: Mapping[str, int]
-    #: Names of the clusters in which some of the ``pinned`` VMs have local volumes.
-    with_local_volumes: Collection[str]
     #: Clusters that survive a host failure in the model, but not by what their hosts really use.
     doubted: Mapping[str, str]
+    #: Racks that must not fail, by cluster; only of clusters with several racks.
+    fatal_racks: Mapping[str, Mapping[str, Obstacle]]
+    #: Clause on the copies of replicated volumes that find no room; empty if all do.
+    missing_copies: str
 
     def document(self) -> dict[str, Any]:
         """Return the overview for JSON documents."""
         return {
             "clusters": [_cluster_document(each) for each in self.clusters],
             "datastores": [asdict(each) for each in self.datastores],
+            "fatal_racks": [
+                {"cluster": cluster, "rack": rack, "obstacle": asdict(obstacle)}
+                for cluster, racks in self.fatal_racks.items()
+                for rack, obstacle in racks.items()
+            ],
         }
 
 
@@ -62,52 +64,44 @@ def overview_of(checked: CheckedFile, estate: Estate, until_s: float) -> Overvie
     ``estate`` is that of the same file. The CPU demand of VMs is taken from the launch until
     ``until_s``.
     """
-    datastores = with_swap_files(volumes_of_file(checked, estate.arrays), estate.swap_bytes)
-    stores = (store for array in estate.arrays for store in array.datastores)
-    other_bytes = {store.name: store.other_bytes for store in stores if store.other_bytes}
-    if other_bytes:
-        # The order so far is by provisioned size alone, but other data can fill a datastore too.
-        datastores.sort(key=lambda each: -max(each.overcommit, each.allocated))
-    policies = _custom_policies(checked, estate)
-    clusters = overview(estate, until_s, policies)
-    restartable_from_copy: Collection[str] = ()  # names of VMs
-    if any(local.replication for local in checked.file.storage.local):
-        datacenter = checked.expand()
-        restartable_from_copy = PlannedCopies(datacenter).restart_requests
-        # ``overview`` ignores copies, so the tolerance of a host failure is judged again.
-        clusters = with_copies(clusters, datacenter, restartable_from_copy, policies)
-    pinned = Counter[str]()
-    with_local_volumes = set[str]()
-    for plan in checked.vms:  # one for each group of VMs
-        # A VM that is a part of its host is not meant to restart elsewhere.
-        is_workload = plan.group.start and not plan.group.belongs_to_host
-        has_local_volumes = bool(plan.disk_hosts)
-        is_bound = is_workload and (plan.group.pinned_to or has_local_volumes)
-        if is_bound and (count := sum(name not in restartable_from_copy for name in plan.names)):
-            pinned[plan.cluster] += count
-            if has_local_volumes:
-                with_local_volumes.add(plan.cluster)
-    doubted = _doubted(checked, estate, clusters)
-    return Overview(clusters, datastores, pinned, other_bytes, with_local_volumes, doubted)
+    # An overview is also wanted of a file that a launch would refuse for its admission control.
+    datacenter = expand(checked.file, checked.hosts, checked.vms)
+    policies = _custom_policies(datacenter)
+    launch = place_launch(datacenter, policies)
+    tolerance = Tolerance(datacenter, launch, policies, demands(estate, until_s))
+    names = [cluster.name for cluster in datacenter.clusters]
+    obstacles = {name: tolerance.of_hosts(name) for name in names}
+    clusters = overview(estate, until_s, obstacles, policies)
+    stores = (store for array in datacenter.arrays for store in array.datastores)
+    return Overview(
+        clusters=clusters,
+        datastores=datastores(datacenter),
+        other_bytes={store.name: store.other_bytes for store in stores if store.other_bytes},
+        doubted=_doubted(datacenter, clusters),
+        fatal_racks={
+            name: racks
+            for name in names
+            if (racks := {rack: why for rack, why in tolerance.of_racks(name).items() if why})
+        },
+        missing_copies=tolerance.losses.copies.shortage,
+    )
 
 
-def _doubted(
-    checked: CheckedFile, estate: Estate, clusters: Sequence[ClusterOverview]
-) -> Mapping[str, str]:
-    if not uncounted_by_host(estate.unknowns):
+def _doubted(datacenter: Datacenter, clusters: Sequence[ClusterOverview]) -> Mapping[str, str]:
+    if not uncounted_by_host(datacenter.unknowns):
         return {}
-    room = MeasuredRoom(checked.expand())
+    room = MeasuredRoom(datacenter)
     surviving = {cluster.name for cluster in clusters if cluster.survives}
     return room.shortages_after_a_failure(room.with_uncounted & surviving)
 
 
-def _custom_policies(checked: CheckedFile, estate: Estate) -> Mapping[str, PlacementPolicy]:
+def _custom_policies(datacenter: Datacenter) -> Mapping[str, PlacementPolicy]:
     """Load the placement policies of users, by cluster. A broken policy ends the study."""
-    if not any(cluster.policy for cluster in estate.clusters):
+    if not any(cluster.policy for cluster in datacenter.clusters):
         return {}
     from cluster.runtime.policies import loading  # few studies need it
 
-    return stopping(loading.made(loading.sources(checked.expand())))
+    return stopping(loading.made(loading.sources(datacenter)))
 
 
 def _cluster_document(cluster: ClusterOverview) -> dict[str, Any]:

@@ -6,13 +6,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from math import isfinite
 from typing import NamedTuple
 
+from cluster.studies.obstacle_phrases import why_no_host_may_fail, why_racks_must_not_fail
 from cluster.studies.overview import Overview
-from cluster.studies.resource_names import OUTAGES, resource_name
+from cluster.studies.resource_names import OUTAGES, format_filling, resource_name
 from fusion.base.names import format_names
-from fusion.policy.availability.lost_votes import QUORUM
+from fusion.storage.conditions import NEARLY_FULL
 from fusion.storage.datastores import DatastoreUse
 from fusion.studies.capacity.pools import POOL
-from fusion.studies.management import MANAGEMENT, ONE_HOST
+from fusion.studies.loss_results import Lack
 from fusion.studies.overview import ClusterOverview
 from fusion.studies.relocation.result import Filled
 from fusion.units import format_count
@@ -20,8 +21,16 @@ from fusion.units import format_count
 #: Clusters or datastores that a sentence names.
 _MOST_NAMED = 3
 
-#: Share of a datastore that its volumes may take before it is nearly full.
-_NEARLY_FULL = 0.9
+#: Share of a datastore to which its volumes may grow before it could fill up.
+_MOST_PROVISIONED = 0.9
+
+#: Cells of tables for the obstacles that are no lack of room.
+_LABELS = {
+    Lack.COPY: "no copy",
+    Lack.HA_FOR_COPY: "no HA",
+    Lack.LOCAL_DISKS: "local disks",
+    Lack.PINNED_HOST: "pinned VMs",
+}
 
 #: vCPUs for each core up to which planners go for servers.
 _USUAL_VCPUS_PER_CORE = 4
@@ -38,12 +47,7 @@ class Finding(NamedTuple):
         return f"{self.fact}: {self.reason}"
 
 
-def format_filling(share: float) -> str:
-    """Return a share in whole per cent."""
-    return f"{100 * share:,.0f} %" if isfinite(share) else "-"
-
-
-def after_loss(found: ClusterOverview | Filled, *, has_local_volumes: bool = False) -> str:
+def after_loss(found: ClusterOverview | Filled) -> str:
     """Return the share that VMs take of the scarcest resource after the worst loss of a host."""
     if isinstance(found, ClusterOverview) and found.hosts == 1 and not found.survives:
         return "no host"
@@ -55,9 +59,9 @@ def after_loss(found: ClusterOverview | Filled, *, has_local_volumes: bool = Fal
         lack = "too full" if isfinite(found.loss.share) else "blocked"
         state = format_filling(found.loss.share) if found.survives else lack
         return f"{found.loss.resource.removeprefix(POOL)} {state}"
-    has_local_volumes |= isinstance(found, Filled) and found.has_local_volumes
-    lack = "local disks" if has_local_volumes and found.loss.share <= 1 else "too full"
-    return format_filling(found.loss.share) if found.survives else lack
+    if found.obstacle is None:
+        return format_filling(found.loss.share)
+    return _LABELS.get(found.obstacle.lack, "too full")
 
 
 def fullest_host(found: ClusterOverview) -> str:
@@ -72,6 +76,7 @@ def findings(found: Overview) -> Iterator[Finding]:
     """
     yield from _first_full(found)
     yield from findings_on_failures(found)
+    yield from _fatal_racks(found)
     yield from nearly_full(found.datastores)
     yield from _full_datastores(found)
     yield from _many_vcpus(found)
@@ -80,6 +85,7 @@ def findings(found: Overview) -> Iterator[Finding]:
 def findings_on_failures(found: Overview) -> Iterator[Finding]:
     """Yield those of the ``findings`` that matter when a host fails."""
     yield from _without_spare(found)
+    yield from _missing_copies(found)
     yield from doubts_on_room(found.doubted)
     yield from _without_ha(found)
     yield from _troubled_pools(found)
@@ -111,28 +117,29 @@ def _without_spare(found: Overview) -> Iterator[Finding]:
     bad = [each for each in found.clusters if not each.survives]
     if not bad:
         return
-    worst, share = bad[0], bad[0].loss.share
-    resource = resource_name(worst.loss.resource)
-    whose = "its VMs" if len(bad) == 1 else f"VMs of {worst.name}"
-    why = f"without {worst.loss.host}, "
-    if worst.loss.resource == QUORUM:
-        why = f"without any one host, {worst.name} loses its quorum; add a vote"
-    elif worst.loss.resource == MANAGEMENT:
-        why += ONE_HOST
-    elif worst.loss.resource.startswith(POOL):
-        why += worst.pools[0]
-    elif not isfinite(share):
-        why += f"{whose} have no {resource} at all"
-    elif share > 1:
-        why += f"{whose} need {format_filling(share)} of the {resource}"
-    elif pinned := found.pinned.get(worst.name):
-        why = f"{pinned:,} of {whose if len(bad) == 1 else f'the {whose}'} can run on one host only"
-        if worst.name in found.with_local_volumes:
-            why += "; local volumes fail with their host"
-            why += "; mark VMs that are a part of their host with belongs_to_host"
-    else:
-        why += f"not all of {whose} find a host with enough room"
-    yield Finding(f"{_names(bad)} could not tolerate a host failure", why)
+    worst, obstacle = bad[0], bad[0].obstacle
+    assert obstacle is not None
+    why = why_no_host_may_fail(obstacle, worst.loss)
+    if obstacle.lack is Lack.QUORUM:
+        why += "; add a vote"
+    whose = f"in {worst.name}, " if len(bad) > 1 else ""
+    yield Finding(f"{_names(bad)} could not tolerate a host failure", whose + why)
+
+
+def _fatal_racks(found: Overview) -> Iterator[Finding]:
+    """Yield the clusters that tolerate a host failure, but not that of each rack."""
+    bad = [each for each in found.clusters if each.survives and each.name in found.fatal_racks]
+    if bad:
+        why = why_racks_must_not_fail(found.fatal_racks[bad[0].name])
+        whose = f"in {bad[0].name}, " if len(bad) > 1 else ""
+        yield Finding(f"{_names(bad)} could not tolerate a rack failure", whose + why)
+
+
+def _missing_copies(found: Overview) -> Iterator[Finding]:
+    """Yield the copies without room, unless they were the reason of ``_without_spare``."""
+    told = next((each.obstacle for each in found.clusters if each.obstacle), None)
+    if found.missing_copies and not (told and told.lack is Lack.COPY):
+        yield Finding("Replication is incomplete", found.missing_copies)
 
 
 def _without_ha(found: Overview) -> Iterator[Finding]:
@@ -160,7 +167,7 @@ def _troubled_pools(found: Overview) -> Iterator[Finding]:
 
 def nearly_full(datastores: Sequence[DatastoreUse]) -> Iterator[Finding]:
     """Yield the datastores that have little space left at the launch."""
-    full = [each for each in datastores if each.allocated > _NEARLY_FULL]
+    full = [each for each in datastores if each.allocated > NEARLY_FULL]
     full.sort(key=lambda each: -each.allocated)
     if len(full) == 1:
         share = format_filling(full[0].allocated)
@@ -171,7 +178,7 @@ def nearly_full(datastores: Sequence[DatastoreUse]) -> Iterator[Finding]:
 
 
 def _full_datastores(found: Overview) -> Iterator[Finding]:
-    full = [each for each in found.datastores if each.overcommit > _NEARLY_FULL]
+    full = [each for each in found.datastores if each.overcommit > _MOST_PROVISIONED]
     full.sort(key=lambda each: -each.overcommit)
     if full:
         whose = "its volumes" if len(full) == 1 else f"volumes of {full[0].name}"

@@ -51,7 +51,7 @@ def relocation_of(
     chosen, notes = _waves(estate.datacenter, moving, waves)
     policies = stopping(policy.made(policy.sources(there.datacenter)))
     plan = MovePlan(chosen, cluster_of)
-    found = relocate(estate, there, plan, policies, limits=limits, monthly=monthly)
+    found = relocate(estate, there, plan, policies, whole=platform, limits=limits, monthly=monthly)
     return replace(found, datacenter=with_own_vms(found.datacenter, platform)), notes
 
 

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from math import isfinite
 from typing import NamedTuple
 
-from cluster.studies.overview_phrases import format_filling, nearly_full
-from cluster.studies.resource_names import limited_by, resource_name
+from cluster.studies.obstacle_phrases import why_no_host_may_fail, why_racks_must_not_fail
+from cluster.studies.overview_phrases import nearly_full
+from cluster.studies.resource_names import format_filling, limited_by
 from fusion.base.names import format_names
-from fusion.policy.availability.lost_votes import QUORUM
+from fusion.storage.local_copies import Replicas
 from fusion.studies.capacity.pools import POOL
-from fusion.studies.management import MANAGEMENT, ONE_HOST
+from fusion.studies.loss_results import Lack
 from fusion.studies.relocation.arrival import ADMISSION
 from fusion.studies.relocation.result import Destination, Filled, Relocation
 from fusion.units import format_count
@@ -91,6 +91,8 @@ def details(found: Relocation, tolerated: int | None) -> Iterator[str]:
         told = not (each.left_out or after.survives) and after.loss.resource.startswith(POOL)
         for clause in after.pools[told:] if tolerated != 0 else ():
             yield f"{after.cluster}: if a host dies, {clause}"
+        if each.fatal_racks and after.survives:
+            yield f"{after.cluster}: {why_racks_must_not_fail(each.fatal_racks)}"
     good = _good_waves(found, tolerated)
     if 0 < good < len(found.steps):
         spare = "" if tolerated == 0 else ", even if any one host dies"
@@ -134,19 +136,8 @@ def _lacking(found: Destination, tolerated: int | None) -> str:
 
 
 def _without_spare(found: Destination) -> str:
-    loss = found.filled.loss
-    resource = resource_name(loss.resource)
-    why = f"without {loss.host}, its VMs need {format_filling(loss.share)} of the {resource}"
-    if loss.resource == QUORUM:
-        why = "without any one host, it loses its quorum"
-    elif loss.resource == MANAGEMENT:
-        why = f"without {loss.host}, {ONE_HOST}"
-    elif loss.resource.startswith(POOL):
-        why = f"without {loss.host}, {found.filled.pools[0]}"
-    elif loss.share <= 1 and found.filled.has_local_volumes:
-        why = "VMs with local volumes cannot restart on another host"
-    elif loss.share <= 1 or not isfinite(loss.share):
-        why = f"without {loss.host}, not all of its VMs find a host with enough room"
+    assert found.filled.obstacle is not None
+    why = why_no_host_may_fail(found.filled.obstacle, found.filled.loss)
     if found.more_with_a_spare is None:
         return why
     return (
@@ -200,12 +191,16 @@ def sentences(found: Relocation) -> Iterator[str]:
     if about.off:
         need = "is off and needs" if about.off == 1 else "are off and need"
         yield f"{_vms(about.off)} {need} only space for disks"
-    moved = {each.name for each in found.vms}
-    if local := sum(vm.spec.name in moved for vm in found.datacenter.vms if vm.spec.local_host):
+    moved, replicas = {each.name for each in found.vms}, Replicas(found.datacenter)
+    specs = (vm.spec for vm in found.datacenter.vms if vm.spec.name in moved)
+    if local := sum(bool(vm.local_host) and not replicas.interval_s(vm) for vm in specs):
         yield (
             f"{_vms(local)} can run on one new host only, whose local datastore was chosen by its "
             "name or its space alone"
         )
+    obstacles = (each.filled.obstacle for each in found.destinations)
+    if found.missing_copies and not any(it and it.lack is Lack.COPY for it in obstacles):
+        yield found.missing_copies
     yield from map(str, nearly_full(found.datastores))
     full = [each for each in found.datastores if each.overcommit > 1]
     if full:

@@ -22,6 +22,7 @@ from fusion.spec import Datacenter, VmSpec
 from fusion.storage.datastores import DatastoreUse
 from fusion.storage.local_copies import Replicas, copy_bytes, has_room_for_copy
 from fusion.storage.local_volumes import unbound
+from fusion.units import format_count, format_size
 
 #: Hosts that a reason names.
 _MOST_NAMED = 3
@@ -36,19 +37,19 @@ class PlannedCopies:
         self.hosts_of: dict[str, tuple[str, ...]] = {}
         #: Space that copies take, by datastore.
         self.taken_bytes = Counter[str]()
-        #: Space of the copies that find no room, by datastore.
-        self.refused_bytes = Counter[str]()
+        #: Space that is left beside them, by datastore; empty without replication.
+        self.free_bytes = Counter[str]()
+        self._refused_bytes = Counter[str]()
         #: VMs of which at least one copy finds no room.
         self.refused_vms: set[str] = set()
         if replicas := Replicas(datacenter):
             self._make_copies(replicas)
 
     def _make_copies(self, replicas: Replicas) -> None:
-        datacenter = self._datacenter
-        allocated_bytes = allocated_at_launch(datacenter)
+        datacenter, free_bytes = self._datacenter, self.free_bytes
         stores = (store for array in datacenter.arrays for store in array.datastores)
-        free_bytes = Counter({it.name: it.capacity_bytes for it in stores})
-        free_bytes.subtract(allocated_bytes)
+        free_bytes.update({store.name: store.capacity_bytes for store in stores})
+        free_bytes.subtract(allocated_at_launch(datacenter))
         on = {host.name for host in datacenter.hosts if host.start}
         for vm in (planned.spec for planned in datacenter.vms if not planned.created_s):
             if not replicas.interval_s(vm):
@@ -62,16 +63,28 @@ class PlannedCopies:
                     self.taken_bytes.update(space)
                     hosts.append(host)
                 else:
-                    self.refused_bytes.update(space)
+                    self._refused_bytes.update(space)
                     self.refused_vms.add(vm.name)
             self.hosts_of[vm.name] = tuple(hosts)
 
     def added_to(self, uses: Iterable[DatastoreUse]) -> list[DatastoreUse]:
         """Return the use of datastores with the space of the copies."""
         return [
-            replace(use, allocated_bytes=use.allocated_bytes + self.taken_bytes[use.name])
+            replace(use, allocated_bytes=use.allocated_bytes + size, copy_bytes=size)
             for use in uses
+            for size in (self.taken_bytes[use.name],)
         ]
+
+    @property
+    def shortage(self) -> str:
+        """Clause on the copies that find no room; empty if all do."""
+        if not self.refused_vms:
+            return ""
+        lacking_bytes = self._refused_bytes - self.free_bytes
+        fullest = max(self._refused_bytes, key=lacking_bytes.__getitem__)
+        vms = format_count(len(self.refused_vms), "VM")
+        size = format_size(max(lacking_bytes[fullest], 1))
+        return f"there is no room for copies of {vms}; datastore {fullest} needs {size} more"
 
     @cached_property
     def move_requests(self) -> dict[str, PlacementRequest]:

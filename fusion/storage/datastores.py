@@ -18,7 +18,7 @@ class DatastoreUse:
     """Use of a datastore.
 
     ``allocated_bytes`` is reserved by thick volumes, written to thin ones, or taken by swap files,
-    other data and ballast. ``provisioned_bytes`` is the size of all volumes.
+    copies, other data and ballast. ``provisioned_bytes`` is the size of all volumes.
     """
 
     name: str
@@ -27,6 +27,7 @@ class DatastoreUse:
     provisioned_bytes: int
     volumes: int
     swap_bytes: int = 0
+    copy_bytes: int = 0  # of volumes that other hosts replicate to it
 
     @property
     def overcommit(self) -> float:
@@ -175,4 +176,5 @@ class Datastore:
             self.provisioned_bytes,
             self.volumes,
             self.swap_bytes,
+            self.copied_bytes,
         )

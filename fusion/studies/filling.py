@@ -1,4 +1,4 @@
-"""Shares that the VMs of a cluster take of its resources, and losses that it would not survive.
+"""Shares that the VMs of a cluster take of its resources, also after the loss of a host.
 
 The input is a ``Table`` (``known``), which describes one cluster in arrays:
 
@@ -24,7 +24,6 @@ import numpy as np
 
 from fusion.arrays import Bools, Floats, Ints
 from fusion.policy.amounts import AMOUNTS
-from fusion.studies.capacity.restarts import Restarts
 from fusion.studies.capacity.survival import fullest_first, replaced
 from fusion.studies.capacity.table import Table
 from fusion.studies.capacity.units import NOWHERE, Units, scales
@@ -65,7 +64,8 @@ class Filling:
         self._own_need = _need_of_own_vms(known, self._resources)
         self._used = known.units.held(host)[:, columns] + self._own_need
         self._capacity = known.room[:, columns] + self._own_need
-        self._names = [names[row] for row in known.rows.tolist()]
+        #: Names of the hosts of the cluster, by index.
+        self.names = [names[row] for row in known.rows.tolist()]
 
     def of_cluster(self, hosts: Bools, resource: str = "") -> Share:
         """Return the share of all ``hosts`` together, if wanted of one ``resource`` alone."""
@@ -76,7 +76,7 @@ class Filling:
 
     def of_hosts(self, hosts: Bools) -> Share:
         """Return the share of the fullest of ``hosts``."""
-        names = [name for name, chosen in zip(self._names, hosts.tolist(), strict=True) if chosen]
+        names = [name for name, chosen in zip(self.names, hosts.tolist(), strict=True) if chosen]
         return self._largest(self._used[hosts], self._capacity[hosts], names)
 
     def after_loss(self, hosts: Bools, lost: int | None) -> Share:
@@ -88,7 +88,7 @@ class Filling:
         capacity = self._capacity[hosts].sum(axis=0) - self._capacity[candidates]
         # Own VMs are lost with their host, so they need no room on the others.
         need = self._total_need + self._own_need[hosts].sum(axis=0) - self._own_need[candidates]
-        names = [self._names[index] for index in candidates.tolist()]
+        names = [self.names[index] for index in candidates.tolist()]
         return self._largest(need, capacity, names)
 
     def _largest(self, need: Floats, capacity: Floats, names: list[str]) -> Share:
@@ -115,13 +115,8 @@ def _need_of_own_vms(known: Table, resources: list[str]) -> Floats:
     return need
 
 
-def fatal_host(known: Table, host: Ints) -> int | None:
-    """Return the index of a host whose VMs would not all find another, if there is one.
-
-    The loss of each host has to pass two tests. First, ``replaced`` searches for any packing of its
-    units into the free room of the other hosts. Second, ``Restarts`` places its VMs as HA does, one
-    by one in the order of their priorities. HA can fail although a packing exists.
-    """
+def host_without_room(known: Table, host: Ints) -> int | None:
+    """Return the index of a host whose units no packing fits into the free room of the others."""
     units = known.units
     free = known.room - units.held(host)
     # Columns have different measures, so each is taken relative to the capacity of an average host.
@@ -132,10 +127,6 @@ def fatal_host(known: Table, host: Ints) -> int | None:
         if _fit_on_few(units, host, free, lost=lost, targets=roomiest):
             continue
         if replaced(units, host, left=free, lost=lost) is None:
-            return lost
-    restarts = Restarts(known, host)
-    for lost in fullest_first(host):
-        if not restarts.succeed_without([lost]):
             return lost
     return None
 

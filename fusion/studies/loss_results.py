@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from enum import StrEnum
 
 from fusion.base.shared_reasons import SharedReason
 from fusion.health.accounts.causes import Cause
@@ -12,6 +13,34 @@ from fusion.studies.pool_losses import PoolLoss
 
 #: Reason for a VM that has no room as the VMs are placed, in a cluster with automatic DRS.
 DRS_MAY_HELP = f"{reason_for(Cause.NO_ROOM)}; DRS may make room"
+
+
+class Lack(StrEnum):
+    """What is missing after a loss. Where several things are, answers name the first."""
+
+    QUORUM = "quorum"
+    MANAGEMENT = "management"
+    #: The array or datastore of a VM is among the lost parts.
+    STORAGE = "storage"
+    #: No other host has room for the copy of a replicated VM, or for its swap file.
+    COPY = "copy"
+    #: A replicated VM has no HA, and nothing else starts it from a copy.
+    HA_FOR_COPY = "ha_for_copy"
+    LOCAL_DISKS = "local_disks"
+    PINNED_HOST = "pinned_host"
+    #: No remaining host can take a VM.
+    HOST = "host"
+    #: All VMs restart, but only by overfilling hosts.
+    MEMORY = "memory"
+    CPU = "cpu"
+    #: A pool blocks VMs, or has no room for its data.
+    POOL = "pool"
+    #: All VMs restart, but exceed the limits that a planner has set.
+    LIMITS = "limits"
+
+
+#: Lacks of VMs that are bound to their hosts, against which further hosts do not help.
+OF_BOUND_VMS = Lack.COPY, Lack.HA_FOR_COPY, Lack.LOCAL_DISKS, Lack.PINNED_HOST
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,6 +66,8 @@ class ClusterLoss:
     busiest: str
     #: Share of the time in which the VMs of any host demand more than it has.
     cpu_short: float
+    #: Whether that is more than a study tolerates.
+    lacks_cpu: bool
 
     @property
     def harm(self) -> tuple[float, ...]:
@@ -57,7 +88,7 @@ class Loss:
     ``staying_down`` has the VMs that do not return by themselves, with reasons in the words of all
     answers. Of these, the ones ``left_out`` cannot run even if an operator starts them, and the
     ``blocked`` ones wait for a pool or a local datastore. ``without_standby`` is the number of
-    protected VMs that find no new standby.
+    protected VMs that find no new standby. ``lacks`` has what each VM that is left out lacks.
     """
 
     what: str
@@ -68,6 +99,7 @@ class Loss:
     blocked: tuple[SharedReason, ...]
     without_standby: int
     pools: tuple[PoolLoss, ...]
+    lacks: dict[str, Lack]
 
     @property
     def awaiting_drs(self) -> list[str]:

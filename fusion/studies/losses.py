@@ -10,7 +10,6 @@ VMs that a pool blocks are left out wherever they run, even if a rebuild ends th
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from dataclasses import replace
 from functools import cached_property
 from math import inf
 from typing import NamedTuple
@@ -22,21 +21,23 @@ from fusion.base.reasons import is_lack_of_room
 from fusion.base.shared_reasons import grouped
 from fusion.health.accounts.causes import Cause
 from fusion.health.vm_fates.words import reason_for
-from fusion.policy.availability.failover_room import all_turns, without_hosts
+from fusion.policy.availability.failover_room import all_turns
 from fusion.policy.availability.lost_votes import more_votes, without_quorum
 from fusion.policy.availability.restart_plan import why_no_ha
-from fusion.policy.availability.restarts import Waiting, rank
-from fusion.policy.balancing.estimates import automations_of
-from fusion.policy.balancing.settings import Automation
-from fusion.policy.costs import ROUNDING_MHZ
+from fusion.policy.availability.restarts import Turn, Waiting, rank
 from fusion.policy.launch import Launch
 from fusion.policy.placement import POLICIES, PlacementPolicy, place_all
 from fusion.policy.planned_copies import PlannedCopies
-from fusion.policy.snapshot import NORMAL, PlacementRequest, companions
+from fusion.policy.swap_room import take_swap_room
 from fusion.spec import ClusterSpec, Datacenter, VmSpec, VolumeSpec
-from fusion.studies.loss_results import DRS_MAY_HELP, ClusterLoss, Loss
-from fusion.studies.pool_losses import PoolLosses
+from fusion.storage.local_copies import on_copy
+from fusion.studies.loss_results import DRS_MAY_HELP, ClusterLoss, Lack, Loss
+from fusion.studies.pool_losses import Block, PoolLosses
+from fusion.studies.remaining_hosts import Loads, RemainingHosts
 from fusion.vms.guest.expected import expected_mhz
+
+_NO_ROOM_FOR_COPY = "the disks are local, and no other host has room for a copy"
+_ONLY_HA_USES_COPIES = "the disks are local, and only HA restarts a VM from a copy"
 
 
 class _Down(NamedTuple):
@@ -44,6 +45,7 @@ class _Down(NamedTuple):
 
     why: str
     reason: str
+    lack: Lack
 
 
 class Losses:
@@ -63,7 +65,8 @@ class Losses:
             name: policies.get(name) or POLICIES[cluster.placement]
             for name, cluster in self._clusters.items()
         }
-        self._from_copies = PlannedCopies(datacenter).restart_requests
+        self.copies = PlannedCopies(datacenter)
+        self._from_copies = self.copies.restart_requests
         running = [vm.spec for vm in datacenter.vms if vm.spec.name in launch.row_of]
         self._own_vms = [vm for vm in running if vm.belongs_to_host]
         workloads = (vm for vm in running if not vm.belongs_to_host)
@@ -95,17 +98,19 @@ class Losses:
         without_disks = self._without_disks(gone, lost) if gone else {}
         blocks, pools = self._pools.of(names)
         blocks = {vm: block for vm, block in blocks.items() if vm not in self._from_copies}
-        blocked = {vm: _Down(block.why, block.reason) for vm, block in blocks.items()}
+        blocked = {vm: self._blocked(vm, block) for vm, block in blocks.items()}
         # A blocked VM still needs a host once its pool is rebuilt, unless the block never ends.
         endless = {vm for vm, block in blocks.items() if block.lasts_s == inf}
         blocked_for_good = {vm.name: blocked[vm.name] for vm in on_lost if vm.name in endless}
         outvoted = self._without_quorum(lost)
         cannot_run = blocked_for_good | without_disks | outvoted
 
-        now = _Remaining(self._launch, lost, self._load_mhz, self._demand_mhz)
+        with_host = {vm.name for vm in self._own_vms if self._launch.row_of[vm.name] in lost}
+        lost_vms = *(vm.name for vm in on_lost), *with_host
+        now = RemainingHosts(self._launch, lost, lost_vms, self._load_mhz, self._demand_mhz)
         for name in cannot_run:
             now.stop(name)
-        down, by_hand = self._recover(on_lost, cannot_run, now, lost)
+        down, by_hand = self._recover(on_lost, cannot_run, now, with_host)
         without_standby = now.renew_standbys(self._policy, without=down)
 
         left_out = blocked | down
@@ -132,18 +137,30 @@ class Losses:
             blocked=grouped(_in_full(blocked)),
             without_standby=without_standby,
             pools=pools,
+            lacks={vm: each.lack for vm, each in left_out.items()},
         )
+
+    def _blocked(self, vm: str, block: Block) -> _Down:
+        """Return the cause for a VM that waits for a pool, or for its local datastore."""
+        if not block.is_local:
+            return _Down(block.why, block.reason, Lack.POOL)
+        if vm in self.copies.move_requests:
+            return _Down(_ONLY_HA_USES_COPIES, block.reason, Lack.HA_FOR_COPY)
+        if vm in self.copies.refused_vms and not self.copies.hosts_of[vm]:
+            return _Down(_NO_ROOM_FOR_COPY, block.reason, Lack.COPY)
+        return _Down(block.why, block.reason, Lack.LOCAL_DISKS)
 
     def _recover(
         self,
         on_lost: Sequence[VmSpec],
         cannot_run: Mapping[str, _Down],
-        now: _Remaining,
-        lost: Sequence[int],
+        now: RemainingHosts,
+        with_host: set[str],
     ) -> tuple[dict[str, _Down], set[str]]:
         """Move the VMs of lost hosts to those that remain: by takeovers, by HA, and by hand.
 
-        Return the VMs that stay down, with their reasons, and those that need an operator.
+        The VMs ``with_host`` belong to lost hosts, and are gone. Return the other VMs that stay
+        down, with their reasons, and those that need an operator.
         """
         down = dict(cannot_run)
         moving = [vm for vm in on_lost if vm.name not in down and not now.take_over(vm.name)]
@@ -153,7 +170,6 @@ class Losses:
         def not_given_up(vms: Sequence[VmSpec]) -> list[VmSpec]:
             return [vm for vm in vms if vm.name not in down]
 
-        with_host = {vm.name for vm in self._own_vms if self._launch.row_of[vm.name] in lost}
         if self._datacenter.manager.needed_for_ha:
             down |= self._without_management(moving, down.keys() | with_host)
         down |= self._restart(not_given_up(with_ha), now)
@@ -200,7 +216,7 @@ class Losses:
             resets = ", and the watchdog resets its hosts with HA VMs" if reset else ""
             advice = more_votes(self._datacenter, cluster, missing)
             text, down = f"cluster {cluster} loses its quorum{resets}; {advice}", reset.union(lost)
-            cause = _Down(text, reason_for(Cause.NO_QUORUM, f"cluster {cluster}"))
+            cause = _Down(text, reason_for(Cause.NO_QUORUM, f"cluster {cluster}"), Lack.QUORUM)
             why |= {vm.name: cause for vm in vms if row_of[vm.name] in down}
         return why
 
@@ -213,7 +229,7 @@ class Losses:
             return {}
         without = " and ".join(own or named)
         text = f"management is down without {without}; add a VM elsewhere to vrm.vms"
-        return {vm.name: _Down(text, reason_for(Cause.MANAGEMENT)) for vm in vms}
+        return {vm.name: _Down(text, reason_for(Cause.MANAGEMENT), Lack.MANAGEMENT) for vm in vms}
 
     def _is_protected(self, vm: VmSpec) -> bool:
         return vm.name not in self._left_off
@@ -227,53 +243,67 @@ class Losses:
     def _without_ha(self, vms: Collection[str]) -> dict[str, str]:
         return {vm: self._left_off[vm] for vm in sorted(vms) if vm in self._left_off}
 
-    def _restart(self, vms: Sequence[VmSpec], now: _Remaining) -> dict[str, _Down]:
+    def _restart(self, vms: Sequence[VmSpec], now: RemainingHosts) -> dict[str, _Down]:
         """Restart ``vms`` as the VRM does; return those without a host."""
         why = dict[str, _Down]()
         for name, cluster in self._clusters.items():
-            waiting = [
-                Waiting.of(
-                    number, vm, self._from_copies.get(vm.name) or self._launch.requests[vm.name]
-                )
-                for number, vm in enumerate(vms)
-                if vm.cluster == name
-            ]
-            for turn in (
-                all_turns(waiting, now.hosts, cluster, self._policy[name]) if waiting else ()
-            ):
-                vm = vms[turn.waiting.vm_number].name
-                if turn.host is not None:
-                    now.run(turn.waiting.request, turn.host)
-                elif now.has_lost_all_hosts(name):
-                    why[vm] = _Down(turn.why, reason_for(Cause.HOST_DOWN))
-                elif is_lack_of_room(turn.why) and now.could_make_room(cluster, turn.waiting):
-                    why[vm] = _Down(turn.why, DRS_MAY_HELP)
-                else:
-                    why[vm] = _without_host(turn.why)
+            if members := [vm for vm in vms if vm.cluster == name]:
+                why |= self._restart_in(cluster, members, now)
         return why
 
-    def _start(self, vms: Sequence[VmSpec], now: _Remaining) -> dict[str, _Down]:
+    def _restart_in(
+        self, cluster: ClusterSpec, vms: Sequence[VmSpec], now: RemainingHosts
+    ) -> dict[str, _Down]:
+        """Restart the ``vms`` of one cluster; return those without a host.
+
+        A host refuses a restart from a copy if it has no room for the VM's swap file. HA then tries
+        the other hosts, and the VMs that wait can use the memory that was meant for that VM.
+        """
+        waiting = {
+            vm.name: Waiting.of(
+                number, vm, self._from_copies.get(vm.name) or self._launch.requests[vm.name]
+            )
+            for number, vm in enumerate(vms)
+        }
+        free_bytes, refusals = dict(self.copies.free_bytes), dict[str, str]()
+        down = dict[str, _Down]()
+        while True:
+            policy = self._policy[cluster.name]
+            for turn in all_turns([*waiting.values()], now.hosts, cluster, policy):
+                vm = vms[turn.waiting.vm_number]
+                if turn.host is None:
+                    down[vm.name] = _not_restarted(vm, turn, refusals.get(vm.name), cluster, now)
+                elif why := self._take_swap_room(vm, turn.host, free_bytes):
+                    waiting[vm.name] = now.avoiding(turn.waiting, turn.host)
+                    refusals[vm.name] = why
+                else:
+                    now.run(waiting.pop(vm.name).request, turn.host)
+            if down.keys() == waiting.keys():
+                return down
+            down.clear()
+
+    def _take_swap_room(self, vm: VmSpec, host: str, free_bytes: dict[str, int]) -> str:
+        """Take room for a swap file that moves to ``host``; return the reason if there is none."""
+        if vm.name not in self._from_copies:
+            return ""
+        return take_swap_room(on_copy(vm, host), self._clusters[vm.cluster], free_bytes)
+
+    def _start(self, vms: Sequence[VmSpec], now: RemainingHosts) -> dict[str, _Down]:
         """Start ``vms`` as an operator does; return those without a host."""
         why = dict[str, _Down]()
         for name, policy in self._policy.items():
-            requests = [self._launch.requests[vm.name] for vm in vms if vm.cluster == name]
+            members = [vm for vm in vms if vm.cluster == name]
+            if not members:
+                continue
+            requests = [self._launch.requests[vm.name] for vm in members]
             now.expect(requests)
-            for request, decision in zip(
-                requests, place_all(requests, now.hosts, policy) if requests else (), strict=True
-            ):
+            decisions = place_all(requests, now.hosts, policy)
+            for vm, request, decision in zip(members, requests, decisions, strict=True):
                 if decision.host is None:
-                    why[request.vm] = _without_host(decision.why)
+                    why[vm.name] = _without_host(vm, decision.why)
                 else:
                     now.run(request, decision.host)
         return why
-
-
-class _Loads(NamedTuple):
-    memory_load: float
-    cpu_load: float
-    cpu_short: float
-    busiest: str
-    overfilled: tuple[str, ...]
 
 
 class _VmOutcomes(NamedTuple):
@@ -284,7 +314,7 @@ class _VmOutcomes(NamedTuple):
     without_storage: set[str]
     started_by_hand: set[str]
 
-    def of_cluster(self, cluster: str, affected: set[str], loads: _Loads) -> ClusterLoss:
+    def of_cluster(self, cluster: str, affected: set[str], loads: Loads) -> ClusterLoss:
         left_out = {vm: reason for vm, reason in self.left_out.items() if vm in affected}
         staying_down = {vm: reason for vm, reason in self.staying_down.items() if vm in affected}
         no_disks = len(self.without_storage.intersection(left_out))
@@ -300,127 +330,30 @@ class _VmOutcomes(NamedTuple):
         )
 
 
-class _Remaining:
-    """Hosts that remain after a loss, with the VMs that they get."""
-
-    def __init__(
-        self,
-        launch: Launch,
-        lost: Sequence[int],
-        load_mhz: Floats,
-        demand_mhz: Mapping[str, Floats],
-    ) -> None:
-        self._launch, self._demand_mhz = launch, demand_mhz
-        self.hosts = replace(without_hosts(launch.hosts.working_copy(), lost), kept_back=None)
-        self._standbys = launch.standbys.copy()
-        self._load_mhz = load_mhz.copy()
-        self._load_mhz[lost] = 0.0
-        self._lost = frozenset(lost)
-        self._moved = dict[str, int]()
-        self._taken_over = set[str]()
-        for name, row in launch.row_of.items():
-            request = launch.requests[name]
-            if row in self._lost and request.rules and self.hosts.tenancy is not None:
-                self.hosts.tenancy.add(request.rules, row, times=-1)
-
-    def stop(self, vm: str) -> None:
-        """Count the load of a VM that cannot run without its disks no longer."""
-        row = self._launch.row_of[vm]
-        if row not in self._lost:
-            self._load_mhz[row] -= self._demand_mhz[vm]
-
-    def expect(self, requests: Sequence[PlacementRequest]) -> None:
-        """Keep room for those of ``requests`` that have to share a host with others."""
-        tenancy = self.hosts.tenancy
-        if tenancy is not None:
-            self.hosts = replace(self.hosts, companions=companions(requests, tenancy.rules))
-
-    def run(self, request: PlacementRequest, host: str) -> None:
-        """Run a VM on ``host``."""
-        row = self.hosts.names.index(host)
-        self.hosts.commit(row, request)
-        self._load_mhz[row] += self._demand_mhz[request.vm]
-        self._moved[request.vm] = row
-
-    def take_over(self, vm: str) -> bool:
-        """Return whether the standby of a lost VM takes over."""
-        row = self._standbys.row_of.get(vm)
-        if row is None or row in self._lost:
-            return False
-        self._standbys.end(vm, self._launch.row_of[vm], self.hosts)
-        self.run(self._launch.requests[vm], self.hosts.names[row])
-        self._taken_over.add(vm)
-        return True
-
-    def has_taken_over(self, vm: str) -> bool:
-        return vm in self._taken_over
-
-    def has_lost_all_hosts(self, cluster: str) -> bool:
-        return self._lost.issuperset(places(self.hosts.of_cluster(cluster)).tolist())
-
-    def could_make_room(self, cluster: ClusterSpec, vm: Waiting) -> bool:
-        """Return whether DRS moves VMs by itself, and all free memory together would take ``vm``.
-
-        A study makes no such moves.
-        """
-        hosts = self.hosts
-        on = hosts.of_cluster(cluster.name) & (hosts.state == NORMAL)
-        free_bytes = int(np.maximum(hosts.memory_free_bytes[on], 0).sum())
-        is_automatic = Automation.AUTOMATIC in automations_of(cluster)
-        return is_automatic and free_bytes >= vm.request.memory_bytes
-
-    def renew_standbys(
-        self, policy: Mapping[str, PlacementPolicy], without: Collection[str]
-    ) -> int:
-        """Place standbys for VMs that have lost theirs; return for how many there is no host."""
-        before = self._launch.standbys.row_of
-        for vm, row in before.items():
-            if vm in self._standbys.row_of and row in self._lost:
-                self._standbys.end(vm, self._launch.row_of[vm], self.hosts)
-        lacking = [
-            (self._launch.requests[vm], self._moved.get(vm, self._launch.row_of[vm]))
-            for vm in before
-            if vm not in self._standbys.row_of and vm not in without
-        ]
-        for request, primary in lacking:
-            self._standbys.expect(request, primary)
-        return sum(
-            not self._standbys.add(request, primary, self.hosts, policy[request.cluster])
-            for request, primary in lacking
-        )
-
-    def loads(self, cluster: str) -> _Loads:
-        """Return the loads of the hosts of ``cluster`` that are on."""
-        hosts = self.hosts
-        on = places(hosts.of_cluster(cluster) & (hosts.state == NORMAL))
-        if not on.size:
-            return _Loads(0.0, 0.0, 0.0, "", ())
-        used_bytes = hosts.memory_committed_bytes[on]
-        capacity_bytes = np.maximum(hosts.memory_bytes[on], 1)
-        fullest_first = on[np.argsort(-used_bytes / capacity_bytes, kind="stable")]
-        overfilled = fullest_first[: np.count_nonzero(used_bytes > capacity_bytes)]
-        capacity_mhz = hosts.cpu_mhz[on, None]
-        load = self._load_mhz[on] / np.maximum(capacity_mhz, 1.0)
-        is_short = (self._load_mhz[on] > capacity_mhz + ROUNDING_MHZ).any(axis=0)
-        return _Loads(
-            memory_load=float(used_bytes.sum() / capacity_bytes.sum()),
-            cpu_load=max(0.0, float(load.max())),  # stopped VMs leave rounding errors
-            cpu_short=float(is_short.mean()),
-            busiest=hosts.names[on[load.max(axis=1).argmax()]],
-            overfilled=tuple(hosts.names[row] for row in overfilled),
-        )
-
-
 def _in_full(down: Mapping[str, _Down]) -> dict[str, str]:
     return {vm: each.why for vm, each in down.items()}
 
 
 def _without_storage(why: str, place: str) -> _Down:
-    return _Down(why, reason_for(Cause.NO_STORAGE, place))
+    return _Down(why, reason_for(Cause.NO_STORAGE, place), Lack.STORAGE)
 
 
-def _without_host(why: str) -> _Down:
-    return _Down(why, reason_for(Cause.NO_ROOM if is_lack_of_room(why) else Cause.NO_HOST))
+def _not_restarted(
+    vm: VmSpec, turn: Turn, refusal: str | None, cluster: ClusterSpec, now: RemainingHosts
+) -> _Down:
+    """Return the cause for a VM that gets no host in its ``turn``, perhaps after a ``refusal``."""
+    if refusal:
+        return _Down(refusal, reason_for(Cause.NO_ROOM), Lack.COPY)
+    if now.has_lost_all_hosts(cluster.name):
+        return _Down(turn.why, reason_for(Cause.HOST_DOWN), Lack.HOST)
+    if is_lack_of_room(turn.why) and now.could_make_room(cluster, turn.waiting):
+        return _Down(turn.why, DRS_MAY_HELP, Lack.HOST)
+    return _without_host(vm, turn.why)
+
+
+def _without_host(vm: VmSpec, why: str) -> _Down:
+    reason = reason_for(Cause.NO_ROOM if is_lack_of_room(why) else Cause.NO_HOST)
+    return _Down(why, reason, Lack.PINNED_HOST if vm.pinned_to else Lack.HOST)
 
 
 def _lost_place(volumes: Iterable[VolumeSpec], gone: frozenset[str]) -> str:

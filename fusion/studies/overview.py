@@ -8,10 +8,7 @@ from dataclasses import dataclass, replace
 import numpy as np
 
 from fusion.arrays import Ints
-from fusion.policy.availability.lost_votes import QUORUM
-from fusion.policy.availability.quorum import spare_votes
 from fusion.policy.availability.restart_plan import ha_restarts
-from fusion.policy.launch import OFF
 from fusion.policy.placement import PlacementPolicy
 from fusion.policy.snapshot import NORMAL
 from fusion.spec import ClusterSpec
@@ -20,12 +17,13 @@ from fusion.studies.capacity.table import Table, Vm, table
 from fusion.studies.capacity.units import NOWHERE
 from fusion.studies.demands import demand_of
 from fusion.studies.estate import NO_HOST, Estate
-from fusion.studies.filling import Filling, Share, fatal_host
+from fusion.studies.filling import Filling, Share
+from fusion.studies.host_failure import after_failure
 from fusion.studies.initial import InitialPlacement
 from fusion.studies.launched import launched
-from fusion.studies.management import MANAGEMENT, tolerated_losses, vrm_hosts
-from fusion.studies.pool_failures import AfterFailure, with_pools
+from fusion.studies.loss_results import Lack
 from fusion.studies.standbys import standby_places
+from fusion.studies.tolerance import Obstacle
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,8 +33,8 @@ class ClusterOverview:
     ``cpu_load`` is the share of the processors that VMs demand in their busiest half hour, or
     reserve, and ``memory_load`` that of the memory which they have. ``first`` is the resource that
     runs out first, and ``fullest_host`` the host that has least left. ``loss`` is what the others
-    need for all VMs if the worst host fails; these fit there only if the cluster ``survives``.
-    ``pools`` has a clause for each of its pools that does not become healthy again then.
+    need for all VMs if the worst host fails; the cluster ``survives`` unless there is an
+    ``obstacle``. ``pools`` has a clause for each of its pools that is in trouble then.
     """
 
     name: str
@@ -61,6 +59,7 @@ class ClusterOverview:
     ha: bool = True
     #: VMs that HA would not restart, by their own setting or by that of the cluster.
     vms_without_ha: int = 0
+    obstacle: Obstacle | None = None
 
     @property
     def vcpus_per_core(self) -> float:
@@ -69,14 +68,21 @@ class ClusterOverview:
 
 
 def overview(
-    estate: Estate, until_s: float, policies: Mapping[str, PlacementPolicy] = {}
+    estate: Estate,
+    until_s: float,
+    obstacles: Mapping[str, Obstacle | None],
+    policies: Mapping[str, PlacementPolicy] = {},
 ) -> list[ClusterOverview]:
     """Return the overview of each cluster, the fullest first.
 
-    ``policies`` are custom policies by cluster, which replace the configured ones.
+    ``obstacles`` has the clusters that cannot tolerate a host failure. ``policies`` are custom
+    policies by cluster, which replace the configured ones.
     """
     launch = _Launch(estate, until_s, policies)
-    found = [_overview(launch, cluster) for cluster in range(len(estate.clusters))]
+    found = [
+        _overview(launch, row, obstacles.get(cluster.name))
+        for row, cluster in enumerate(estate.clusters)
+    ]
     return sorted(found, key=lambda each: -each.first.share)
 
 
@@ -100,11 +106,6 @@ class _Launch:
         self._standbys: Mapping[str, int] = {}
         if estate.has_protected:
             self._standbys = standby_places(estate, placement, state).row_of
-        needed = estate.needed_vms
-        rows = {name: row for row, name in enumerate(estate.vm_names if needed else ())}
-        row_of = {vm: int(self.vm_host[rows[vm]]) for vm in needed if vm in rows}
-        running = {vm: row for vm, row in row_of.items() if row != NO_HOST}
-        self.vrm_hosts = vrm_hosts(needed, running, self._standbys, estate.own_vrm_rows)
         present = np.flatnonzero((estate.vm_starts_s <= 0) & (estate.vm_ends_s > 0))
         demand_mhz = demand_of(estate, present, until_s)
         self._demand_mhz = dict(zip(present.tolist(), demand_mhz, strict=True))
@@ -138,7 +139,7 @@ class _Launch:
         return replace(vm, protected=False) if lacks_standby else vm
 
 
-def _overview(launch: _Launch, cluster: int) -> ClusterOverview:
+def _overview(launch: _Launch, cluster: int, obstacle: Obstacle | None) -> ClusterOverview:
     estate, members, sizes = launch.estate, launch.members(cluster), launch.estate.host_sizes
     known, host = launch.placed(cluster)
     in_use = launch.empty.in_use[known.rows]
@@ -151,20 +152,13 @@ def _overview(launch: _Launch, cluster: int) -> ClusterOverview:
         memory_bytes += own_bytes
         allocated_bytes += own_bytes
     filling = Filling(known, host, launch.empty.names)
-    fatal = fatal_host(known, host)
-    loss = filling.after_loss(launch.empty.state[known.rows] == NORMAL, fatal)
-    on = launch.empty.state[known.rows] != OFF
     spec = estate.clusters[cluster]
-    lacks_votes = on.sum() > 1 and spare_votes(spec.quorum, len(on), int(on.sum())) < 1
-    lacks_manager = len(members) > 0 and tolerated_losses(launch.vrm_hosts, known.rows) < 1
-    if lacks_votes:
-        loss = replace(loss, resource=QUORUM)
-    elif lacks_manager:
-        names = [launch.empty.names[row] for row in launch.vrm_hosts or ()]
-        loss = replace(loss, resource=MANAGEMENT, host=next(iter(names), loss.host))
-    # Other hosts may be too full already.
-    survives = fatal is None and loss.share <= 1 and not (lacks_votes or lacks_manager)
-    own = {launch.empty.names[row] for row in known.rows.tolist()}
+    without_host = int((launch.vm_host[members] == NO_HOST).sum())
+    taking_vms = launch.empty.state[known.rows] == NORMAL
+    if without_host and obstacle is None:
+        # Only running VMs were tried, but the share is that of all.
+        loss = filling.after_loss(taking_vms, None)
+        obstacle = Obstacle(Lack.HOST, (loss.host,), without_host) if loss.share > 1 else None
     assumed = estate.vm_load_assumed
     lacks_ha = np.array([not ha_restarts(vm, spec) for vm in estate.vm_groups], dtype=np.bool_)
     return ClusterOverview(
@@ -172,7 +166,7 @@ def _overview(launch: _Launch, cluster: int) -> ClusterOverview:
         hosts=len(known.rows),
         hosts_in_use=int(in_use.sum()),
         vms=len(members),
-        without_host=int((launch.vm_host[members] == NO_HOST).sum()),
+        without_host=without_host,
         cores=int(cores[kind[in_use]].sum()),
         vcpus=int(estate.vm_sizes.vcpus[group].sum()),
         memory_bytes=memory_bytes,
@@ -181,7 +175,7 @@ def _overview(launch: _Launch, cluster: int) -> ClusterOverview:
         memory_load=allocated_bytes / memory_bytes if memory_bytes else 0.0,
         first=filling.of_cluster(in_use),
         fullest_host=filling.of_hosts(in_use),
-        **with_pools(AfterFailure(loss, survives), estate.pools, own)._asdict(),
+        **after_failure(obstacle, filling, taking_vms, estate.pools)._asdict(),
         assumed_loads=0 if assumed is None else int(assumed[members].sum()),
         hosts_without_power=int((~sizes.metered[kind]).sum()),
         hosts_with_assumed_power=hosts_with_assumed_power(estate, known.rows),

@@ -32,6 +32,7 @@ class Block(NamedTuple):
     lasts_s: float
     why: str
     reason: str
+    is_local: bool
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,7 +147,8 @@ class _Trials:
         blocks = dict[str, Block]()
         for key in sorted(causes, key=lasts_s.__getitem__):
             why = self._why(causes[key], lasts_s[key])
-            blocks |= dict.fromkeys(vms[key], Block(lasts_s[key], why, self._reason(lasts_s[key])))
+            block = Block(lasts_s[key], why, self._reason(lasts_s[key]), self.is_local)
+            blocks |= dict.fromkeys(vms[key], block)
         longest_s = max((lasts_s[key] for key in causes if vms[key]), default=0.0)
         room_bytes = spec.room_bytes(host for host in spec.hosts if host not in gone)
         return blocks, PoolLoss(

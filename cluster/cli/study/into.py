@@ -28,7 +28,7 @@ from cluster.files.output_files import write_text
 from cluster.files.reports.page import without_shared_domain
 from cluster.studies.basis import basis_of
 from cluster.studies.estates import load_site
-from cluster.studies.overview_phrases import after_loss, format_filling
+from cluster.studies.overview_phrases import after_loss
 from cluster.studies.relocation import relocation_of
 from cluster.studies.relocation_phrases import (
     WaveRow,
@@ -37,6 +37,7 @@ from cluster.studies.relocation_phrases import (
     sentences,
     wave_rows,
 )
+from cluster.studies.resource_names import format_filling
 from cluster.studies.wave_table import parse_waves
 from fusion.base.shared_reasons import sentences as reasons
 from fusion.errors import InvalidInput
@@ -241,6 +242,10 @@ def document(found: Relocation) -> dict[str, Any]:
                 "more_hosts_if_any_may_fail": each.more_with_a_spare,
                 "tolerated_hosts": each.tolerated_hosts,
                 "any_rack_may_fail": each.any_rack_may_fail,
+                "fatal_racks": [
+                    {"rack": rack, "obstacle": asdict(why)}
+                    for rack, why in each.fatal_racks.items()
+                ],
             }
             for each in found.destinations
         ],

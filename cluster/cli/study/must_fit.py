@@ -8,31 +8,37 @@ from typing import TYPE_CHECKING
 from cluster.cli.terminal.text import paragraph
 from fusion.base.names import format_names
 from fusion.base.shared_reasons import SharedReason
+from fusion.studies.loss_results import Lack
 from fusion.units import format_count
 
 if TYPE_CHECKING:
     from cluster.studies.answers import Answers
     from fusion.studies.relocation.result import Relocation
+    from fusion.studies.tolerance import Obstacle
 
 _MOST_NAMES = 3
-
-#: Share of the time for which a host may lack CPU: half an hour a day, so that bursts do not count.
-_TOLERATED_SHORTAGE = 1 / 48
 
 
 def misfits_after_losses(found: Answers) -> Iterator[str]:
     """Yield the reasons why not all VMs fit after each loss."""
     yield from _without_host(found.without_room, "even without a loss")
-    losses = [loss for several in found.losses.values() for loss in several]
-    if fatal := [loss.what for loss in losses if loss.left_out]:
-        yield f"VMs cannot run after the loss of {format_names(fatal, _MOST_NAMES)}"
-    if overfull := [loss.what for loss in losses if loss.overfilled]:
-        yield f"memory is overfilled after the loss of {format_names(overfull, _MOST_NAMES)}"
+    losses_by_harm: dict[str, dict[str, None]] = {}
+    for what, obstacles in found.obstacles.items():
+        for obstacle in obstacles:
+            losses_by_harm.setdefault(_harm(obstacle), {})[what] = None
     if found.doubted:
-        lost = format_names(found.doubted, _MOST_NAMES)
-        yield f"the memory that hosts really use does not fit after the loss of {lost}"
-    if slow := [it.what for it in losses if it.cpu_short > _TOLERATED_SHORTAGE and not it.left_out]:
-        yield f"hosts lack CPU after the loss of {format_names(slow, _MOST_NAMES)}"
+        harm = "the memory that hosts really use does not fit"
+        losses_by_harm[harm] = dict.fromkeys(found.doubted)
+    for harm, losses in losses_by_harm.items():
+        yield f"{harm} after the loss of {format_names([*losses], _MOST_NAMES)}"
+
+
+def _harm(obstacle: Obstacle) -> str:
+    if obstacle.vms:
+        return "VMs cannot run"
+    if obstacle.lack is Lack.POOL:
+        return f"pool {obstacle.part} has too little room for its data"
+    return "hosts lack CPU" if obstacle.lack is Lack.CPU else "memory is overfilled"
 
 
 def misfits_after_move(found: Relocation, tolerated: int | None) -> Iterator[str]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from cluster.cli.study.arguments import StudyArguments
 from cluster.cli.study.basis import basis_text
@@ -15,9 +15,9 @@ from cluster.studies.overview import Overview, overview_of
 from cluster.studies.overview_phrases import (
     after_loss,
     findings,
-    format_filling,
     fullest_host,
 )
+from cluster.studies.resource_names import format_filling
 from fusion.storage.datastores import DatastoreUse
 from fusion.studies.estate import Estate
 from fusion.studies.overview import ClusterOverview
@@ -50,7 +50,7 @@ def begin(
 
 def overview_text(found: Overview) -> Iterator[str]:
     """Yield all clusters, the fullest datastores, and what to know about them."""
-    yield from _clusters(found.clusters, found.with_local_volumes)
+    yield from _clusters(found.clusters)
     used = [each for each in found.datastores if each.volumes or each.allocated_bytes]
     if used:
         yield ""
@@ -62,7 +62,7 @@ def overview_text(found: Overview) -> Iterator[str]:
         yield from paragraph(str(finding), indent=2)
 
 
-def _clusters(found: Sequence[ClusterOverview], local: Collection[str]) -> Iterator[str]:
+def _clusters(found: Sequence[ClusterOverview]) -> Iterator[str]:
     table = [
         Column("CLUSTER", [each.name for each in found], shortest=SHORTEST_NAME),
         Column("HOSTS", [f"{each.hosts:,}" for each in found], right=True, dispensable=2),
@@ -75,11 +75,7 @@ def _clusters(found: Sequence[ClusterOverview], local: Collection[str]) -> Itera
             right=True,
             dispensable=1,
         ),
-        Column(
-            "IF 1 DIES",
-            [after_loss(each, has_local_volumes=each.name in local) for each in found],
-            right=True,
-        ),
+        Column("IF 1 DIES", [after_loss(each) for each in found], right=True),
         Column("FULLEST HOST", [fullest_host(each) for each in found], dispensable=4),
     ]
     return columns.lines(table, table_width())

@@ -13,11 +13,10 @@ from cluster.studies.overview_phrases import (
     Finding,
     after_loss,
     findings,
-    format_filling,
     fullest_host,
 )
 from cluster.studies.report.tables import Row, write_table
-from cluster.studies.resource_names import resource_name
+from cluster.studies.resource_names import format_filling, resource_name
 from fusion.units import format_count, format_size
 
 #: Rows of a table in the page; the CSV tables have all.
@@ -100,7 +99,7 @@ def _clusters(found: Overview) -> Iterator[Cells]:
             ),
             _filled(
                 each.loss.share,
-                after_loss(each, has_local_volumes=each.name in found.with_local_volumes),
+                after_loss(each),
                 over=not each.survives,
             ),
             format_filling(each.cpu_load),

@@ -11,7 +11,7 @@ from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.page import document, provenance, section
 from cluster.files.reports.tables import Cells, grid
 from cluster.studies.basis import Basis
-from cluster.studies.overview_phrases import after_loss, format_filling
+from cluster.studies.overview_phrases import after_loss
 from cluster.studies.relocation_phrases import (
     details,
     headline,
@@ -21,7 +21,7 @@ from cluster.studies.relocation_phrases import (
 from cluster.studies.report.answers import full_when_table
 from cluster.studies.report.basis import basis_section
 from cluster.studies.report.tables import Row, write_table
-from cluster.studies.resource_names import resource_name
+from cluster.studies.resource_names import format_filling, resource_name
 from fusion.base.names import capitalised
 from fusion.studies.capacity.limits import Limits
 from fusion.studies.relocation.result import Filled, Relocation

@@ -12,6 +12,7 @@ from math import ceil, inf
 from typing import NamedTuple
 
 from fusion.base.names import format_names
+from fusion.policy.planned_copies import PlannedCopies
 from fusion.policy.swap_room import swap_needs, volumes_at_launch, with_swap_files
 from fusion.spec import Datacenter
 from fusion.storage.copies import in_distinct_domains
@@ -231,7 +232,7 @@ def _at_launch(pool: SizedPool, off: Collection[str]) -> SizedPool:
 def pools_of(datacenter: Datacenter, storage: float = 1.0) -> list[SizedPool]:
     """Return the pools of a datacenter at its launch."""
     specs = datacenter.pools
-    if not specs:
+    if all(spec.kind is PoolKind.LOCAL for spec in specs.values()):
         return []
     up = {host.name for host in datacenter.hosts if host.start and not host.maintenance}
     off = {host for spec in specs.values() for host in spec.hosts} - up
@@ -239,6 +240,8 @@ def pools_of(datacenter: Datacenter, storage: float = 1.0) -> list[SizedPool]:
 
 
 def datastores(datacenter: Datacenter) -> tuple[DatastoreUse, ...]:
-    """Return the use of all datastores by the volumes and swap files of VMs, the fullest first."""
+    """Return the use of all datastores by volumes, swap files and copies, the fullest first."""
     needs = swap_needs(((1, vm.spec) for vm in datacenter.vms if vm.at_launch), datacenter.clusters)
-    return tuple(with_swap_files(volumes_at_launch(datacenter), needs))
+    without_copies = with_swap_files(volumes_at_launch(datacenter), needs)
+    uses = PlannedCopies(datacenter).added_to(without_copies)
+    return tuple(sorted(uses, key=lambda use: -max(use.overcommit, use.allocated)))

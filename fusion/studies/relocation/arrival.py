@@ -3,41 +3,36 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
-from dataclasses import replace
-from functools import cached_property
+from collections.abc import Collection, Mapping, Sequence
 from itertools import count
-from math import comb
 
 import numpy as np
 
 from fusion.arrays import Bools, Ints
-from fusion.policy.availability.lost_votes import QUORUM
 from fusion.policy.availability.quorum import spare_votes
 from fusion.policy.launch import OFF, Launch
 from fusion.policy.placement import PlacementPolicy
 from fusion.spec import ClusterSpec, HostSpec
-from fusion.studies.capacity.bisection import last
 from fusion.studies.capacity.limits import NO_LIMITS, HostLimits
-from fusion.studies.capacity.restarts import Restarts
-from fusion.studies.capacity.survival import replaced, survives
+from fusion.studies.capacity.pools import SizedPool
+from fusion.studies.capacity.survival import replaced
 from fusion.studies.capacity.table import Vm, table
 from fusion.studies.capacity.units import NOWHERE
-from fusion.studies.filling import Filling, fatal_host
-from fusion.studies.management import MANAGEMENT, tolerated_losses
+from fusion.studies.filling import Filling, host_without_room
+from fusion.studies.host_failure import after_failure
+from fusion.studies.loss_results import Lack
+from fusion.studies.management import tolerated_losses
 from fusion.studies.more_vms import places_of
 from fusion.studies.relocation.places import find_places, further_hosts, too_large
 from fusion.studies.relocation.reasons import Reasons
 from fusion.studies.relocation.result import Filled
+from fusion.studies.tolerance import Obstacle
 
 #: Wave of VMs that are there already.
 THERE = -1
 
 #: Limit of clusters that keep room for failovers.
 ADMISSION = "admission control"
-
-#: Hosts that are tried to fail at once, and combinations of them.
-_MOST_TOLERATED, _MOST_LOSSES = 4, 200
 
 
 class Arrival:
@@ -113,28 +108,38 @@ class Arrival:
         if vms and self._refuser != ADMISSION:
             self._refuser = refuser
 
-    def after(self, wave: int) -> Filled:
-        """Return the cluster as it is after a ``wave``."""
+    def after(self, wave: int, obstacle: Obstacle | None, pools: Sequence[SizedPool]) -> Filled:
+        """Return the cluster after a ``wave``, given its ``obstacle`` and the ``pools`` by then."""
         there = self._there(wave)
         filling = Filling(self._whole.only(there), self._host[there], self._hosts.names)
-        may_fail = self._survives or wave <= self._last_surviving
-        fatal = None if may_fail else self._fatal(wave)
         members = [self._whole.members[unit] for unit in there.tolist()]
-        loss, quorate = filling.after_loss(self.in_use, fatal), self._keeps_quorum(1)
-        if not quorate:
-            loss = replace(loss, resource=QUORUM)
-        elif not self._keeps_manager(1):
-            names = [self._hosts.names[row] for row in self._managers or ()]
-            loss = replace(loss, resource=MANAGEMENT, host=next(iter(names), loss.host))
+        obstacle = obstacle or self._beyond_limits(there)
         return Filled(
             cluster=self.name,
             vms=sum(len(each.vms) for each in members if not each.is_standby),
             cpu_load=filling.of_cluster(self.in_use, "processors").share,
             memory_load=filling.of_cluster(self.in_use, "memory").share,
-            loss=loss,
-            survives=may_fail and quorate and self._keeps_manager(1),
             has_local_volumes=any(vm.request.vm in self._local for it in members for vm in it.vms),
+            **after_failure(obstacle, filling, self.in_use, pools)._asdict(),
         )
+
+    def keeps_limits(self, lost: Collection[str]) -> bool:
+        """Return whether the VMs of the ``lost`` hosts fit elsewhere within the limits."""
+        if self._known is self._whole:
+            return True
+        names, units = self._hosts.names, self._known.units
+        gone = [place for place, row in enumerate(self._known.rows.tolist()) if names[row] in lost]
+        left = self._known.room - units.held(self._host)
+        return replaced(units, self._host, left, gone) is not None
+
+    def _beyond_limits(self, there: Ints) -> Obstacle | None:
+        """Return a host failure after which the units ``there`` exceed the planner's limits."""
+        if self._known is self._whole:
+            return None
+        lost = host_without_room(self._known.only(there), self._host[there])
+        if lost is None:
+            return None
+        return Obstacle(Lack.LIMITS, (self._hosts.names[self._known.rows[lost]],))
 
     def further_hosts(self, specs: Sequence[HostSpec], *, spare: bool) -> tuple[str, int | None]:
         """Return a usual host of the cluster, and how many more like it make all VMs fit, with a
@@ -156,41 +161,6 @@ class Arrival:
         more = further_hosts(self._known.units, self._known.room, self._before, like, spare=spare)
         return specs[usual].name, None if more is None else max(more, voters)
 
-    def tolerated_hosts(self) -> int:
-        """Return how many hosts may fail at once, as far as that is quickly known."""
-        if not (self._survives and self._keeps_quorum(1) and self._keeps_manager(1)):
-            return 0
-        units, hosts = self._known.units, len(self._known.rows)
-        left, number = self._known.room - units.held(self._host), 1
-        while (
-            number < min(_MOST_TOLERATED, hosts - 1)
-            and self._keeps_quorum(number + 1)
-            and self._keeps_manager(number + 1)
-            and comb(hosts, number + 1) <= _MOST_LOSSES
-            and survives(units, self._host, left, number + 1)
-            and Restarts(self._known, self._host).succeed(number + 1)
-        ):
-            number += 1
-        return number
-
-    def any_rack_may_fail(self, specs: Sequence[HostSpec]) -> bool | None:
-        """Return whether VMs of any rack would fit on other hosts; None if there is only one."""
-        racks: dict[str, list[int]] = {}
-        for place, row in enumerate(self._known.rows.tolist()):
-            racks.setdefault(specs[row].rack, []).append(place)
-        if len(racks) < 2:
-            return None
-        units = self._known.units
-        left = self._known.room - units.held(self._host)
-        restarts = Restarts(self._known, self._host)
-        return self._survives and all(
-            self._keeps_quorum(int(self._on[lost].sum()))
-            and tolerated_losses(self._managers, self._known.rows[lost]) >= len(lost)
-            and replaced(units, self._host, left, lost) is not None
-            and restarts.succeed_without(lost)
-            for lost in racks.values()
-        )
-
     def _keeps_quorum(self, losses: int, added: int = 0) -> bool:
         hosts, on = len(self._on) + added, int(self._on.sum()) + added
         return (
@@ -202,14 +172,3 @@ class Arrival:
 
     def _there(self, wave: int) -> Ints:
         return np.flatnonzero((self._wave <= wave) & (self._host != NOWHERE))
-
-    @cached_property
-    def _last_surviving(self) -> int:
-        """Last wave after which any host may fail; what survives with all VMs does with fewer."""
-        most = int(self._wave.max(initial=THERE))
-        # 1 is here the state before the first wave, and 0 one without any VM.
-        return last(lambda number: self._fatal(number - 2) is None, most + 2) - 2
-
-    def _fatal(self, wave: int) -> int | None:
-        there = self._there(wave)
-        return fatal_host(self._known.only(there), self._host[there])

@@ -32,19 +32,21 @@ def arrive(
     limits: Limits,
     *,
     unstored: Mapping[str, Stored],
+    to_copies: Mapping[str, PlacementRequest],
     policies: Mapping[str, PlacementPolicy],
 ) -> tuple[list[Arrival], Launch]:
     """Return the ``clusters`` in which VMs arrive, and a launch that has all VMs that fit.
 
     ``launch`` has the other VMs alone. ``wave_of`` has the wave of each VM that arrives; pools
-    have no room for those that are ``unstored``.
+    have no room for those that are ``unstored``. Replicated VMs can go to any host that would have
+    a copy, by their requests ``to_copies``.
     """
     datacenter = site.datacenter
     hosts, request_of = empty_hosts(datacenter)
     started = [
         vm.spec for vm in datacenter.vms if vm.at_launch and vm.spec.name not in launch.why_none
     ]
-    requests = {vm.name: request_of(vm) for vm in started}
+    requests = {vm.name: to_copies.get(vm.name) or request_of(vm) for vm in started}
     requests |= _beside_others(requests.values(), hosts, launch.row_of)
     cluster_of = {cluster.name: cluster for cluster in datacenter.clusters}
     vms: dict[str, list[Vm]] = {name: [] for name in clusters}

@@ -11,6 +11,7 @@ import numpy as np
 
 from fusion.arrays import Bools
 from fusion.spec import Datacenter, VmSpec, VolumeSpec
+from fusion.storage.local_volumes import entry_of
 from fusion.storage.used_data import densities, first_volumes
 from fusion.studies.capacity.pools import pools_of
 from fusion.studies.capacity.reserves import Reserves
@@ -30,6 +31,19 @@ class Stored(NamedTuple):
     data_bytes: Mapping[str, int]
     lack: str = ""
     full: str = ""
+
+    def on_host(self, host: str) -> Stored:
+        """Return the disks on the local datastores of the same names on another ``host``."""
+        name_there = {
+            it.datastore: f"{entry_of(it.datastore, it.host)}.{host}" for it in self.volumes
+        }
+        return self._replace(
+            volumes=tuple(
+                replace(it, datastore=name_there[it.datastore], host=host) for it in self.volumes
+            ),
+            taken_bytes={name_there[name]: size for name, size in self.taken_bytes.items()},
+            data_bytes={name_there[name]: size for name, size in self.data_bytes.items()},
+        )
 
 
 class DiskSpace:

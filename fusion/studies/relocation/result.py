@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 from fusion.base.shared_reasons import SharedReason
@@ -10,6 +11,7 @@ from fusion.storage.datastores import DatastoreUse
 from fusion.studies.filling import Share
 from fusion.studies.growth import FullWhen
 from fusion.studies.relocation.waves import Wave
+from fusion.studies.tolerance import Obstacle
 
 
 @dataclass(frozen=True, slots=True)
@@ -18,8 +20,8 @@ class Filled:
 
     ``cpu_load`` is the share of the processors that VMs demand in their busiest half hour, and
     ``memory_load`` that of the memory. ``loss`` is what VMs need of the other hosts if the worst
-    one fails; all of them fit there only if the cluster ``survives``. ``pools`` has a clause for
-    each of its pools that does not become healthy again then.
+    one fails; the cluster ``survives`` that unless there is an ``obstacle``. ``pools`` has a
+    clause for each of its pools that is in trouble then.
     """
 
     cluster: str
@@ -28,6 +30,7 @@ class Filled:
     memory_load: float
     loss: Share
     survives: bool
+    obstacle: Obstacle | None = None
     pools: tuple[str, ...] = ()
     has_local_volumes: bool = False  # of running VMs
 
@@ -42,7 +45,7 @@ class Destination:
     ``more_with_a_spare``; None if no number of hosts is known to be enough.
 
     At least ``tolerated_hosts`` of its hosts may fail at once. ``any_rack_may_fail`` is None if
-    there is one rack only.
+    there is one rack only; ``fatal_racks`` are those that must not fail.
     """
 
     filled: Filled
@@ -57,6 +60,7 @@ class Destination:
     more_with_a_spare: int | None
     tolerated_hosts: int
     any_rack_may_fail: bool | None
+    fatal_racks: Mapping[str, Obstacle]
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,7 +115,8 @@ class Relocation:
     ``datacenter`` is the other one with all VMs that fit, on the hosts that were found for them.
     ``left_out`` are VMs that do not fit, by their present names, and ``without_room`` those there
     that have no host even without the move. ``datastores`` are those there with all volumes, the
-    fullest first. ``full_when`` is known if a growth was given.
+    fullest first. ``missing_copies`` is a clause on the copies that find no room. ``full_when`` is
+    known if a growth was given.
     """
 
     datacenter: Datacenter
@@ -122,6 +127,7 @@ class Relocation:
     without_room: tuple[SharedReason, ...]
     remarks: Remarks
     datastores: tuple[DatastoreUse, ...]
+    missing_copies: str
     full_when: tuple[FullWhen, ...] | None = None
 
     @property

@@ -26,7 +26,7 @@ def without_shares(entry):
 
 def test_all_answers_give_the_memory_of_whole_hosts(tmp_path, fusion):
     file = written(tmp_path, app={"memory": "5GiB"})
-    (cluster,) = overview(load_estate(file), 60.0)
+    (cluster,) = overview(load_estate(file), 60.0, {})
     (loss,) = fusion("study", file, "--lose", "host:h1", "--json").document["losses"]
     (moved,) = fusion("study", file, "--into", file, "--json").document["clusters"]
     assert cluster.memory_load == cluster.first.share == (8 + 5) / 32

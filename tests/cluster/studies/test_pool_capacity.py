@@ -130,21 +130,24 @@ def test_headroom_beside_the_data(tmp_path: Path, keys: Any, more: Any) -> None:
 
 
 @pytest.mark.parametrize(
-    ("pool", "cell"),
+    ("pool", "cell", "clauses"),
     [
-        ({"used": "921GiB"}, "tank 90 %"),
-        ({"used": "922GiB"}, "tank too full"),
-        ({"monitors": "h4"}, "tank blocked"),
+        ({"used": "870GiB"}, "tank 85 %", []),
+        ({"used": "871GiB"}, "tank 85 %", ["above the warning level"]),
+        ({"used": "921GiB"}, "tank 90 %", ["above the warning level"]),
+        ({"used": "922GiB"}, "tank too full", ["has no room to rebuild"]),
+        ({"monitors": "h4"}, "tank blocked", ["blocks VMs"]),
     ],
 )
-def test_if_one_fails(tmp_path: Path, pool: Any, cell: str) -> None:
+def test_if_one_fails(tmp_path: Path, pool: Any, cell: str, clauses: list[str]) -> None:
     file = pooled(tmp_path, 4, pool)
     found = overview_of(file, estate_of_file(file), 600.0)
     assert after_loss(found.clusters[0]) == cell
-    assert sum("pool tank" in it.reason for it in findings(found)) == ("%" not in cell)
+    reasons = [it.reason for it in findings(found) if "pool tank" in it.reason]
+    assert all(clause in reason for clause, reason in zip(clauses, reasons, strict=True))
 
 
-@pytest.mark.parametrize("gib", [900, 901])
+@pytest.mark.parametrize("gib", [850, 851])
 def test_used_counts_once(tmp_path: Path, gib: int) -> None:
     clusters = [{"name": "c", "memory_overcommit": True}]
     file = pooled(tmp_path, vms=THICK, storage=array(f"{gib}GiB"), clusters=clusters)
@@ -152,7 +155,7 @@ def test_used_counts_once(tmp_path: Path, gib: int) -> None:
     [use] = found.datastores
     assert (use.allocated_bytes, use.swap_bytes) == (gib * GIB, GIB)
     assert datastores(file.expand()) == (use,)
-    assert any("nearly full" in it.fact for it in findings(found)) == (gib > 900)
+    assert any("nearly full" in it.fact for it in findings(found)) == (gib > 850)
 
 
 @pytest.mark.parametrize(
@@ -197,7 +200,7 @@ def test_the_overview_knows_all_local_volumes(tmp_path: Path, volume: Any) -> No
     file = pooled(tmp_path, vms=vms, storage={"local": local()["storage"]["local"]})
     found = overview_of(file, estate_of_file(file), 600.0)
     assert any("local volumes fail" in it.reason for it in findings(found))
-    assert after_loss(found.clusters[0], has_local_volumes=True) == "local disks"
+    assert after_loss(found.clusters[0]) == "local disks"
 
 
 @pytest.mark.parametrize(
@@ -280,4 +283,4 @@ def test_local_volumes_are_named_as_the_cause_after_a_move(tmp_path: Path) -> No
     there = pooled(tmp_path, name="new", vms=[], storage={"local": local()["storage"]["local"]})
     found = moved(pooled(tmp_path), there)
     assert after_loss(found.destinations[0].filled) == "local disks"
-    assert "local volumes cannot restart" in next(details(found, 1))
+    assert "local volumes fail with their host" in next(details(found, 1))

@@ -7,7 +7,7 @@ import pytest
 from cluster.files.datacenter.loader import check_file
 from cluster.studies.answers import FEWEST_HOSTS, HEADROOM, answers
 from cluster.studies.file_columns import estate_of_file
-from fusion.studies.overview import overview
+from cluster.studies.overview import overview_of
 from tests.support.placement.full_clusters import VARIANTS, Comparison, full_cluster, unequal_vms
 
 IDLE = {"kind": "constant", "percent": 5}
@@ -28,7 +28,7 @@ def stranded(content, folder):
 def test_the_overview_agrees_with_the_losses(priority, waiting, tmp_path):
     content = unequal_vms(priority, hosts=3)
     file = checked(content, tmp_path)
-    (cluster,) = overview(estate_of_file(file, file.expand()), 60.0)
+    (cluster,) = overview_of(file, estate_of_file(file), 60.0).clusters
     assert stranded(content, tmp_path) == waiting
     assert cluster.survives == (not waiting)
 

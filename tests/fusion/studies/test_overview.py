@@ -1,4 +1,4 @@
-"""Overview of clusters: shares that their VMs take, and losses that they survive."""
+"""Overview of clusters: shares that their VMs take, also after the loss of a host."""
 
 from dataclasses import replace
 
@@ -15,7 +15,7 @@ DAY_S = 86_400.0
 def test_shares_of_a_cluster_and_its_fullest_host():
     hosts = [host(cores=4, memory_gib=8)] * 3
     vms = [vm(vcpus=2, memory_gib=4), vm(), vm()]
-    (found,) = overview(estate(hosts, vms, [[50, 10, 0]], first=[0, 0, 1]), DAY_S)
+    (found,) = overview(estate(hosts, vms, [[50, 10, 0]], first=[0, 0, 1]), DAY_S, {})
     assert (found.hosts, found.vms, found.cores, found.vcpus) == (3, 3, 12, 4)
     assert found.vcpus_per_core == pytest.approx(1 / 3)
     assert found.memory_load == pytest.approx(6 / 24)
@@ -23,58 +23,16 @@ def test_shares_of_a_cluster_and_its_fullest_host():
     assert (found.first.resource, found.first.share) == ("memory", pytest.approx(6 / 24))
     assert (found.fullest_host.host, found.fullest_host.resource) == ("h-1", "memory")
     assert found.fullest_host.share == pytest.approx(5 / 8)
-    assert found.survives
     assert found.loss.share == pytest.approx(6 / 16)
-
-
-@pytest.mark.parametrize(
-    ("memory_gib", "percent", "survives", "resource", "share"),
-    [
-        (4, 10, True, "memory", 1.0),
-        (5, 10, False, "memory", 1.25),
-        (1, 50, True, "processors", 1.0),
-        (1, 60, False, "processors", 1.2),
-    ],
-)
-def test_the_loss_of_one_of_two_hosts(memory_gib, percent, survives, resource, share):
-    vms = [vm(vcpus=2, memory_gib=memory_gib)] * 2
-    (found,) = overview(estate([host()] * 2, vms, [[percent] * 2], first=[0, 1]), DAY_S)
-    assert found.survives is survives
-    assert (found.loss.resource, found.loss.share) == (resource, pytest.approx(share, rel=1e-4))
 
 
 def test_a_peak_of_half_an_hour_counts():
     """The mean load of the day would leave room for a loss."""
     percents = np.zeros((24, 2))
     percents[7] = 90
-    (found,) = overview(estate([host()] * 2, [vm(vcpus=2)] * 2, percents, first=[0, 1]), DAY_S)
+    (found,) = overview(estate([host()] * 2, [vm(vcpus=2)] * 2, percents, first=[0, 1]), DAY_S, {})
     assert found.cpu_load == pytest.approx(0.9, rel=1e-4)
-    assert not found.survives
-
-
-def test_hosts_that_are_too_full_already_leave_no_room_after_a_loss():
-    """The VMs of any host find room, but all together need more than three hosts have."""
-    percents = [[100] * 6 + [50]]
-    study = estate([host()] * 4, [vm()] * 7, percents, first=[0, 0, 0, 1, 1, 1, 2])
-    (found,) = overview(study, DAY_S)
-    assert found.fullest_host.share == pytest.approx(1.5, rel=1e-4)
-    assert found.loss.share == pytest.approx(6.5 / 6, rel=1e-4)
-    assert not found.survives
-
-
-@pytest.mark.parametrize("memory_gib", [4, 5])
-def test_losses_in_a_large_cluster(memory_gib):
-    """Each host has 8 GiB and one VM, so that a second one of more than 4 GiB fits nowhere."""
-    vms = [vm(memory_gib=memory_gib)] * 100
-    (found,) = overview(estate([host()] * 100, vms, [[1] * 100], first=list(range(100))), DAY_S)
-    assert found.survives is (memory_gib == 4)
-    assert found.loss.share < 1
-
-
-def test_the_only_host_leaves_nothing():
-    (found,) = overview(estate([host()], [vm()], [[10]]), DAY_S)
-    assert not found.survives
-    assert found.loss.share == float("inf")
+    assert found.loss.share == pytest.approx(1.8, rel=1e-4)
 
 
 def test_the_fullest_cluster_is_first_and_others_can_be_empty():
@@ -88,15 +46,14 @@ def test_the_fullest_cluster_is_first_and_others_can_be_empty():
         host_cluster=np.arange(3),
         vm_load_assumed=np.array([False, True, True]),
     )
-    found = overview(study, DAY_S)
+    found = overview(study, DAY_S, {})
     assert [each.name for each in found] == ["full", "c", "empty"]
     assert [each.without_host for each in found] == [1, 0, 0]
     assert [each.assumed_loads for each in found] == [2, 0, 0]
-    assert found[2].survives
     assert (found[2].first.share, found[2].fullest_host.host) == (0.0, "")
 
 
 def test_vms_that_start_later_count_for_nothing():
     starts_s = np.array([0.0, 60.0])
-    (found,) = overview(estate([host()], [vm()] * 2, [[10, 10]], vm_starts_s=starts_s), DAY_S)
+    (found,) = overview(estate([host()], [vm()] * 2, [[10, 10]], vm_starts_s=starts_s), DAY_S, {})
     assert found.vms == 1

@@ -13,11 +13,11 @@ from cluster import Datacenter
 from cluster.files.datacenter.loader import check_file
 from cluster.studies.answers import answers
 from cluster.studies.file_columns import estate_of_file
+from cluster.studies.overview import overview_of
 from fusion.policy.launch import place_launch
 from fusion.studies.estate import NO_HOST
 from fusion.studies.initial import InitialPlacement
 from fusion.studies.launched import launched
-from fusion.studies.overview import overview
 
 WORKLOADS = (
     {"kind": "constant", "percent": 5},
@@ -163,7 +163,7 @@ class Comparison:
         rows = launched(self._estate, InitialPlacement(self._estate)).vm_host.tolist()
         if rows != [planned.get(vm, NO_HOST) for vm in self._estate.vm_names]:
             yield "the study engine differs from the plan of the launch"
-        (cluster,) = overview(self._estate, 3600.0)
+        (cluster,) = overview_of(self._checked, self._estate, 3600.0).clusters
         if cluster.survives and any(loss.left_out for loss in self._losses):
             yield "the overview tolerates a failure that --lose does not"
 

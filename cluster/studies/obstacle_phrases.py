@@ -1,0 +1,66 @@
+"""Phrases on failures that a cluster cannot tolerate, the same in all answers of studies."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from math import isfinite
+
+from cluster.studies.resource_names import format_filling, resource_name
+from fusion.base.names import format_names
+from fusion.studies.filling import Share
+from fusion.studies.loss_results import OF_BOUND_VMS, Lack
+from fusion.studies.management import ONE_HOST
+from fusion.studies.tolerance import Obstacle
+from fusion.units import format_count
+
+#: Racks that a sentence names.
+_MOST_NAMED = 3
+
+_OF_ROOM = Lack.HOST, Lack.MEMORY, Lack.CPU, Lack.LIMITS
+
+
+def why_no_host_may_fail(obstacle: Obstacle, loss: Share) -> str:
+    """Return the reason for a cluster whose VMs need the share ``loss`` after a host failure."""
+    if obstacle.lack is Lack.QUORUM:
+        return "without any one host, it loses its quorum"
+    resource = resource_name(loss.resource)
+    without = f"without {obstacle.hosts[0]}, "
+    is_too_small = obstacle.lack in _OF_ROOM and loss.share > 1
+    if is_too_small and not isfinite(loss.share):
+        return f"{without}its VMs have no {resource} at all"
+    if is_too_small:
+        restart = ", and restart only by overfilling hosts" * (obstacle.lack is Lack.MEMORY)
+        return f"{without}its VMs need {format_filling(loss.share)} of the {resource}{restart}"
+    concerns_any_host = obstacle.lack in OF_BOUND_VMS
+    return _what_happens(obstacle) if concerns_any_host else without + _what_happens(obstacle)
+
+
+def why_racks_must_not_fail(racks: Mapping[str, Obstacle]) -> str:
+    """Return a sentence on the ``racks`` of a cluster, with the reason for the first."""
+    rack, obstacle = next(iter(racks.items()))
+    if len(racks) == 1:
+        return f"rack {rack} must not fail: without it, {_what_happens(obstacle)}"
+    names = format_names(list(racks), _MOST_NAMED)
+    return f"racks {names} must not fail: without {rack}, {_what_happens(obstacle)}"
+
+
+def _what_happens(obstacle: Obstacle) -> str:
+    vms = format_count(obstacle.vms, "VM")
+    no_swap_room = "no other host has room for the swap files"
+    return {
+        Lack.QUORUM: "the cluster loses its quorum",
+        Lack.MANAGEMENT: ONE_HOST,
+        Lack.STORAGE: f"{vms} would have no disks",
+        Lack.COPY: f"{vms} cannot restart from a copy: {obstacle.clause or no_swap_room}",
+        Lack.HA_FOR_COPY: f"{vms} without HA cannot restart elsewhere, since only HA uses copies",
+        Lack.LOCAL_DISKS: (
+            f"{obstacle.vms:,} of its VMs can run on one host only; local volumes fail with their "
+            "host; mark VMs that are a part of their host with belongs_to_host"
+        ),
+        Lack.PINNED_HOST: f"{obstacle.vms:,} of its VMs can run on one host only",
+        Lack.HOST: "not all of its VMs find a host with enough room",
+        Lack.MEMORY: f"its VMs restart only by overfilling {obstacle.part}",
+        Lack.CPU: f"{obstacle.part} is short of CPU",
+        Lack.POOL: obstacle.clause,
+        Lack.LIMITS: "its VMs exceed the limits",
+    }[obstacle.lack]
