@@ -119,12 +119,16 @@ class FailoverRoom:
         takes_any_host = isinstance(self._policy, FilterAndWeigh)
         if takes_any_host and fit_anyhow([vm.request for vm in waiting], hosts):
             return True
-        hosts = hosts.working_copy()
+        return all(turn.host is not None for turn in self.turns_after(lost))
+
+    def turns_after(self, lost: Sequence[int]) -> list[Turn]:
+        """Return what HA decides for the VMs of the ``lost`` rows."""
+        hosts = without_hosts(self._hosts, lost).working_copy()
+        waiting = [vm for row in lost for vm in self._vms.get(row, ())]
         for row in lost:
             for vm in self._vms.get(row, ()):
                 hosts.commit(row, vm.request, times=-1)
-        turns = all_turns(waiting, hosts, self._cluster, self._policy)
-        return all(turn.host is not None for turn in turns)
+        return all_turns(waiting, hosts, self._cluster, self._policy)
 
 
 def restarts_all_after_any_failure(

@@ -192,7 +192,10 @@ class FewestHosts:
         host = placed(first, in_use, aligned=True).host
         if host is None or (units.held(host) > room[kept_free].min(axis=0)).any():
             return None
-        return host if units.masks[units.mask_of][:, kept_free].all() else None
+        if not units.masks[units.mask_of][:, kept_free].all():
+            return None
+        # HA may prefer another host to the free one, and leave that short of CPU.
+        return host if losses > 1 or self._is_restarted(hosts, host, losses) else None
 
     def _with_one_free(self, hosts: Ints) -> Ints | None:
         """Return hosts for all units that leave one free, if any host may fail then."""
