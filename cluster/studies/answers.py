@@ -22,6 +22,7 @@ from fusion.health.vm_fates.words import reason_for
 from fusion.policy.host_vms import workloads_only
 from fusion.policy.launch import Launch, place_launch
 from fusion.policy.placement import PlacementPolicy
+from fusion.policy.planned_copies import INCOMPLETE
 from fusion.spec import Datacenter, Dom0
 from fusion.studies.capacity.limits import UNLIMITED, Limits
 from fusion.studies.demands import demands
@@ -149,8 +150,8 @@ def answers(
         room.with_uncounted if asks_for_reserve or doubted else ()
     )
     more = (*map(str, doubts_on_room(shortages)), *_on_failures(datacenter, effects, questions))
-    if shortage := tolerance.losses.copies.shortage:
-        more += (shortage,)
+    if bought is None and (shortage := tolerance.losses.copies.shortage):
+        more += (f"{INCOMPLETE}: {shortage}",)
     unknowns = (*of_questions, *unknowns_in(scope, datacenter))
     return Answers(
         basis=replace(basis, more=(*basis.more, *more), unknowns=unknowns),

@@ -7,6 +7,7 @@ from math import isfinite
 
 from cluster.studies.resource_names import format_filling, resource_name
 from fusion.base.names import format_names
+from fusion.studies.capacity.local_needs import why_stranded
 from fusion.studies.filling import Share
 from fusion.studies.loss_results import OF_BOUND_VMS, Lack
 from fusion.studies.management import ONE_HOST
@@ -46,13 +47,12 @@ def why_racks_must_not_fail(racks: Mapping[str, Obstacle]) -> str:
 
 def _what_happens(obstacle: Obstacle) -> str:
     vms = format_count(obstacle.vms, "VM")
-    no_swap_room = "no other host has room for the swap files"
     return {
         Lack.QUORUM: "the cluster loses its quorum",
         Lack.MANAGEMENT: ONE_HOST,
         Lack.STORAGE: f"{vms} would have no disks",
-        Lack.COPY: f"{vms} cannot restart from a copy: {obstacle.clause or no_swap_room}",
-        Lack.HA_FOR_COPY: f"{vms} without HA cannot restart elsewhere, since only HA uses copies",
+        Lack.COPY: why_stranded(obstacle),
+        Lack.HA_FOR_COPY: why_stranded(obstacle),
         Lack.LOCAL_DISKS: (
             f"{obstacle.vms:,} of its VMs can run on one host only; local volumes fail with their "
             "host; mark VMs that are a part of their host with belongs_to_host"

@@ -9,7 +9,8 @@ from typing import NamedTuple
 from cluster.studies.obstacle_phrases import why_no_host_may_fail, why_racks_must_not_fail
 from cluster.studies.overview import Overview
 from cluster.studies.resource_names import OUTAGES, format_filling, resource_name
-from fusion.base.names import format_names
+from fusion.base.names import capitalised, format_names
+from fusion.policy.planned_copies import INCOMPLETE
 from fusion.storage.conditions import NEARLY_FULL
 from fusion.storage.datastores import DatastoreUse
 from fusion.studies.capacity.pools import POOL
@@ -139,7 +140,7 @@ def _missing_copies(found: Overview) -> Iterator[Finding]:
     """Yield the copies without room, unless they were the reason of ``_without_spare``."""
     told = next((each.obstacle for each in found.clusters if each.obstacle), None)
     if found.missing_copies and not (told and told.lack is Lack.COPY):
-        yield Finding("Replication is incomplete", found.missing_copies)
+        yield Finding(capitalised(INCOMPLETE), found.missing_copies)
 
 
 def _without_ha(found: Overview) -> Iterator[Finding]:

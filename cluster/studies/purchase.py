@@ -32,6 +32,7 @@ from cluster.files.datacenter.reading import document
 from cluster.files.datacenter.schema.host_schema import HostGroup
 from cluster.files.datacenter.schema.mistakes import sentences
 from cluster.files.datacenter.schema.readers import Unreadable
+from cluster.studies.bought_copies import with_copies_judged, with_replicated_datastores
 from cluster.studies.file_datastores import volumes_of_groups
 from fusion.arrays import Floats
 from fusion.errors import InvalidInput
@@ -50,7 +51,7 @@ from fusion.spec import (
     HostSpec,
     VmSpec,
 )
-from fusion.storage.local_volumes import unbound
+from fusion.storage.local_volumes import entry_of, unbound
 from fusion.storage.pool_spec import PoolSpec
 from fusion.studies.capacity.limits import Limits
 from fusion.studies.capacity.pools import SizedPool, pools_of
@@ -130,10 +131,11 @@ def with_measured_dom0(checked: CheckedFile, kind: HostGroup) -> tuple[HostGroup
 def with_more_hosts(checked: CheckedFile, kind: HostGroup) -> CheckedFile:
     """Return a file with the ``count`` hosts of a kind beside the present ones.
 
-    They join each pool that has a host in their cluster. Raises ``InvalidInput`` if their cluster
-    is unknown.
+    They join each pool that has a host in their cluster, and get its replicated datastores. Raises
+    ``InvalidInput`` if their cluster is unknown.
     """
     added = _plan_added_hosts(checked, kind)
+    checked = with_replicated_datastores(checked, added)
     file, storage = checked.file, checked.file.storage
     if storage.pools:
         hosts_of_cluster = {
@@ -184,8 +186,12 @@ def on_new_disks(checked: CheckedFile, kind: HostGroup) -> Sequence[str]:
         assumptions.append(
             "no VMs belong to new hosts; give these a dom0 of that size if they need any"
         )
+    replicated = {entry.name for entry in checked.file.storage.local if entry.replication}
+    if replicated:
+        assumptions.append("new hosts have the same replicated datastores as the present ones")
     volumes = volumes_of_groups(replace(checked, vms=workloads))
-    if not keeps_present_hosts and any(volume.host for _, volume in volumes):
+    local = {entry_of(volume.datastore, volume.host) for _, volume in volumes if volume.host}
+    if not keeps_present_hosts and local - replicated:
         assumptions.append(
             "VMs with local volumes count as if these were on shared storage; on local disks of "
             "new hosts, they would not restart elsewhere"
@@ -245,7 +251,7 @@ def fewest_bought(
             else:
                 later = planner.fewest_later(name, monthly, losses) if monthly else {}
                 answers[name] = replace(answer, hosts=present_hosts[name], later=later)
-    return [answers[cluster.name] for cluster in present.clusters]
+    return [with_copies_judged(answers[cluster.name], present) for cluster in present.clusters]
 
 
 def _first_offers(

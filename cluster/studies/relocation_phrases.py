@@ -10,6 +10,7 @@ from cluster.studies.obstacle_phrases import why_no_host_may_fail, why_racks_mus
 from cluster.studies.overview_phrases import nearly_full
 from cluster.studies.resource_names import format_filling, limited_by
 from fusion.base.names import format_names
+from fusion.policy.planned_copies import INCOMPLETE
 from fusion.storage.local_copies import Replicas
 from fusion.studies.capacity.pools import POOL
 from fusion.studies.loss_results import Lack
@@ -200,7 +201,7 @@ def sentences(found: Relocation) -> Iterator[str]:
         )
     obstacles = (each.filled.obstacle for each in found.destinations)
     if found.missing_copies and not any(it and it.lack is Lack.COPY for it in obstacles):
-        yield found.missing_copies
+        yield f"{INCOMPLETE}: {found.missing_copies}"
     yield from map(str, nearly_full(found.datastores))
     full = [each for each in found.datastores if each.overcommit > 1]
     if full:

@@ -22,9 +22,12 @@ def storage_notes(datacenter: Datacenter) -> Iterator[str]:
     if not any(it.pool or it.other_bytes for each in datacenter.arrays for it in each.datastores):
         return
     from cluster.studies.overview_phrases import nearly_full  # other files are checked sooner
+    from fusion.policy.planned_copies import INCOMPLETE, PlannedCopies
     from fusion.studies.capacity.pools import datastores, pools_of
 
     yield from map(str, nearly_full(datastores(datacenter)))
+    if shortage := PlannedCopies(datacenter).shortage:
+        yield f"{INCOMPLETE}: {shortage}"
     for pool in pools_of(datacenter):
         if now := pool.trouble(pool.worst()):
             yield now

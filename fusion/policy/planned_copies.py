@@ -22,10 +22,13 @@ from fusion.spec import Datacenter, VmSpec
 from fusion.storage.datastores import DatastoreUse
 from fusion.storage.local_copies import Replicas, copy_bytes, has_room_for_copy
 from fusion.storage.local_volumes import unbound
-from fusion.units import format_count, format_size
+from fusion.units import format_size
 
 #: Hosts that a reason names.
 _MOST_NAMED = 3
+
+#: Fact of which a ``shortage`` is the reason.
+INCOMPLETE = "replication is incomplete"
 
 
 class PlannedCopies:
@@ -82,9 +85,8 @@ class PlannedCopies:
             return ""
         lacking_bytes = self._refused_bytes - self.free_bytes
         fullest = max(self._refused_bytes, key=lacking_bytes.__getitem__)
-        vms = format_count(len(self.refused_vms), "VM")
         size = format_size(max(lacking_bytes[fullest], 1))
-        return f"there is no room for copies of {vms}; datastore {fullest} needs {size} more"
+        return f"datastore {fullest} needs {size} more to hold all copies"
 
     @cached_property
     def move_requests(self) -> dict[str, PlacementRequest]:

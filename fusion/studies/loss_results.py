@@ -40,7 +40,8 @@ class Lack(StrEnum):
 
 
 #: Lacks of VMs that are bound to their hosts, against which further hosts do not help.
-OF_BOUND_VMS = Lack.COPY, Lack.HA_FOR_COPY, Lack.LOCAL_DISKS, Lack.PINNED_HOST
+OF_LOCAL_VOLUMES = Lack.COPY, Lack.HA_FOR_COPY, Lack.LOCAL_DISKS
+OF_BOUND_VMS = *OF_LOCAL_VOLUMES, Lack.PINNED_HOST
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,7 +7,7 @@ without HA may need an operator, standbys may be missing, and a pool may stay de
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from itertools import combinations
 
@@ -66,12 +66,13 @@ class Tolerance:
         failures = combinations(self._rows_of(cluster), count)
         return not any(self._of_failures([rows]) for rows in failures)
 
-    def of_hosts(self, cluster: str) -> Obstacle | None:
-        """Return why not any one host of a cluster may fail; None if it may.
+    def of_hosts(self, cluster: str, lacks: Collection[Lack] = tuple(Lack)) -> Obstacle | None:
+        """Return the gravest of ``lacks`` after the failure of any one host of a cluster, if any.
 
         Its ``vms`` are added up over all failures that cause the same lack.
         """
-        found = self._of_failures([row] for row in self._rows_of(cluster))
+        failures = ([row] for row in self._rows_of(cluster))
+        found = [each for each in self._of_failures(failures) if each.lack in lacks]
         if not found:
             return None
         worst = min(found, key=_gravity)

@@ -43,12 +43,16 @@ def fewest_with_disks(
     pools: Sequence[SizedPool],
     clusters: Sequence[ClusterSearch],
     losses: int,
+    local: Sequence[DiskNeed],
 ) -> list[WithDisks]:
-    """Return the fewest hosts of all ``clusters`` for VMs and disks, if so many may fail."""
+    """Return the fewest hosts of all ``clusters`` for VMs and disks, if so many may fail.
+
+    ``local`` are the needs of local volumes.
+    """
     for_vms = {each: each.fewest(losses) for each in clusters}
     if not datacenter.pools:
         return [WithDisks(each) for each in for_vms.values()]
-    needs = list(_disk_needs(datacenter, pools, _remaining(for_vms), losses))
+    needs = [*local, *_pool_needs(datacenter, pools, local, _remaining(for_vms), losses)]
     found = {each: _with_needs(each, for_vms[each], needs, losses) for each in clusters}
     remaining = _remaining({cluster: each.enough for cluster, each in found.items()})
     for pool in (each.only(remaining) for each in pools):
@@ -102,18 +106,16 @@ def _if_failing(losses: int) -> str:
     return {0: "", 1: "if a host dies, "}.get(losses, f"if {losses} hosts die, ")
 
 
-def _disk_needs(
-    datacenter: Datacenter, pools: Sequence[SizedPool], kept: Collection[str], losses: int
+def _pool_needs(
+    datacenter: Datacenter,
+    pools: Sequence[SizedPool],
+    local: Sequence[DiskNeed],
+    kept: Collection[str],
+    losses: int,
 ) -> Iterator[DiskNeed]:
-    """Yield the needs of local volumes and ``pools``, if possible among the hosts ``kept``."""
-    workloads = (vm.spec for vm in datacenter.vms if not vm.spec.belongs_to_host)
-    local = frozenset(filter(None, (vm.local_host for vm in workloads)))
-    if losses:
-        running = frozenset(vm.spec.local_host for vm in datacenter.vms if vm.at_launch)
-        why = "VMs with local volumes cannot restart on another host"
-        yield DiskNeed(LOCAL_VOLUMES, local & running, why, too_few=True)
-    yield DiskNeed(LOCAL_VOLUMES, local, "hosts with local volumes of VMs are kept")
-    needed, shared = set(local), Counter(host for pool in pools for host in pool.spec.hosts)
+    """Yield the needs of ``pools``, if possible among the hosts that are ``kept`` anyway."""
+    needed = {host for need in local if not need.too_few for host in need.hosts}
+    shared = Counter(host for pool in pools for host in pool.spec.hosts)
     largest = sorted(datacenter.hosts, key=lambda it: (-it.vm_memory_bytes, -it.vm_cpu_mhz))
     for pool in sorted(pools, key=lambda pool: len(pool.spec.hosts)):
         hosts = [host.name for host in largest]

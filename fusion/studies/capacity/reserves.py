@@ -1,5 +1,5 @@
 """Capacity that a datacenter has as a whole for VMs that start: that which admission control leaves
-of its clusters, and the space for thick volumes and swap files.
+of its clusters, and the space for thick volumes, swap files and copies.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from fusion.policy.availability.admission import (
     judge,
     keeps_room,
 )
+from fusion.policy.planned_copies import PlannedCopies
 from fusion.spec import ClusterSpec, Datacenter, VmSpec
 from fusion.storage.swap_files import swap_file
 from fusion.storage.used_data import densities
@@ -49,8 +50,9 @@ class Reserves:
         self._pools = {store.name for store in stores if store.pool and not store.host}
         self._with_data = {store.name for store in stores if store.other_bytes}
         self._density = densities(datacenter) if self._with_data else {}
+        copy_bytes = PlannedCopies(datacenter).taken_bytes
         for store in stores:
-            self._free_bytes[store.name] -= store.other_bytes
+            self._free_bytes[store.name] -= store.other_bytes + copy_bytes[store.name]
         for volume in (each.volume for each in datacenter.guest_clusters if not each.volume.thin):
             self._free_bytes[volume.datastore] -= volume.size_bytes
         for planned in datacenter.vms:
