@@ -36,8 +36,6 @@ class Overview:
     clusters: Sequence[ClusterOverview]
     #: The fullest datastore is first.
     datastores: Sequence[DatastoreUse]
-    #: Used space beside thick volumes and swap files, by datastore; only of those that have some.
-    other_bytes: Mapping[str, int]
     #: Clusters that survive a host failure in the model, but not by what their hosts really use.
     doubted: Mapping[str, str]
     #: Racks that must not fail, by cluster; only of clusters with several racks.
@@ -72,11 +70,9 @@ def overview_of(checked: CheckedFile, estate: Estate, until_s: float) -> Overvie
     names = [cluster.name for cluster in datacenter.clusters]
     obstacles = {name: tolerance.of_hosts(name) for name in names}
     clusters = overview(estate, until_s, obstacles, policies)
-    stores = (store for array in datacenter.arrays for store in array.datastores)
     return Overview(
         clusters=clusters,
         datastores=datastores(datacenter),
-        other_bytes={store.name: store.other_bytes for store in stores if store.other_bytes},
         doubted=_doubted(datacenter, clusters),
         fatal_racks={
             name: racks

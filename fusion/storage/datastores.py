@@ -27,6 +27,8 @@ class DatastoreUse:
     provisioned_bytes: int
     volumes: int
     swap_bytes: int = 0
+    # Further parts of the allocated space, which only ``planned_use`` and studies tell apart.
+    thick_bytes: int = 0
     copy_bytes: int = 0  # of volumes that other hosts replicate to it
 
     @property
@@ -59,6 +61,7 @@ def planned_use(
             allocated_bytes=allocated[store.name] + store.other_bytes,
             provisioned_bytes=provisioned[store.name],
             volumes=count[store.name],
+            thick_bytes=allocated[store.name],
         )
         for store in stores
     ]
@@ -176,5 +179,4 @@ class Datastore:
             self.provisioned_bytes,
             self.volumes,
             self.swap_bytes,
-            self.copied_bytes,
         )

@@ -16,6 +16,7 @@ from cluster.cli.study.conditions import (
     parse_growth,
     parse_limits,
 )
+from cluster.cli.study.datastores import datastores_text
 from cluster.cli.study.growth import full_when_document, full_when_text
 from cluster.cli.study.must_fit import misfits_after_move, verdict_document, verdict_text
 from cluster.cli.terminal import columns, output
@@ -174,6 +175,7 @@ def _text(found: Relocation, tolerated: int | None) -> Iterator[str]:
         yield from paragraph(sentence, "  ")
     yield ""
     yield from _clusters(found.destinations)
+    yield from datastores_text(found.datastores)
     if len(found.steps) > 1:
         yield ""
         yield from _waves(wave_rows(found))

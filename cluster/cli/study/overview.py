@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 
 from cluster.cli.study.arguments import StudyArguments
 from cluster.cli.study.basis import basis_text
+from cluster.cli.study.datastores import datastores_text
 from cluster.cli.terminal import columns, output
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
 from cluster.cli.terminal.text import paragraph, table_width
@@ -18,16 +19,11 @@ from cluster.studies.overview_phrases import (
     fullest_host,
 )
 from cluster.studies.resource_names import format_filling
-from fusion.storage.datastores import DatastoreUse
 from fusion.studies.estate import Estate
 from fusion.studies.overview import ClusterOverview
-from fusion.units import format_size
 
 #: VMs of an estate with an overview, which takes some 50 us for each.
 MOST_VMS = 100_000
-
-#: Datastores that a terminal lists; JSON has all.
-_MOST_DATASTORES = 5
 
 
 def begin(
@@ -51,12 +47,7 @@ def begin(
 def overview_text(found: Overview) -> Iterator[str]:
     """Yield all clusters, the fullest datastores, and what to know about them."""
     yield from _clusters(found.clusters)
-    used = [each for each in found.datastores if each.volumes or each.allocated_bytes]
-    if used:
-        yield ""
-        yield from _datastores(used[:_MOST_DATASTORES], found.other_bytes)
-    if len(used) > _MOST_DATASTORES:
-        yield f"and {len(used) - _MOST_DATASTORES:,} more (--json has all)"
+    yield from datastores_text(found.datastores)
     yield ""
     for finding in findings(found):
         yield from paragraph(str(finding), indent=2)
@@ -79,26 +70,3 @@ def _clusters(found: Sequence[ClusterOverview]) -> Iterator[str]:
         Column("FULLEST HOST", [fullest_host(each) for each in found], dispensable=4),
     ]
     return columns.lines(table, table_width())
-
-
-def _datastores(found: Sequence[DatastoreUse], other_bytes: Mapping[str, int]) -> Iterator[str]:
-    thick = [
-        (it.allocated_bytes - it.swap_bytes - other_bytes.get(it.name, 0))
-        / (it.capacity_bytes or 1)
-        for it in found
-    ]
-    table = [
-        Column("DATASTORE", [each.name for each in found], shortest=SHORTEST_NAME),
-        Column("SIZE", [format_size(each.capacity_bytes) for each in found], right=True),
-        Column("PROVISIONED", [format_filling(each.overcommit) for each in found], right=True),
-        Column("THICK", [format_filling(share) for share in thick], right=True),
-    ]
-    if any(each.swap_bytes for each in found):
-        table.append(Column("SWAP", [format_filling(_swap(each)) for each in found], right=True))
-    if other_bytes:
-        table.append(Column("USED", [format_filling(each.allocated) for each in found], right=True))
-    return columns.lines(table, table_width())
-
-
-def _swap(use: DatastoreUse) -> float:
-    return use.swap_bytes / use.capacity_bytes if use.capacity_bytes else 0.0

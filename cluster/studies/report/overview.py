@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from cluster.files.reports.charts.elements import Child, Markup, element, percent
@@ -17,6 +17,7 @@ from cluster.studies.overview_phrases import (
 )
 from cluster.studies.report.tables import Row, write_table
 from cluster.studies.resource_names import format_filling, resource_name
+from fusion.storage.datastores import DatastoreUse
 from fusion.units import format_count, format_size
 
 #: Rows of a table in the page; the CSV tables have all.
@@ -45,7 +46,9 @@ def overview_section(found: Overview, *, leads: bool = True) -> Markup:
             ),
             _table("Clusters", "cluster", _CLUSTERS, list(_clusters(found))),
             element("p", _EXPLAINED, class_="note"),
-            _table("Datastores", "datastore", _DATASTORES, list(_datastores(found))),
+            _table(
+                "Datastores", "datastore", DATASTORE_HEADINGS, datastore_cells(found.datastores)
+            ),
             class_="estate",
         ),
         "at the beginning, the fullest first",
@@ -63,7 +66,7 @@ _CLUSTERS = (
     *("Cluster", "Fullest resource", "Without one host", "#CPU", "#Memory"),
     *("#vCPUs per core", "#Hosts", "#VMs", "#Without HA", "Fullest host"),
 )
-_DATASTORES = "Datastore", "If all volumes are full", "#In use", "#Size", "#Volumes"
+DATASTORE_HEADINGS = "Datastore", "If all volumes are full", "#In use", "#Size", "#Volumes"
 
 _EXPLAINED = (
     "CPU: the demand of the VMs in their busiest half hour, or their reservation. Without one "
@@ -112,16 +115,19 @@ def _clusters(found: Overview) -> Iterator[Cells]:
         )
 
 
-def _datastores(found: Overview) -> Iterator[Cells]:
-    for each in found.datastores:
-        if each.volumes or each.allocated_bytes:
-            yield (
-                each.name,
-                _filled(each.overcommit, format_filling(each.overcommit)),
-                format_filling(each.allocated),
-                format_size(each.capacity_bytes),
-                f"{each.volumes:,}",
-            )
+def datastore_cells(uses: Iterable[DatastoreUse]) -> list[Cells]:
+    """Return a row for each datastore that is in use."""
+    return [
+        (
+            each.name,
+            _filled(each.overcommit, format_filling(each.overcommit)),
+            format_filling(each.allocated),
+            format_size(each.capacity_bytes),
+            f"{each.volumes:,}",
+        )
+        for each in uses
+        if each.volumes or each.allocated_bytes
+    ]
 
 
 def _cluster_rows(found: Overview) -> Iterator[Row]:

@@ -20,6 +20,8 @@ from cluster.studies.relocation_phrases import (
 )
 from cluster.studies.report.answers import full_when_table
 from cluster.studies.report.basis import basis_section
+from cluster.studies.report.overview import DATASTORE_HEADINGS, datastore_cells
+from cluster.studies.report.style import style
 from cluster.studies.report.tables import Row, write_table
 from cluster.studies.resource_names import format_filling, resource_name
 from fusion.base.names import capitalised
@@ -52,6 +54,7 @@ def relocation_page(
     answer = headline(found, tolerated)
     title = capitalised(answer)
     short, about = list(details(found, tolerated)), list(sentences(found))
+    stores = datastore_cells(found.datastores)[:_MOST_ROWS]
     return document(
         title,
         element("header", element("p", "Study", class_="kicker"), element("h1", title)),
@@ -60,6 +63,9 @@ def relocation_page(
         section(
             "Clusters", _clusters(found), "; ".join(filter(None, ("after the move", f"{limits}")))
         ),
+        section("Datastores", grid("Datastores", DATASTORE_HEADINGS, stores), "after the move")
+        if stores
+        else None,
         section(
             "Waves",
             _waves(found),
@@ -75,6 +81,7 @@ def relocation_page(
         else None,
         basis_section(basis),
         section("To repeat it", provenance(command, versions)),
+        more_style=style(),
     )
 
 
