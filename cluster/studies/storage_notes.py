@@ -53,6 +53,8 @@ def _blocking_rack(pool: PoolSpec, rack_of: Mapping[str, str]) -> tuple[str, str
     spare = pool.copies - pool.minimum
     least = max(pool.least_domains, MONITORS)
     lack = f"its copies and its quorum need {least} racks, and domain: rack" * (len(hosts) < least)
+    if len(hosts) == 2:
+        lack += "; a stretched cluster is not modelled"
     if len(hosts) == 1 or spare < 1:
         return None
     for rack, number in hosts.items():

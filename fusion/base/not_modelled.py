@@ -20,6 +20,13 @@ HYPER_V = (
     "Hyper-V is not modelled; the nearest is platform: proxmox, with quorum: {arbiter: true} in a "
     "cluster for its witness"
 )
+STRETCHED_POOL = (
+    "a stretched Ceph or vSAN cluster is not modelled; the nearest are domain: rack with one rack "
+    "for each copy, and a mirrored array (standby: true)"
+)
+SINGLE_DISKS = (
+    "single disks are not modelled; the nearest is the loss of a host with all of its disks"
+)
 
 #: Patterns of words in lower case, with single spaces between them.
 _SUBJECTS = {
@@ -30,6 +37,9 @@ _SUBJECTS = {
     r"\b(hyper ?v|azure (stack|local)|scvmm)\b": HYPER_V,
 }
 
+#: Words for a pool that keeps several copies in each of two rooms, with a vote elsewhere.
+_OF_STRETCHING = re.compile(r"stretch|metro|tie.?breaker|datacent|site|arbiter|witness|qdevice")
+
 #: Here, the word means a spare part.
 _SPARE_PART = re.compile(r"\bbackup (switch|uplink|link|nic|network|path|power|host|node|vrm)s?\b")
 
@@ -39,3 +49,8 @@ def not_modelled(written: str) -> str:
     spaced = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", written[:100]).lower()
     words = _SPARE_PART.sub("", " ".join(re.findall(r"[a-z]+", spaced)))
     return next((clause for pattern, clause in _SUBJECTS.items() if re.search(pattern, words)), "")
+
+
+def means_stretching(written: str) -> bool:
+    """Return whether a key or value that a pool does not have asks for a stretched cluster."""
+    return _OF_STRETCHING.search(written[:100].lower()) is not None

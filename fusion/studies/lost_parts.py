@@ -13,6 +13,7 @@ from math import comb, prod
 
 from fusion.base.host_names import HostNames
 from fusion.base.names import WILDCARD
+from fusion.base.not_modelled import SINGLE_DISKS
 from fusion.errors import InvalidInput
 from fusion.spec import Datacenter
 
@@ -62,6 +63,8 @@ def _joined(parts: Sequence[LostPart]) -> LostPart:
 def _parts_of(written: str, datacenter: Datacenter) -> list[LostPart]:
     kind, colon, name = written.partition(":")
     known = _known(datacenter)
+    if kind in _SINGLE_DISKS:
+        raise InvalidInput(f"{written}: {SINGLE_DISKS}, host:any")
     if not colon or not name or kind not in known:
         raise InvalidInput(
             f"{written!r} does not name a part; write "
@@ -88,6 +91,8 @@ def _parts_of(written: str, datacenter: Datacenter) -> list[LostPart]:
 
 #: Kinds whose names are or contain those of hosts.
 _WITH_DOMAINS = ("host", "datastore")
+
+_SINGLE_DISKS = ("disk", "disks", "osd", "drive", "ssd", "nvme")
 
 _REMEDY = {"rack": "; give its hosts a 'rack' in the datacenter file"}
 

@@ -9,6 +9,7 @@ from cluster.files.datacenter.expansion.pool_expansion import local_datastores, 
 from cluster.files.datacenter.schema.pool_schema import Local, Pool
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from fusion.base.names import some_of
+from fusion.base.not_modelled import STRETCHED_POOL
 from fusion.base.valid_names import MAX_NAME_LENGTH
 from fusion.hosts.chassis import RESERVED
 from fusion.spec import Datacenter, DatastoreSpec
@@ -94,18 +95,18 @@ def _violations(entry: Pool, spec: PoolSpec) -> Iterator[tuple[str, str]]:
     if entry.monitors and not spec.striped:
         yield "monitors", "like vsan, the holders of each volume vote; leave it out"
     elif outside := [host for host in spec.monitors if host not in spec.hosts]:
-        yield "monitors", f"{outside[0]} is not among the hosts of the pool; choose one of these"
+        why = f"{outside[0]} is not among the hosts of the pool; choose one of these"
+        yield "monitors", f"{why}; {STRETCHED_POOL}"
     domains = len(set(spec.domain_of.values()))
     if domains < spec.least_domains:
         needed = f"{spec.least_domains} {entry.domain}s"
         could_have_witness = spec.is_mirror and entry.domain == "host"
         if could_have_witness:
             needed += " (or 2, with the arbiter as their witness)"
-        yield (
-            "hosts",
-            f"{spec.copies} copies like {spec.kind} need {needed}, and "
-            f"the pool has {domains}; add {entry.domain}s, or write fewer copies",
-        )
+        spans_rooms = entry.domain == "rack" and domains > 1
+        advice = STRETCHED_POOL if spans_rooms else f"add {entry.domain}s, or write fewer copies"
+        why = f"{spec.copies} copies like {spec.kind} need {needed}, and the pool has {domains}"
+        yield "hosts", f"{why}; {advice}"
     elif spec.capacity_bytes > MAX_SIZE_BYTES:
         yield "disks", "the total size is too large for a pool; write less"
     elif entry.used > spec.capacity_bytes:

@@ -12,7 +12,7 @@ from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.examples import EXAMPLES
 from cluster.files.datacenter.schema.readers import Flaw, Path
 from fusion.base.names import closest, is_misspelt
-from fusion.base.not_modelled import not_modelled
+from fusion.base.not_modelled import STRETCHED_POOL, means_stretching, not_modelled
 from fusion.errors import InvalidInput
 
 #: Entries of a list or mapping that a message shows.
@@ -269,6 +269,8 @@ def _meant_choice(flaw: Flaw) -> str:
         return f"did you mean {meant}?"
     if flaw.path[-1] == "restart_priority" and written in _NEVER:
         return "for no restart, write ha: false in place of this key"
+    if "pools" in flaw.path and means_stretching(written):
+        return STRETCHED_POOL
     if flaw.path[-1] == "platform" and (lacking := not_modelled(written)):
         return lacking
     *first, last = possible

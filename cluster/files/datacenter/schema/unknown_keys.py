@@ -15,7 +15,7 @@ from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.examples import EXAMPLES
 from cluster.files.datacenter.schema.readers import Path
 from fusion.base.names import closest, is_misspelt
-from fusion.base.not_modelled import REPLICATION, not_modelled
+from fusion.base.not_modelled import REPLICATION, STRETCHED_POOL, means_stretching, not_modelled
 
 #: Keys that other programs have for those of the datacenter file. If the same value would mean
 #: something else under our key, it needs ``_ADVICE`` instead.
@@ -326,6 +326,8 @@ def _advice_on_subject(key: _UnknownKey) -> str:
     is_of_hardware = key.section in ("hosts", "networks", "vrm")  # there, a backup is a spare part
     if not is_of_hardware and (lacking := not_modelled(key.plain)):
         return lacking
+    if "pools" in key.here and means_stretching(key.plain):
+        return STRETCHED_POOL
     if key.section in ("services", "vms") and _OF_REPLICATION.search(key.plain):
         return REPLICATION
     if key.plain.endswith("affinity"):

@@ -587,7 +587,14 @@ def test_the_summary_says_what_the_other_hosts_did(targets, said, tmp_path):
     ("racks", "per_rack", "keys", "said"),
     [
         ("abc", 2, {}, ["give it domain: rack"]),
-        ("ab", 2, {}, ["its copies and its quorum need 3 racks, and domain: rack"]),
+        (
+            "ab",
+            2,
+            {},
+            [
+                "its copies and its quorum need 3 racks, and domain: rack; a stretched cluster is not modelled"
+            ],
+        ),
         ("abc", 2, {"domain": "rack"}, []),
         ("abc", 2, {"domain": "rack", "copies": 2, "minimum": 2}, []),
         ("abc", 2, {"like": "vsan"}, ["give it domain: rack"]),
