@@ -13,13 +13,16 @@ from typing import NamedTuple
 from fusion.spec import Datacenter, VmSpec
 from fusion.storage.layers import FIRST_HIDDEN
 from fusion.storage.local_volumes import entry_of, moved_to
-from fusion.units import format_duration
+from fusion.units import MIB, format_duration
 
 #: Shortest interval of copies, as in Proxmox VE.
 LEAST_INTERVAL_S = 60.0
 
 #: Kind of the event on a restart from a copy.
 FROM_COPY = "vm.failover.from-copy"
+
+#: Space that copies leave free. Shares of data are rounded, so a few bytes may be left by chance.
+_LEFT_FREE_BYTES = MIB
 
 #: Number of hosts that the number of a snapshot can tell apart.
 _PLACES = 1 << 16
@@ -99,7 +102,7 @@ def copy_bytes(vm: VmSpec, host: str) -> Counter[str]:
 
 def has_room_for_copy(more_bytes: int, free_bytes: int) -> bool:
     """Return whether a copy may grow by that much. A full datastore would freeze its own VMs."""
-    return more_bytes <= 0 or more_bytes < free_bytes
+    return more_bytes <= 0 or more_bytes + _LEFT_FREE_BYTES <= free_bytes
 
 
 def on_copy(vm: VmSpec, host: str) -> VmSpec:
