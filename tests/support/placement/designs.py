@@ -11,6 +11,22 @@ _MEMORY_FILLINGS = 0.5, 0.8, 0.95, 1.1, 1.25
 #: Shares of one host's local datastore that the data of all VMs needs.
 _SPACE_FILLINGS = 0.4, 0.9, 1.05, 1.3, 1.6
 
+#: Clusters whose VMs have swap files.
+SWAPPING = [{"name": "c", "memory_overcommit": True}]
+
+
+def replicated(capacity="2TiB", vm=None, **keys):
+    """Return three hosts with one VM of 500 GiB each."""
+    volumes = [{"size": "500GiB", "thin": False}]
+    group = {"name": "v{}", "count": 3, "vcpus": 1, "memory": "8GiB", "volumes": volumes}
+    local = {"name": "zfs", "hosts": "h*", "capacity": capacity, "replication": "15m"}
+    return {
+        "hosts": [{"name": "h{}", "count": 3, "cores": 16, "memory": "128GiB"}],
+        "storage": {"local": [local]},
+        "vms": [group | (vm or {})],
+        **keys,
+    }
+
 
 def design(seed, scale=1):
     """Return the keys of a datacenter file, with ``scale`` times the usual number of VMs."""

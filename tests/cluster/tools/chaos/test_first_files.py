@@ -592,7 +592,8 @@ def test_the_summary_says_what_the_other_hosts_did(targets, said, tmp_path):
             2,
             {},
             [
-                "its copies and its quorum need 3 racks, and domain: rack; a stretched cluster is not modelled"
+                "its copies and its quorum need 3 racks, and domain: rack; "
+                "a stretched cluster is not modelled"
             ],
         ),
         ("abc", 2, {"domain": "rack"}, []),
