@@ -37,7 +37,7 @@ def nightly(seeds, scale):
 
 @pytest.mark.parametrize(
     ("seed", "scale"),
-    [(4, 1), (21, 1), (107, 1), *nightly(range(1000, 1100), 1), *nightly(range(2000, 2010), 10)],
+    [(4, 1), (107, 1), (1049, 1), *nightly(range(200, 300), 1), *nightly(range(2000, 2010), 10)],
 )
 def test_a_study_and_its_simulation_agree(tmp_path, seed, scale):
     by_study, by_simulation = down_in_both(design(seed, scale), tmp_path)
