@@ -9,6 +9,7 @@ from typing import Any
 from cluster.tools.survey.result import Effect, ServiceYear, Surveyed, SurveyResult, WeakSpot
 from cluster.tools.survey.yearly.causes import by_service
 from cluster.tools.survey.yearly.year import Difference, difference
+from fusion.availability.services.spec import Dependencies
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,6 +34,7 @@ class Comparison:
     are gone have the numbers of the first design, and the others those of the changed one.
     ``unsure`` ones may be in both designs, since not everything was tried: those of the first
     design, and those of the changed one. ``assumptions`` are those of the changed design alone.
+    Weak spots of the first design are ``not_compared`` if the changed one lacks what they harm.
     """
 
     name: str
@@ -43,6 +45,7 @@ class Comparison:
     new: tuple[WeakSpot, ...]
     unsure: tuple[tuple[WeakSpot, ...], tuple[WeakSpot, ...]]
     assumptions: tuple[str, ...] = ()
+    not_compared: tuple[WeakSpot, ...] = ()
 
     def to_json(self) -> dict[str, Any]:
         """Return the comparison, with the whole result of the changed design."""
@@ -53,6 +56,7 @@ class Comparison:
             "new": _spots_json(self.new),
             "unsure_before": _spots_json(self.unsure[0]),
             "unsure_after": _spots_json(self.unsure[1]),
+            "not_compared": _spots_json(self.not_compared),
             "changed": self.changed.to_json(),
         }
 
@@ -60,7 +64,8 @@ class Comparison:
 def compared(before: Surveyed, after: Surveyed, name: str) -> Comparison:
     """Return the effect of a change from the first design to the second one, with its ``name``."""
     old, new = _signs(before.result), _signs(after.result)
-    gone = tuple(_without(before.result, new))
+    lacking = set(_signs_of_missing(before, after)) - new
+    gone = tuple(_without(before.result, new | lacking))
     added = tuple(_without(after.result, old))
     return Comparison(
         name=name,
@@ -76,7 +81,32 @@ def compared(before: Surveyed, after: Surveyed, name: str) -> Comparison:
         assumptions=tuple(
             each for each in after.result.assumptions if each not in before.result.assumptions
         ),
+        not_compared=tuple(_without(before.result, old - lacking)),
     )
+
+
+def _signs_of_missing(before: Surveyed, after: Surveyed) -> Iterator[Hashable]:
+    """Yield the signs of the weak spots whose service, or a VM that they take down, is missing."""
+    remaining = {service.name for service in after.result.services}
+    old, new = Dependencies(before.services), Dependencies(after.services)
+    for spot in before.result.weak_spots:
+        down = {fate.vm for fate in spot.vms}
+        for effect in spot.services:
+            if effect.name not in remaining or down & _dropped_vms(effect.name, old, new):
+                yield _sign(spot, effect)
+
+
+def _dropped_vms(service: str, old: Dependencies, new: Dependencies) -> set[str]:
+    """Return the VMs that ``service`` has lost, unless others have taken their place.
+
+    A single VM that becomes a pair with other names is a remedy, and no loss.
+    """
+    if service not in old.by_name or service not in new.by_name:
+        return set()
+    old_vms, new_vms = set(old.vms_of(service)), set(new.vms_of(service))
+    keeps_its_needs = len(new.groups_of(service)) >= len(old.groups_of(service))
+    are_replaced = keeps_its_needs and len(new_vms) >= len(old_vms)
+    return set() if are_replaced else old_vms - new_vms
 
 
 def _changes(before: Surveyed, after: Surveyed) -> Iterator[ServiceChange]:

@@ -275,6 +275,7 @@ class Surveyed:
     result: SurveyResult
     causes: Sequence[Cause] = ()
     spots: Sequence[Sequence[Finding]] = ()
+    services: Sequence[ServiceSpec] = ()
 
 
 def surveyed(survey: Survey, findings: Iterable[Finding], basis: Basis = Basis.FILE) -> Surveyed:
@@ -287,7 +288,7 @@ def surveyed(survey: Survey, findings: Iterable[Finding], basis: Basis = Basis.F
     spots = _in_order_of_headline(_spots_of(findings), result)
     assumed = assumed_failures(survey)
     weak_spots = tuple(_spot(survey, number, each, assumed) for number, each in enumerate(spots, 1))
-    return Surveyed(replace(result, weak_spots=weak_spots), causes, spots)
+    return Surveyed(replace(result, weak_spots=weak_spots), causes, spots, survey.run.services)
 
 
 def _with_years(result: SurveyResult, survey: Survey, causes: Sequence[Cause]) -> SurveyResult:
@@ -381,7 +382,7 @@ def nothing_tried(
         deaths_only=is_quick,
         cluster_hosts=_cluster_hosts(datacenter),
     )
-    return Surveyed(result)
+    return Surveyed(result, services=datacenter.services)
 
 
 def _cluster_hosts(datacenter: Datacenter) -> dict[str, int]:

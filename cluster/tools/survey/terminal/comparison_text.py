@@ -54,6 +54,7 @@ def titled(comparison: Comparison) -> list[tuple[str, Sequence[WeakSpot]]]:
         ("Weak spots that are gone", comparison.gone),
         ("Weak spots that remain", comparison.remaining),
         ("New weak spots", comparison.new),
+        ("Not compared, since their services or VMs are missing there", comparison.not_compared),
         ("Perhaps gone, but not everything was tried", comparison.unsure[0]),
         ("Perhaps new, but not everything was tried", comparison.unsure[1]),
     )

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from cluster.cli.terminal.text import wrapped
 from cluster.tools.survey.comparison import Comparison, compared
 from cluster.tools.survey.report.comparison import changes
 from cluster.tools.survey.result import Surveyed, SurveyResult
 from cluster.tools.survey.terminal.comparison_text import comparison_lines, saved
 from cluster.tools.survey.yearly.year import Difference
+from fusion.availability.services.spec import GroupKind, ServiceGroup, ServiceSpec
+from fusion.health.vm_fates.fates import FateKind, VmFate
 from tests.cluster.tools.survey.results import LONG, result
 
 
@@ -40,9 +44,43 @@ def test_weak_spots_are_the_same_one_if_their_remedy_is() -> None:
 
 
 def test_a_weak_spot_can_remain_for_some_of_its_services() -> None:
-    found = comparison_of(with_spots(["shop", "login"], "db"), with_spots(["login"], "db"))
+    only_login = replace(with_spots(["login"], "db"), services=result(["shop", "login"]).services)
+    found = comparison_of(with_spots(["shop", "login"], "db"), only_login)
     assert [effect.name for effect in found.gone[0].services] == ["shop"]
     assert [effect.name for effect in found.remaining[0].services] == ["login"]
+
+
+def test_a_weak_spot_is_not_gone_with_its_service() -> None:
+    found = comparison_of(with_spots(["shop", "login"], "db"), with_spots(["login"], "db"))
+    assert findings(found) == [[], [1], [], [], []]
+    assert [spot["services"] for spot in found.to_json()["not_compared"]] == [["shop"]]
+    text = "\n".join(text for _, text in comparison_lines(found))
+    for output in (text, "".join(changes(found, "old.yaml", ""))):
+        assert "Not compared, since their services or VMs are missing there" in output
+        assert "are gone" not in output
+
+
+def shop(*groups: list[str]) -> list[ServiceSpec]:
+    needs = (ServiceGroup(GroupKind.ANY, vms[0], tuple(vms)) for vms in groups)
+    return [ServiceSpec("shop", tuple(needs))]
+
+
+@pytest.mark.parametrize(
+    ("groups", "is_gone"),
+    [
+        ([["db"], ["web-1", "web-2"]], True),
+        ([["db-1", "db-2"], ["web-1", "web-2"]], True),
+        ([["db"], ["web-1"]], True),
+        ([["web-1", "web-2"]], False),
+        ([["web-1", "web-2", "web-3"]], False),
+    ],
+)
+def test_a_weak_spot_is_not_gone_with_its_vm(groups: list[list[str]], is_gone: bool) -> None:
+    old = with_spots(["shop"], "db")
+    spot = replace(old.weak_spots[0], vms=(VmFate("db", FateKind.STILL_DOWN, 60.0, 60.0),))
+    before = Surveyed(replace(old, weak_spots=(spot,)), services=shop(["db"], ["web-1", "web-2"]))
+    found = compared(before, Surveyed(with_spots(["shop"]), services=shop(*groups)), "new.yaml")
+    assert (len(found.gone), len(found.not_compared)) == (is_gone, not is_gone)
 
 
 def test_nothing_is_gone_that_was_not_looked_for() -> None:
