@@ -69,8 +69,7 @@ class Filling:
 
     def of_cluster(self, hosts: Bools, resource: str = "") -> Share:
         """Return the share of all ``hosts`` together, if wanted of one ``resource`` alone."""
-        is_wanted = [not resource or name == resource for name in self._resources]
-        need = np.where(is_wanted, self._total_need + self._own_need[hosts].sum(axis=0), 0.0)
+        need = self._only(resource, self._total_need + self._own_need[hosts].sum(axis=0))
         capacity = self._capacity[hosts].sum(axis=0)
         return self._largest(need[np.newaxis], capacity[np.newaxis], names=[""])
 
@@ -79,17 +78,23 @@ class Filling:
         names = [name for name, chosen in zip(self.names, hosts.tolist(), strict=True) if chosen]
         return self._largest(self._used[hosts], self._capacity[hosts], names)
 
-    def after_loss(self, hosts: Bools, lost: int | None) -> Share:
+    def after_loss(self, hosts: Bools, lost: int | None, resource: str = "") -> Share:
         """Return the share that all VMs take of ``hosts`` without the host of index ``lost``.
 
-        If ``lost`` is None, the loss that gives the largest share is taken.
+        If ``lost`` is None, the loss that gives the largest share is taken. ``resource`` is as in
+        ``of_cluster``.
         """
         candidates = np.flatnonzero(hosts) if lost is None else np.array([lost])
         capacity = self._capacity[hosts].sum(axis=0) - self._capacity[candidates]
         # Own VMs are lost with their host, so they need no room on the others.
         need = self._total_need + self._own_need[hosts].sum(axis=0) - self._own_need[candidates]
         names = [self.names[index] for index in candidates.tolist()]
-        return self._largest(need, capacity, names)
+        return self._largest(self._only(resource, need), capacity, names)
+
+    def _only(self, resource: str, need: Floats) -> Floats:
+        """Return ``need`` with zeros in the columns of other resources; all of it without one."""
+        is_wanted = [not resource or name == resource for name in self._resources]
+        return np.where(is_wanted, need, 0.0)
 
     def _largest(self, need: Floats, capacity: Floats, names: list[str]) -> Share:
         """Return the largest ratio of ``need`` to ``capacity``, which have a row for each name."""

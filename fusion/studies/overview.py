@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
+from math import isfinite
 
 import numpy as np
 
@@ -60,6 +61,10 @@ class ClusterOverview:
     #: VMs that HA would not restart, by their own setting or by that of the cluster.
     vms_without_ha: int = 0
     obstacle: Obstacle | None = None
+    #: Share that VMs take of the memory that the cluster's rule allows them, at the launch and
+    #: after the worst failure of a host. None if no memory is left.
+    memory_share: float | None = 0.0
+    memory_share_after_loss: float | None = 0.0
 
     @property
     def vcpus_per_core(self) -> float:
@@ -181,4 +186,10 @@ def _overview(launch: _Launch, cluster: int, obstacle: Obstacle | None) -> Clust
         hosts_with_assumed_power=hosts_with_assumed_power(estate, known.rows),
         ha=spec.ha,
         vms_without_ha=int(lacks_ha[group].sum()),
+        memory_share=_finite(filling.of_cluster(in_use, "memory")),
+        memory_share_after_loss=_finite(filling.after_loss(taking_vms, None, "memory")),
     )
+
+
+def _finite(taken: Share) -> float | None:
+    return taken.share if isfinite(taken.share) else None

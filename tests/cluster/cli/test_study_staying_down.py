@@ -92,3 +92,13 @@ def test_the_page_of_an_overview_has_charts_only_if_loads_vary(fusion, tmp_path,
     assert ("Over time" in text) == varies
     assert text.index("Results") < text.index("Assumptions")
     assert not re.search("vrm|SLA", text)
+
+
+@pytest.mark.parametrize(
+    ("cluster", "allowed_gib"), [({}, 16), ({"memory_overcommit": {"ratio": 1.5}}, 24)]
+)
+def test_the_overview_has_memory_by_the_rule_of_the_cluster(fusion, tmp_path, cluster, allowed_gib):
+    command = "study", written(tmp_path, cluster=cluster), "--for", "1h", "--json"
+    (found,) = fusion(*command).document["overview"]["clusters"]
+    shares = found["memory_share"], found["memory_share_after_loss"]
+    assert shares == pytest.approx((9 / (2 * allowed_gib), 9 / allowed_gib))
