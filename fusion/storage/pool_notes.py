@@ -68,5 +68,5 @@ def _assumed(pool: PoolSpec) -> Iterator[str]:
             yield f"rebuild_after {format_duration(pool.rebuild_after_s)}"
     if pool.has_witness:
         yield f"a survivor needs the witness for {format_duration(VOTES_MOVE_S)} (really up to 5m)"
-    if pool.rebuild_rate == REBUILD_RATE:
+    if pool.has_assumed_rate:
         yield f"rebuild_rate {format_size(int(REBUILD_RATE))}/s per host"
