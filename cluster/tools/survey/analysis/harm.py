@@ -26,7 +26,13 @@ from enum import IntEnum
 from cluster.tools.survey.analysis.failures import Failure
 from fusion.availability.guest_record.entries import DownCause
 from fusion.availability.services.outages import Outage, OutagePeriod
-from fusion.chaos.experiment.evidence import UNDER_WAY, ObservedFailover, ObservedFault, Run
+from fusion.chaos.experiment.evidence import (
+    PROTECTED,
+    UNDER_WAY,
+    ObservedFailover,
+    ObservedFault,
+    Run,
+)
 from fusion.chaos.experiment.quorum_losses import QuorumLosses
 from fusion.chaos.experiment.spec import PlannedFault
 from fusion.chaos.experiment.verdict import explain_unapplied
@@ -288,6 +294,11 @@ class TrialResult:
     hits_manager: bool = False
     #: Whether its effects have crossed cells, so that it had to be tried in the whole datacenter.
     has_spread: bool = False
+    #: Longest period whose writes the VMs ``from_copies`` can lose, also outside services.
+    lost_writes_s: float = 0.0
+    #: Time after the last failure until all VMs with fault tolerance have a standby again. It is 0
+    #: if none has lost its standby, and infinite if one needs the repair.
+    unprotected_s: float = 0.0
 
     @property
     def no_harm(self) -> Harm:
@@ -310,11 +321,12 @@ class TrialResult:
         """Return whether data is lost that may be that of ``service``."""
         harm = self.harms[service]
         return bool(harm.lost_writes_s) or (
-            harm.loses_data if self.lost else self._has_unexplained_loss
+            harm.loses_data if self.lost else self.has_unexplained_loss
         )
 
     @property
-    def _has_unexplained_loss(self) -> bool:
+    def has_unexplained_loss(self) -> bool:
+        """Whether acknowledged entries are missing that no restart from a copy accounts for."""
         return self.has_other_losses if self.from_copies else bool(self.lost_entries)
 
     @staticmethod
@@ -357,7 +369,15 @@ class TrialResult:
             from_copies=from_copies,
             observed_s=min(case.stuck_s, run.lasted_s),
             has_other_losses=any(it.lost_durable for it in run.clients if it.vm not in from_copies),
+            unprotected_s=_unprotected_s(run, case),
         )
+
+
+def _unprotected_s(run: Run, case: Case) -> float:
+    observed_s = min(case.stuck_s, run.lasted_s)
+    gaps = (it for it in run.protection if it.state != PROTECTED and 0.0 < it.from_s < observed_s)
+    protected_s = max((gap.to_s for gap in gaps), default=0.0)
+    return max(protected_s - case.last_s, 0.0) if protected_s < observed_s else math.inf
 
 
 def _repairable_faults(run: Run) -> list[ObservedFault]:

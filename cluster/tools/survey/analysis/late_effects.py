@@ -81,10 +81,11 @@ def with_lost_writes(result: TrialResult, outlook: Outlook) -> TrialResult:
     if not result.from_copies:
         return result
     replicas = Replicas(outlook.datacenter)
+    interval_s = {vm: replicas.interval_s(outlook.specs[vm]) for vm in result.from_copies}
 
     def with_loss(name: str, harm: Harm) -> Harm:
         vms = result.from_copies.intersection(outlook.dependencies.vms_of(name))
-        intervals_s = (replicas.interval_s(outlook.specs[vm]) for vm in vms)
-        return replace(harm, lost_writes_s=max(intervals_s, default=0.0))
+        return replace(harm, lost_writes_s=max((interval_s[vm] for vm in vms), default=0.0))
 
-    return replace(result, harms={name: with_loss(name, it) for name, it in result.harms.items()})
+    harms = {name: with_loss(name, it) for name, it in result.harms.items()}
+    return replace(result, harms=harms, lost_writes_s=max(interval_s.values()))

@@ -57,6 +57,8 @@ def merged(
         has_other_losses=any(it.has_other_losses for it in parts),
         why_extrapolated=_first(it.why_extrapolated for it in parts),
         observed_s=observed_s,
+        lost_writes_s=max((it.lost_writes_s for it in parts), default=0.0),
+        unprotected_s=max((it.unprotected_s for it in parts), default=0.0),
     )
     harms = _joined(it.harms for it in parts)
     if quorum.reset:
