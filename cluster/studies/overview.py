@@ -63,7 +63,11 @@ def overview_of(checked: CheckedFile, estate: Estate, until_s: float) -> Overvie
     ``until_s``.
     """
     # An overview is also wanted of a file that a launch would refuse for its admission control.
-    datacenter = expand(checked.file, checked.hosts, checked.vms)
+    return overview_of_state(expand(checked.file, checked.hosts, checked.vms), estate, until_s)
+
+
+def overview_of_state(datacenter: Datacenter, estate: Estate, until_s: float) -> Overview:
+    """Return the overview of a loaded datacenter, which may come from a saved state."""
     policies = _custom_policies(datacenter)
     launch = place_launch(datacenter, policies)
     tolerance = Tolerance(datacenter, launch, policies, demands(estate, until_s))
