@@ -22,6 +22,12 @@ from cluster.tools.survey.findings.harmless_failures import is_harmless
 from cluster.tools.survey.findings.ranking import ranked_singles
 from cluster.tools.survey.findings.reasons import Reasons
 from cluster.tools.survey.findings.weak_spots import cause_text
+from cluster.tools.survey.findings.worst_cases import (
+    FailureKind,
+    WorstCase,
+    untried_cases,
+    worst_cases,
+)
 from cluster.tools.survey.survey import Finding, Survey
 from cluster.tools.survey.yearly.assumptions import (
     assumption_of_bound,
@@ -276,6 +282,8 @@ class Surveyed:
     causes: Sequence[Cause] = ()
     spots: Sequence[Sequence[Finding]] = ()
     services: Sequence[ServiceSpec] = ()
+    #: Only a quick survey has these.
+    worst_cases: Mapping[FailureKind, WorstCase] = field(default_factory=dict)
 
 
 def surveyed(survey: Survey, findings: Iterable[Finding], basis: Basis = Basis.FILE) -> Surveyed:
@@ -288,7 +296,9 @@ def surveyed(survey: Survey, findings: Iterable[Finding], basis: Basis = Basis.F
     spots = _in_order_of_headline(_spots_of(findings), result)
     assumed = assumed_failures(survey)
     weak_spots = tuple(_spot(survey, number, each, assumed) for number, each in enumerate(spots, 1))
-    return Surveyed(replace(result, weak_spots=weak_spots), causes, spots, survey.run.services)
+    result = replace(result, weak_spots=weak_spots)
+    by_kind = worst_cases(survey) if survey.is_quick else {}
+    return Surveyed(result, causes, spots, survey.run.services, by_kind)
 
 
 def _with_years(result: SurveyResult, survey: Survey, causes: Sequence[Cause]) -> SurveyResult:
@@ -363,9 +373,10 @@ def nothing_tried(
     """Return the result of a survey that ended before its first run."""
     services = () if is_quick else datacenter.services
     facts = unknown_facts(datacenter, is_quick=is_quick)
+    failures = surveyed_failures(datacenter, is_quick=is_quick)
     result = SurveyResult(
         datacenter=datacenter.name,
-        failures=len(surveyed_failures(datacenter, is_quick=is_quick)),
+        failures=len(failures),
         different=0,
         runs=0,
         pairs=0,
@@ -377,12 +388,15 @@ def nothing_tried(
         singles=(),
         rates=(),
         services_from=basis,
-        assumptions=() if is_quick else assumptions_of(datacenter, basis, (), facts),
+        assumptions=assumptions_of_deaths(datacenter, facts)
+        if is_quick
+        else assumptions_of(datacenter, basis, (), facts),
         pairs_planned=False,
         deaths_only=is_quick,
         cluster_hosts=_cluster_hosts(datacenter),
     )
-    return Surveyed(result, services=datacenter.services)
+    by_kind = untried_cases(failures) if is_quick else {}
+    return Surveyed(result, services=datacenter.services, worst_cases=by_kind)
 
 
 def _cluster_hosts(datacenter: Datacenter) -> dict[str, int]:

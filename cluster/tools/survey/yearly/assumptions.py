@@ -34,6 +34,12 @@ _NAMED = 4
 #: Time between two samples of DRS above which the instant of a failure matters for its downtime.
 _RARE_SAMPLES_S = 60.0
 
+#: The failures that a quick survey leaves out.
+NOT_TRIED = (
+    "Not tried: hangs, site-wide power cuts, faults of links and of single VMs, full datastores, "
+    "the loss of the VRM, and two failures at once. A survey without --quick tries them."
+)
+
 
 def assumptions_of(
     datacenter: Datacenter,
@@ -74,9 +80,7 @@ def assumptions_of_deaths(datacenter: Datacenter, facts: Sequence[str]) -> tuple
         *_single_parts(datacenter),
         *_switches(datacenter),
         *_rare_samples(datacenter),
-        "Not tried: hangs, site-wide power cuts, faults of links and of single VMs, full "
-        "datastores, the loss of the VRM, and two failures at once. A survey without --quick "
-        "tries them.",
+        NOT_TRIED,
     )
 
 
