@@ -80,7 +80,7 @@ def _whose(name: str, changed: Sequence[str]) -> str:
 def _boots(who: str, times_s: Sequence[float], assumed: int) -> str:
     """Return a clause on boot times. ``assumed`` counts those that the file does not state."""
     remark = " (assumed)" if assumed == len(times_s) else " (partly assumed)"
-    return f"{who} boot in {_span(times_s)}{remark if assumed else ''}"
+    return f"{who} boot in {boot_span(times_s)}{remark if assumed else ''}"
 
 
 def _timers(site: Datacenter) -> dict[str, set[object]]:
@@ -128,6 +128,7 @@ def _comparable(value: object) -> object:
     return parse_duration(value) if isinstance(value, str) and value[0].isdigit() else value
 
 
-def _span(times_s: Collection[float]) -> str:
+def boot_span(times_s: Collection[float]) -> str:
+    """Return the range of boot times: ``10s``, ``10s to 1m``."""
     ends_s = min(times_s, default=0.0), max(times_s, default=0.0)
     return " to ".join(dict.fromkeys(map(format_duration, ends_s)))

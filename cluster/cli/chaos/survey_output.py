@@ -31,8 +31,9 @@ _FINDING = re.compile(r"finding-([0-9]+)\.yaml")
 
 
 def deliver_surveys(
+    designs: Sequence[Design],
     code: int,
-    found: Sequence[tuple[Design, Surveyed]],
+    results: Sequence[Surveyed],
     *,
     command: str,
     report: Path | None,
@@ -42,6 +43,7 @@ def deliver_surveys(
     """Print and write one result, or the comparison of two. Returns ``code``, or that of a file
     that could not be written. ``command`` repeats the survey.
     """
+    found = list(zip(designs, results, strict=True))
     (design, first), *others = found
     comparison = None
     document = first.result.to_json()
@@ -65,8 +67,7 @@ def deliver_surveys(
             files.write(folder, design.origin, document, _firsts(first))
             _write_page(folder, design, first, command, comparison)
             for other, each in others:
-                files.write(folder / CHANGED, other.origin, each.result.to_json(), _firsts(each))
-                _write_page(folder / CHANGED, other, each, command)
+                write_survey(folder / CHANGED, other, each, command)
         output.note(f"report: {folder / PAGE}")
 
     names = [design.title, *(f"{other.title} ({CHANGED})" for other, _ in others)]
@@ -76,6 +77,12 @@ def deliver_surveys(
         for name, (its, each) in zip(names, found, strict=True)
     ]
     return deliver_junit(deliver_verdict(code, show, (report, write)), suites, junit)
+
+
+def write_survey(folder: Path, design: Design, surveyed: Surveyed, command: str) -> None:
+    """Write the report of one design of a comparison."""
+    files.write(folder, design.origin, surveyed.result.to_json(), _firsts(surveyed))
+    _write_page(folder, design, surveyed, command)
 
 
 def print_lines(several: Iterable[Line]) -> None:

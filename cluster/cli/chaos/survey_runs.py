@@ -16,7 +16,7 @@ from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.run_progress import RunProgress
 from cluster.cli.terminal.short_names import show_hosts_of
 from cluster.cli.terminal.time_limit import TimeLimit, enforced, without_interrupts
-from cluster.files import datacenter as datacenter_file
+from cluster.files.datacenter.loader import CheckedFile, load_checked
 from cluster.files.datacenter.room import vms_without_room
 from cluster.files.output_files import title_of
 from cluster.simulated.runs.campaign import Nodes
@@ -28,7 +28,7 @@ from cluster.tools.survey.simulation.trials import trials
 from cluster.tools.survey.survey import Survey
 from cluster.tools.survey.terminal.words import span
 from cluster.tools.survey.trial_count import cost_sentence, joined_sentence
-from fusion.base.shared_reasons import sentences
+from fusion.base.shared_reasons import SharedReason, sentences
 from fusion.errors import InvalidInput, Refused
 from fusion.hosts.chassis import notes_on_processes, with_own_links
 from fusion.programs.notes import notes_on_models
@@ -62,6 +62,8 @@ class Options:
     is_quick: bool = False
     #: Options that shorten a survey and are given, so that it doesn't suggest them.
     given: tuple[str, ...] = ()
+    #: Whether a design in which not all VMs fit is kept, though not simulated, or else refused.
+    keeps_overfull: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,26 +75,40 @@ class Design:
     origin: files.Origin
     basis: Basis = Basis.FILE
     options: Options = field(default_factory=Options)
+    #: None if the source is the state of a datacenter.
+    checked: CheckedFile | None = None
+    #: VMs that find no host at the launch.
+    homeless: tuple[SharedReason, ...] = ()
+    #: Replaces the name of its file, which another design may have too.
+    name: str = ""
 
     @property
     def title(self) -> str:
-        return title_of(Path(Path(self.source).name))
+        return self.name or title_of(Path(Path(self.source).name))
+
+    @property
+    def without_room(self) -> list[str]:
+        """Sentences on the ``homeless`` VMs."""
+        return sentences(self.homeless, "will not start")
 
     @staticmethod
     def of(source: str, datasets: Path | None, options: Options) -> Design:
         """Read ``source``. Raises ``InvalidInput``, and ``Refused`` if not all VMs can start."""
         replaced = {"platform": options.platform} if options.platform else {}
-        loaded = with_own_links(datacenter_file.load(source, datasets=datasets, replaced=replaced))
+        loaded, checked = load_checked(source, datasets=datasets, replaced=replaced)
+        loaded = with_own_links(loaded)
         show_hosts_of(loaded)
         for note in (*notes_on_models(loaded), *notes_on_processes(loaded)):
             output.note(f"{source}: {note}")
         datacenter = services_of(loaded)
         if not datacenter.services:
             raise InvalidInput(f"{source}: no services and no running VMs; add VMs")
-        if homeless := sentences(vms_without_room(datacenter), "will not start"):
-            raise Refused("\n".join(f"{source}: {sentence}" for sentence in homeless))
         origin = files.Origin(source, datacenter, bool(loaded.services), datasets, options.platform)
-        return Design(source, datacenter, origin, basis_of(loaded), options)
+        homeless = vms_without_room(datacenter)
+        design = Design(source, datacenter, origin, basis_of(loaded), options, checked, homeless)
+        if homeless and not options.keeps_overfull:
+            raise Refused("\n".join(f"{source}: {sentence}" for sentence in design.without_room))
+        return design
 
 
 def survey_designs(
@@ -120,7 +136,7 @@ def survey_designs(
 
 
 def exit_code(results: Sequence[SurveyResult], stopped: bool) -> int:
-    """Return the exit code for the results of one or two designs."""
+    """Return the exit code for the results of all designs."""
     if stopped:
         return ExitCode.INTERRUPTED
     if any(each.verdict is Verdict.MISSED for result in results for each in result.services):
@@ -142,6 +158,8 @@ def _surveyed(
     design: Design, jobs: int, nodes: Nodes | None, limit: TimeLimit, progress: RunProgress
 ) -> Surveyed:
     """Survey ``design``; after an interruption, or the end of its time, return what there is."""
+    if design.homeless:  # failures would look harmless to the VMs that do not run
+        return nothing_tried(design.datacenter, design.basis, is_quick=design.options.is_quick)
     whole, limit = limit, limit.part(_VERIFIED_SHARE if design.options.verifies else 1.0)
     try:
         with enforced(limit):

@@ -44,8 +44,8 @@ def invalidate_reports(arguments: Sequence[str]) -> None:
             elif words[0] == "study":
                 _remove_page(folder / "report.html")
             elif words[:2] == ["chaos", "survey"]:
-                _remove_survey_report(folder)
-                _remove_survey_report(folder / "changed")
+                for each in (folder, folder / "changed", *folder.glob("design-[0-9]*")):
+                    _remove_survey_report(each)
 
 
 def record_error(arguments: Sequence[str], verdict: str, why: str) -> None:

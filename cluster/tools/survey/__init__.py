@@ -5,5 +5,6 @@ simulates their failures alone and in pairs, and estimates the downtime of a yea
 
 Start with ``survey``. It takes the failures from ``analysis``, orders them by ``costs``, and tries
 them in ``simulation``. ``findings`` and ``yearly`` evaluate the trials, ``result`` has the outcome
-as plain data, and ``terminal`` and ``report`` show it.
+as plain data, and ``terminal`` and ``report`` show it. ``designs`` puts several quick surveys side
+by side.
 """

@@ -90,6 +90,10 @@ def write(
     for number, finding in enumerate(findings, 1):
         text = experiment_file(number, origin, finding, folder)
         write_text(folder / f"finding-{number}.yaml", text)
+    write_document(folder, document)
+
+
+def write_document(folder: Path, document: Mapping[str, Any]) -> None:
     text = json.dumps(document, indent=2, ensure_ascii=False, allow_nan=False)
     write_text(folder / "survey.json", text + "\n")
 

@@ -34,6 +34,11 @@ PAGE, CHANGED = "survey.html", "changed"
 CHANGED_PAGE = f"{CHANGED}/{PAGE}"
 
 
+def design_folder(number: int) -> str:
+    """Return the folder with the survey of one of several designs. The first has the number 1."""
+    return f"design-{number}"
+
+
 def page(
     result: SurveyResult,
     name: str,

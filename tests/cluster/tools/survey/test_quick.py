@@ -82,7 +82,7 @@ def test_it_exits_with_3_if_not_all_were_tried(fusion, tmp_path):
     assert "No failure was tried" in (tmp_path / "survey.html").read_text("utf-8")
 
 
-@pytest.mark.parametrize("option", [["--verify"], ["--compare", "demo"]])
+@pytest.mark.parametrize("option", [["--verify"], ["--verify", "--compare", "demo"]])
 def test_options_that_need_a_year_are_refused(fusion, tmp_path, option):
     result = survey(fusion, written(tmp_path), *option)
     assert result.code == 2

@@ -1,0 +1,94 @@
+"""Capacity of a design for its comparison with others. All of it comes from the studies."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping
+
+from cluster.cli.chaos.survey_runs import Design
+from cluster.studies.basis import basis_of
+from cluster.studies.columns import estate_of
+from cluster.studies.file_columns import estate_of_file
+from cluster.studies.overview import Overview, overview_of, overview_of_state
+from cluster.studies.overview_phrases import findings_on_failures, format_filling, nearly_full
+from cluster.studies.resource_names import resource_name
+from cluster.tools.survey.designs.capacity import Capacity, Redundancy, Shortage, Usage
+from cluster.tools.survey.designs.redundancy import host_groups, slowest
+from cluster.tools.survey.findings.worst_cases import FailureKind
+from fusion.spec import Datacenter
+from fusion.storage.local_copies import Replicas
+from fusion.studies.capacity.pools import pools_of
+from fusion.studies.pool_losses import PoolLoss, PoolLosses
+
+
+def capacity_of(design: Design) -> Capacity:
+    """Return the use of ``design`` at its launch, and after the failure of a host."""
+    datacenter, checked = design.datacenter, design.checked
+    estate = estate_of_file(checked, datacenter) if checked else estate_of(datacenter)
+    basis = basis_of(estate)
+    if checked:
+        found = overview_of(checked, estate, basis.until_s)
+    else:
+        found = overview_of_state(datacenter, estate, basis.until_s)
+    clusters = [each for each in found.clusters if each.vms]
+    stored = {each.name: each.allocated for each in found.datastores}
+    in_pools = {pool.name: pool.filling(pool.worst(1)) for pool in pools_of(datacenter)}
+    replicated = Replicas(datacenter).every_s
+    findings = (*findings_on_failures(found), *nearly_full(found.datastores))
+    return Capacity(
+        cpu=_fullest({it.name: it.cpu_load for it in clusters}),
+        memory=_fullest({it.name: it.memory_share for it in clusters}),
+        memory_after_failure=_fullest({it.name: it.memory_share_after_loss for it in clusters}),
+        storage=_fullest(stored),
+        storage_after_failure=_fullest(stored | in_pools),
+        storage_bytes=sum(each.capacity_bytes for each in found.datastores),
+        storage_used_bytes=sum(each.allocated_bytes for each in found.datastores),
+        vms_without_ha=sum(each.vms_without_ha for each in clusters),
+        intolerant=tuple(each.name for each in clusters if not each.survives),
+        doubtful=tuple(found.doubted),
+        shortage=_shortage(design, found),
+        rebuilds=dict(_rebuilds(datacenter)),
+        lacks_space_for_copies=any(stored.get(name, 0.0) > 1 for name in replicated),
+        warnings=(*design.without_room, *map(str, findings)),
+        assumptions=tuple(basis.assumptions),
+    )
+
+
+def _fullest(shares: Mapping[str, float | None]) -> Usage:
+    """Return the largest of ``shares``, of which None stands for a part without any capacity."""
+    usages = (
+        Usage(math.inf if share is None else share, name if len(shares) > 1 else "")
+        for name, share in shares.items()
+    )
+    return max(usages, key=lambda each: each.share, default=Usage())
+
+
+def _shortage(design: Design, found: Overview) -> Shortage | None:
+    if not design.homeless:
+        return None
+    names = {vm for reason in design.homeless for vm in reason.vms}
+    vms = [vm.spec for vm in design.datacenter.vms if vm.spec.name in names]
+    how_much = design.homeless[0].why
+    fullest = found.clusters[0]
+    if 1 < fullest.first.share < math.inf:
+        whose = f"the VMs of {fullest.name}" if len(found.clusters) > 1 else "all VMs together"
+        share, resource = format_filling(fullest.first.share), resource_name(fullest.first.resource)
+        how_much = f"{whose} need {share} of the {resource}"
+    return Shortage(len(vms), sum(vm.counted_bytes for vm in vms), how_much)
+
+
+def _rebuilds(datacenter: Datacenter) -> Iterator[tuple[FailureKind, Redundancy]]:
+    pools = datacenter.shared_pools
+    if not pools:
+        return
+    losses = PoolLosses(datacenter, (vm.spec for vm in datacenter.vms if vm.at_launch))
+
+    def redundancy(loss: PoolLoss) -> Redundancy:
+        if loss.rebuilt_s is None:
+            return Redundancy(math.inf, loss.why_no_rebuild)
+        is_assumed = pools[loss.pool].has_assumed_rate
+        return Redundancy(loss.rebuilt_s, f"rebuild of {loss.pool}", is_assumed)
+
+    for kind in (FailureKind.HOST, FailureKind.RACK):
+        groups = host_groups(datacenter, kind).values()
+        yield kind, slowest(redundancy(loss) for hosts in groups for loss in losses.of(hosts)[1])
