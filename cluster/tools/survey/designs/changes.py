@@ -100,7 +100,7 @@ def _of_capacity(before: Column, after: Column) -> Iterator[Change]:
     if new.intolerant and not old.intolerant:
         yield Change(Direction.WORSE, Topic.TOLERANCE, "it can't tolerate a host failure")
     if old.intolerant and not (new.intolerant or new.doubtful):
-        text = f"it tolerates a host failure (was not so in {some_of(old.intolerant)})"
+        text = f"it tolerates a host failure, unlike cluster {some_of(old.intolerant)}"
         yield Change(Direction.BETTER, Topic.TOLERANCE, text)
     if before.setup.memory_rules == after.setup.memory_rules:
         yield from _of_usage(Topic.MEMORY, old.memory_after_failure, new.memory_after_failure)
@@ -183,7 +183,7 @@ def _of_interruptions(
         yield _change(old_s, new_s, Topic.DOWNTIME, f"VMs are back after {now} (was {was})")
     only_one_has_any = bool(old.affected) != bool(new.affected)
     differ = only_one_has_any or _differ(old.affected, new.affected, LEAST_VMS, LEAST_VMS_SHARE)
-    is_told = (old.affected, new.affected) == (old.staying_down, new.staying_down)
+    is_told = new.affected == new.staying_down != old.staying_down
     if differ and not is_told:
         text = f"{vms_that(new.affected, 'is', 'are')} affected (was {old.affected:,})"
         yield _change(old.affected, new.affected, Topic.AFFECTED, text)
@@ -249,7 +249,8 @@ def _of_redundancy(old: Redundancy, new: Redundancy) -> Iterator[Change]:
         now = f"redundancy is back {format_redundancy(new)}"
         if new.back_s in (0.0, math.inf):
             now = "redundancy never returns by itself" if new.back_s else "no copy is lost"
-        text = f"{now} (before: {format_redundancy(old)})"
+        was = format_redundancy(old).removeprefix("after ") if old.back_s else ""
+        text = f"{now} (was {was})" if was else f"{now} (no copy was lost before)"
         yield _change(old.back_s, new.back_s, Topic.REDUNDANCY, text)
 
 

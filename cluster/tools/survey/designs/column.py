@@ -25,6 +25,7 @@ class Column:
     #: These two have the kinds of failure for which the design has a part.
     cases: Mapping[FailureKind, WorstCase]
     redundancy: Mapping[FailureKind, Redundancy]
+    has_second_site: bool = False
 
     @staticmethod
     def of(name: str, datacenter: Datacenter, capacity: Capacity, surveyed: Surveyed) -> Column:
@@ -40,6 +41,7 @@ class Column:
                 kind: redundancy_after(kind, case, datacenter, capacity)
                 for kind, case in cases.items()
             },
+            has_second_site=datacenter.second_site is not None,
         )
 
     def missing_vms(self, other: Column) -> list[str]:

@@ -131,13 +131,11 @@ def _capacity_rows(columns: Sequence[Column]) -> Iterator[Row]:
     yield Row("CPU in use", [_usage(each.cpu) for each in found])
     yield Row("Memory rule", [Cell("; ".join(each.setup.memory_rules)) for each in columns])
     yield Row("Memory in use", [_usage(each.memory) for each in found])
-    yield Row("  if a host fails", [_usage(it.memory_after_failure) for it in found], Topic.MEMORY)
+    yield Row("  if a host dies", [_usage(it.memory_after_failure) for it in found], Topic.MEMORY)
     yield Row("Storage size", [Cell(format_size(each.storage_bytes)) for each in found])
     yield Row("Space used", [Cell(format_size(each.storage_used_bytes)) for each in found])
     yield Row("Storage in use", [_usage(each.storage) for each in found])
-    yield Row(
-        "  if a host fails", [_usage(it.storage_after_failure) for it in found], Topic.STORAGE
-    )
+    yield Row("  if a host dies", [_usage(it.storage_after_failure) for it in found], Topic.STORAGE)
     yield Row("Can lose a host", [_tolerance(each) for each in columns], Topic.TOLERANCE)
 
 
@@ -149,7 +147,7 @@ def _tolerance(column: Column) -> Cell:
     capacity = column.capacity
     clusters = capacity.intolerant or capacity.doubtful
     if not clusters:
-        return Cell("yes")
+        return Cell("yes", "except VMs without HA" if capacity.vms_without_ha else "")
     named = format_names(clusters, _MOST_NAMED) if column.setup.clusters > 1 else ""
     return Cell("no" if capacity.intolerant else "doubtful", named)
 

@@ -86,7 +86,8 @@ class SideBySide:
 def assumptions_of(column: Column) -> list[str]:
     """Return what the survey and the study of a design have assumed. Some of it is the same."""
     of_survey = (each for each in column.survey.assumptions if each != NOT_TRIED)
-    return _sentences((*of_survey, *column.capacity.assumptions))
+    of_site = ["a recovery at the second site isn't counted"] * column.has_second_site
+    return _sentences((*of_survey, *column.capacity.assumptions, *of_site))
 
 
 def warnings_of(column: Column) -> list[str]:

@@ -13,8 +13,8 @@ from fusion.units import format_count, format_duration, format_percent, format_s
 MARK = "*"
 
 OCCASIONS = {
-    FailureKind.HOST: "a host fails",
-    FailureKind.ARRAY: "an array fails",
+    FailureKind.HOST: "a host dies",
+    FailureKind.ARRAY: "an array dies",
     FailureKind.RACK: "a rack loses power",
     FailureKind.SWITCH: "a switch fails",
 }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from importlib.resources import files
 
@@ -25,6 +26,7 @@ from fusion.units import format_count
 
 #: Signs in cells, so that colour is not the only difference.
 _SIGNS = {Direction.BETTER: "✓", Direction.WORSE: "✗"}
+_SHARE = re.compile(r"([0-9]+ %)")
 _LEGEND = "✓ is better and ✗ is worse than in {}. Each name leads to the survey of its design."
 
 
@@ -78,10 +80,17 @@ def _card(comparison: SideBySide, column: Column) -> Markup:
 
 def _point(point: Point) -> Markup:
     if not point.clauses:
-        return element("li", point.text)
+        return element("li", _with_whole_shares(point.text))
     return element(
         "li", f"{point.text}:", element("ul", [element("li", it) for it in point.clauses])
     )
+
+
+def _with_whole_shares(text: str) -> list[str]:
+    """Return ``text`` in parts, so that no line breaks between a number and its per cent sign."""
+    parts = _SHARE.split(text)
+    parts[1::2] = [element("span", each, class_="number") for each in parts[1::2]]
+    return parts
 
 
 def _table(comparison: SideBySide, sections: Sequence[Section]) -> Markup:

@@ -104,6 +104,10 @@ def test_a_slower_restart_is_worse_even_if_fewer_vms_stay_down() -> None:
     assert verdicts(before, after) == {"better staying-down", "worse downtime"}
 
 
+def test_vms_that_stay_down_are_not_also_reported_as_affected() -> None:
+    assert verdicts(column("old"), column(affected=35, staying_down=35)) == {"worse staying-down"}
+
+
 def test_an_outage_is_not_gone_with_its_service() -> None:
     before = column("old", services_down_s={"shop": inf})
     assert verdicts(before, column(setup={"services": ("mail",)})) == {"not_compared services"}
