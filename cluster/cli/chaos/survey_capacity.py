@@ -8,32 +8,26 @@ from collections.abc import Iterator, Mapping
 from cluster.cli.chaos.survey_runs import Design
 from cluster.studies.basis import basis_of
 from cluster.studies.columns import estate_of
-from cluster.studies.file_columns import estate_of_file
-from cluster.studies.overview import Overview, overview_of, overview_of_state
+from cluster.studies.overview import Overview, overview_of_state
 from cluster.studies.overview_phrases import findings_on_failures, format_filling, nearly_full
 from cluster.studies.resource_names import resource_name
 from cluster.tools.survey.designs.capacity import Capacity, Redundancy, Shortage, Usage
 from cluster.tools.survey.designs.redundancy import host_groups, slowest
 from cluster.tools.survey.findings.worst_cases import FailureKind
 from fusion.spec import Datacenter
-from fusion.storage.local_copies import Replicas
 from fusion.studies.capacity.pools import pools_of
 from fusion.studies.pool_losses import PoolLoss, PoolLosses
 
 
 def capacity_of(design: Design) -> Capacity:
     """Return the use of ``design`` at its launch, and after the failure of a host."""
-    datacenter, checked = design.datacenter, design.checked
-    estate = estate_of_file(checked, datacenter) if checked else estate_of(datacenter)
+    datacenter = design.datacenter
+    estate = estate_of(datacenter)
     basis = basis_of(estate)
-    if checked:
-        found = overview_of(checked, estate, basis.until_s)
-    else:
-        found = overview_of_state(datacenter, estate, basis.until_s)
+    found = overview_of_state(datacenter, estate, basis.until_s)
     clusters = [each for each in found.clusters if each.vms]
     stored = {each.name: each.allocated for each in found.datastores}
     in_pools = {pool.name: pool.filling(pool.worst(1)) for pool in pools_of(datacenter)}
-    replicated = Replicas(datacenter).every_s
     findings = (*findings_on_failures(found), *nearly_full(found.datastores))
     return Capacity(
         cpu=_fullest({it.name: it.cpu_load for it in clusters}),
@@ -48,7 +42,7 @@ def capacity_of(design: Design) -> Capacity:
         doubtful=tuple(found.doubted),
         shortage=_shortage(design, found),
         rebuilds=dict(_rebuilds(datacenter)),
-        lacks_space_for_copies=any(stored.get(name, 0.0) > 1 for name in replicated),
+        lacks_space_for_copies=bool(found.missing_copies),
         warnings=(*design.without_room, *map(str, findings)),
         assumptions=tuple(basis.assumptions),
     )

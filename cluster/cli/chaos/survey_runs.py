@@ -16,7 +16,7 @@ from cluster.cli.terminal.interrupts import first_interrupt
 from cluster.cli.terminal.run_progress import RunProgress
 from cluster.cli.terminal.short_names import show_hosts_of
 from cluster.cli.terminal.time_limit import TimeLimit, enforced, without_interrupts
-from cluster.files.datacenter.loader import CheckedFile, load_checked
+from cluster.files import datacenter as datacenter_file
 from cluster.files.datacenter.room import vms_without_room
 from cluster.files.output_files import title_of
 from cluster.simulated.runs.campaign import Nodes
@@ -75,8 +75,6 @@ class Design:
     origin: files.Origin
     basis: Basis = Basis.FILE
     options: Options = field(default_factory=Options)
-    #: None if the source is the state of a datacenter.
-    checked: CheckedFile | None = None
     #: VMs that find no host at the launch.
     homeless: tuple[SharedReason, ...] = ()
     #: Replaces the name of its file, which another design may have too.
@@ -95,8 +93,7 @@ class Design:
     def of(source: str, datasets: Path | None, options: Options) -> Design:
         """Read ``source``. Raises ``InvalidInput``, and ``Refused`` if not all VMs can start."""
         replaced = {"platform": options.platform} if options.platform else {}
-        loaded, checked = load_checked(source, datasets=datasets, replaced=replaced)
-        loaded = with_own_links(loaded)
+        loaded = with_own_links(datacenter_file.load(source, datasets=datasets, replaced=replaced))
         show_hosts_of(loaded)
         for note in (*notes_on_models(loaded), *notes_on_processes(loaded)):
             output.note(f"{source}: {note}")
@@ -105,7 +102,7 @@ class Design:
             raise InvalidInput(f"{source}: no services and no running VMs; add VMs")
         origin = files.Origin(source, datacenter, bool(loaded.services), datasets, options.platform)
         homeless = vms_without_room(datacenter)
-        design = Design(source, datacenter, origin, basis_of(loaded), options, checked, homeless)
+        design = Design(source, datacenter, origin, basis_of(loaded), options, homeless)
         if homeless and not options.keeps_overfull:
             raise Refused("\n".join(f"{source}: {sentence}" for sentence in design.without_room))
         return design

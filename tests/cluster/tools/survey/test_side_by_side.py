@@ -96,6 +96,19 @@ def test_replicas_lose_writes_also_outside_services(fusion, tmp_path):
     assert (two["redundancy"]["never"], three["redundancy"]["back_s"]) == (True, 900)
 
 
+def test_copies_without_space_bring_no_redundancy(fusion, tmp_path):
+    def design(size):
+        thick = {"volumes": [{"size": size, "datastore": "zfs", "thin": False}]}
+        return written(tmp_path, size, vm=thick, storage=ZFS)
+
+    done = compare(fusion, design("300GiB"), design("700GiB"))
+    roomy, tight = done.document["designs"]
+    assert roomy["failures"]["host"]["redundancy"]["back_s"] == 900
+    assert tight["failures"]["host"]["redundancy"]["back_s"] is None
+    assert topics(tight, "worse") >= {(None, "tolerates-host-failure"), ("host", "staying-down")}
+    assert tight["better"] == []
+
+
 def test_fault_tolerance_needs_a_third_host_for_a_new_standby(fusion, tmp_path):
     protected = {"vms": ["db"], "vm": {"fault_tolerance": True}}
     files = [written(tmp_path, f"ft{hosts}", hosts, **protected) for hosts in (2, 3)]
