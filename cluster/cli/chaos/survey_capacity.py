@@ -9,8 +9,8 @@ from cluster.cli.chaos.survey_runs import Design
 from cluster.studies.basis import basis_of
 from cluster.studies.columns import estate_of
 from cluster.studies.overview import Overview, overview_of_state
-from cluster.studies.overview_phrases import findings_on_failures, format_filling, nearly_full
-from cluster.studies.resource_names import resource_name
+from cluster.studies.overview_phrases import findings_on_failures, nearly_full
+from cluster.studies.resource_names import format_filling, resource_name
 from cluster.tools.survey.designs.capacity import Capacity, Redundancy, Shortage, Usage
 from cluster.tools.survey.designs.redundancy import host_groups, slowest
 from cluster.tools.survey.findings.worst_cases import FailureKind
@@ -36,7 +36,7 @@ def capacity_of(design: Design) -> Capacity:
         storage=_fullest(stored),
         storage_after_failure=_fullest(stored | in_pools),
         storage_bytes=sum(each.capacity_bytes for each in found.datastores),
-        storage_used_bytes=sum(each.allocated_bytes for each in found.datastores),
+        storage_used_bytes=sum(it.allocated_bytes - it.copy_bytes for it in found.datastores),
         vms_without_ha=sum(each.vms_without_ha for each in clusters),
         intolerant=tuple(each.name for each in clusters if not each.survives),
         doubtful=tuple(found.doubted),

@@ -53,6 +53,7 @@ class Capacity:
     storage: Usage = Usage()
     storage_after_failure: Usage = Usage()
     storage_bytes: int = 0
+    #: Without the copies of pools and of replicated volumes, so that designs can be compared.
     storage_used_bytes: int = 0
     vms_without_ha: int = 0
     #: Clusters that cannot tolerate a host failure, and those for which that is doubtful.

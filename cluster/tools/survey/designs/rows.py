@@ -133,7 +133,7 @@ def _capacity_rows(columns: Sequence[Column]) -> Iterator[Row]:
     yield Row("Memory in use", [_usage(each.memory) for each in found])
     yield Row("  if a host dies", [_usage(it.memory_after_failure) for it in found], Topic.MEMORY)
     yield Row("Storage size", [Cell(format_size(each.storage_bytes)) for each in found])
-    yield Row("Space used", [Cell(format_size(each.storage_used_bytes)) for each in found])
+    yield Row("Data stored", [Cell(format_size(each.storage_used_bytes)) for each in found])
     yield Row("Storage in use", [_usage(each.storage) for each in found])
     yield Row("  if a host dies", [_usage(it.storage_after_failure) for it in found], Topic.STORAGE)
     yield Row("Can lose a host", [_tolerance(each) for each in columns], Topic.TOLERANCE)

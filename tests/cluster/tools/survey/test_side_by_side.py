@@ -103,6 +103,8 @@ def test_copies_without_space_bring_no_redundancy(fusion, tmp_path):
 
     done = compare(fusion, design("300GiB"), design("700GiB"))
     roomy, tight = done.document["designs"]
+    on_one_host = roomy["capacity"]["storage"]["share"] * 1024
+    assert on_one_host == roomy["capacity"]["storage_used_bytes"] / 2**30 == 900
     assert roomy["failures"]["host"]["redundancy"]["back_s"] == 900
     assert tight["failures"]["host"]["redundancy"]["back_s"] is None
     assert topics(tight, "worse") >= {(None, "tolerates-host-failure"), ("host", "staying-down")}
