@@ -10,7 +10,7 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
-from cluster.tools.survey.designs.capacity import Redundancy, Usage
+from cluster.tools.survey.designs.capacity import Capacity, Redundancy, Usage
 from cluster.tools.survey.designs.column import Column
 from cluster.tools.survey.designs.words import (
     Direction,
@@ -106,14 +106,23 @@ def _of_capacity(before: Column, after: Column) -> Iterator[Change]:
         yield from _of_usage(Topic.MEMORY, old.memory_after_failure, new.memory_after_failure)
     else:
         yield Change(Direction.NOT_COMPARED, Topic.MEMORY, "memory, since its rule differs")
-    lacks_data = new.storage_used_bytes < (1.0 - LEAST_DATA_SHARE) * old.storage_used_bytes
+    if new.lacks_space_for_copies and not old.lacks_space_for_copies:
+        yield Change(Direction.WORSE, Topic.STORAGE, "not all copies of replicated disks fit")
     for change in _of_usage(Topic.STORAGE, old.storage_after_failure, new.storage_after_failure):
-        if lacks_data and change.direction is Direction.BETTER:
-            sizes = (format_size(each.storage_used_bytes) for each in (new, old))
-            text = "storage, since it holds only {} (was {})".format(*sizes)
-            yield Change(Direction.NOT_COMPARED, Topic.STORAGE, text)
+        if change.direction is Direction.BETTER and (lack := _lack_of_data(old, new)):
+            yield Change(Direction.NOT_COMPARED, Topic.STORAGE, f"storage, since {lack}")
         else:
             yield change
+
+
+def _lack_of_data(old: Capacity, new: Capacity) -> str:
+    """Return a clause on data that ``new`` does not store; empty if it has all."""
+    if new.lacks_space_for_copies:
+        return "copies are missing"
+    if new.storage_used_bytes >= (1.0 - LEAST_DATA_SHARE) * old.storage_used_bytes:
+        return ""
+    now, was = format_size(new.storage_used_bytes), format_size(old.storage_used_bytes)
+    return f"it holds only {now} (was {was})"
 
 
 def _of_usage(topic: Topic, old: Usage, new: Usage) -> Iterator[Change]:

@@ -129,6 +129,11 @@ def test_storage_is_not_better_for_lack_of_data(gib: int, verdict: str) -> None:
     assert verdicts(column("old"), emptier) == {f"{verdict} storage"}
 
 
+def test_storage_is_not_better_for_lack_of_copies() -> None:
+    emptier = column(**after_failure("storage", 0.1, lacks_space_for_copies=True))
+    assert verdicts(column("old"), emptier) == {"worse storage", "not_compared storage"}
+
+
 def test_a_design_without_an_array_is_spared_its_failure() -> None:
     with_array = column("old", others={FailureKind.ARRAY: ARRAY})
     assert verdicts(with_array, column()) == {"better tried"}
