@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 
 from cluster.files.importers.inventory import Vm
 from cluster.files.importers.names import Names, vm_name
-from cluster.files.importers.yaml_text import listing, scalar
+from cluster.files.yaml_text import listing, scalar
 
 _NUMBER = re.compile(r"[0-9]+")
 

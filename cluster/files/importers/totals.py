@@ -9,7 +9,7 @@ from cluster.files.importers.inventory import Entry, Inventory, counted
 from cluster.files.importers.memory import memory_spec
 from cluster.files.importers.platforms import quorums
 from cluster.files.importers.storage.sentences import storage_warnings
-from cluster.files.importers.yaml_text import escaped
+from cluster.files.yaml_text import escaped
 from fusion.base.names import format_names
 from fusion.policy.availability.lost_votes import quorum_warning
 from fusion.units import format_count, format_size

@@ -11,10 +11,10 @@ import numpy as np
 
 from cluster.files.datacenter.schema.values import MAX_COUNT
 from cluster.files.importers.migrations import migration_assumptions
-from cluster.files.importers.yaml_text import escaped, mapping, scalar, size
 from cluster.files.traces.formats import Format, has_one_column, read, recognised, trace_files
 from cluster.files.traces.selection import Selection
 from cluster.files.traces.trace_set import CLIPPED, TracedVm, TraceSet
+from cluster.files.yaml_text import escaped, mapping, scalar, size
 from cluster.system.file_names import written_from
 from fusion.availability.platforms import NO_PLATFORM
 from fusion.availability.timers import default_timers

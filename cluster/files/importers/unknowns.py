@@ -8,7 +8,7 @@ from collections.abc import Iterator, Set
 
 from cluster.files.datacenter.schema.host_schema import HostGroup
 from cluster.files.importers.inventory import Entry, Inventory
-from cluster.files.importers.yaml_text import listing, mapping, scalar, size
+from cluster.files.yaml_text import listing, mapping, scalar, size
 from fusion.availability.platforms import has_setting, needs_quorum
 from fusion.unknowns.spec import UnknownKind
 

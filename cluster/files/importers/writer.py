@@ -21,7 +21,7 @@ from cluster.files.importers.services import offered_services
 from cluster.files.importers.storage.lines import storage_lines
 from cluster.files.importers.totals import left_out, skipped
 from cluster.files.importers.unknowns import unknown_lines
-from cluster.files.importers.yaml_text import comment, escaped, listing, mapping, scalar, size
+from cluster.files.yaml_text import comment, escaped, listing, mapping, scalar, size
 from fusion.errors import InvalidInput
 from fusion.hosts.automatic_packing import PROCESSES
 from fusion.spec import SHARES_PER_VCPU

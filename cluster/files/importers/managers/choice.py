@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from cluster.files.importers.inventory import Inventory, Manager, Vm, counted
 from cluster.files.importers.platforms import default_of
-from cluster.files.importers.yaml_text import listing, mapping, scalar
+from cluster.files.yaml_text import listing, mapping, scalar
 from fusion.unknowns.spec import UnknownKind
 
 

@@ -34,7 +34,7 @@ from cluster.files.importers.rvtools.volumes import read_volumes
 from cluster.files.importers.tables.optional import filled_table, optional, without_unreadable
 from cluster.files.importers.tables.table import Table, plain, table_of
 from cluster.files.importers.tables.workbook import Workbook
-from cluster.files.importers.yaml_text import escaped
+from cluster.files.yaml_text import escaped
 
 
 def read_folder(source: Path, encoding: str | None = None) -> Inventory:

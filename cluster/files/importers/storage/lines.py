@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from cluster.files.importers.inventory import Datastore, Inventory
 from cluster.files.importers.names import local_name
 from cluster.files.importers.storage_products import Product
-from cluster.files.importers.yaml_text import comment, escaped, listing, mapping, scalar, size
+from cluster.files.yaml_text import comment, escaped, listing, mapping, scalar, size
 from fusion.units import MIB, format_duration, parse_duration
 
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from cluster.files.importers.tables import cells
-from cluster.files.importers.yaml_text import escaped
+from cluster.files.yaml_text import escaped
 from fusion.base.names import closest
 from fusion.errors import InvalidInput
 

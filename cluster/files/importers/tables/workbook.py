@@ -25,7 +25,7 @@ from cluster.files.importers.tables.limits import (
     too_far,
 )
 from cluster.files.importers.tables.table import Sheet, letters
-from cluster.files.importers.yaml_text import escaped
+from cluster.files.yaml_text import escaped
 from fusion.errors import InvalidInput
 
 if TYPE_CHECKING:

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
+from decimal import Decimal
 
 #: Text that YAML reads as itself. Other text, such as ``on`` or ``2026-03-02``, needs quotes.
 _PLAIN = re.compile(r"[A-Za-z][A-Za-z0-9_.-]*", re.ASCII)
 _VALUES = frozenset(("y", "n", "yes", "no", "on", "off", "true", "false", "null", "none"))
+_QUANTITY = re.compile(r"[0-9]+(\.[0-9]+)?(%|[KMGTP]i?B|[KMG]bit/s|[MG]Hz|m?s|[mhd])")
 _UNITS = (("TiB", 1 << 40), ("GiB", 1 << 30), ("MiB", 1 << 20), ("KiB", 1 << 10))
 
 
@@ -47,6 +49,19 @@ def mapping(pairs: Iterable[tuple[str, str]]) -> str:
 def listing(values: Iterable[str]) -> str:
     """Return a list on one line, whose values are YAML already."""
     return "[" + ", ".join(values) + "]"
+
+
+def flow(value: object) -> str:
+    """Return a tree on one line. Unlike ``scalar``, it keeps all digits of numbers."""
+    if isinstance(value, dict):
+        return mapping((flow(key), flow(each)) for key, each in value.items())
+    if isinstance(value, list | tuple):
+        return listing(map(flow, value))
+    if isinstance(value, float):
+        return str(int(value)) if value.is_integer() else format(Decimal(repr(value)), "f")
+    if isinstance(value, str) and _QUANTITY.fullmatch(value):
+        return value
+    return "null" if value is None else scalar(value)
 
 
 def comment(remarks: Iterable[str]) -> str:
