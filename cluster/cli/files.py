@@ -100,7 +100,8 @@ def _validate(source: str, speed: float | None, datasets: Path | None) -> Result
     except InvalidInput as error:  # on one machine, such a speed is only not reached
         notes.append(f"a launch on several machines will be refused: {error}")
     notes += port_group_warnings(found)
-    serious = {*boot_warnings(found), *port_group_warnings(found)}
+    shortages = [] if file is None else file.shortages(found)
+    serious = {*boot_warnings(found), *port_group_warnings(found), *shortages}
     for note in notes:
         if note in serious:
             output.warning(note)
@@ -125,7 +126,14 @@ def _validate(source: str, speed: float | None, datasets: Path | None) -> Result
         f" {format_count(len(found.hosts), 'host')} ({format_mhz(cpu_mhz)} and "
         f"{format_size(memory_bytes)} for VMs) and {format_count(len(found.vms), 'VM')}"
     )
-    return _valid(source, content, document, [*warnings, *notes])
+    dropped = None if file is None else file.content.dropped
+    if dropped is None:
+        return _valid(source, content, document, [*warnings, *notes])
+    from cluster.cli.terminal.dropped import dropped_document, dropped_text
+
+    document |= dropped_document(dropped)
+    more = dropped_text(dropped, "dropped from the base")
+    return _valid(source, content, document, [*warnings, *notes], list(more))
 
 
 def _foresee_launch(datacenter: Datacenter) -> tuple[Sequence[SharedReason], list[str], list[str]]:
@@ -179,8 +187,14 @@ def _validate_experiment(source: str, datasets: Path | None) -> Result:
     return _valid(source, content, document, [*warnings, *of_nics, *notes])
 
 
-def _valid(source: str, content: str, document: dict[str, Any], notes: Sequence[str]) -> Result:
-    lines = [f"{source} is valid: {content}", *paragraph(document["timers"], indent=2)]
+def _valid(
+    source: str,
+    content: str,
+    document: dict[str, Any],
+    notes: Sequence[str],
+    more: Sequence[str] = (),
+) -> Result:
+    lines = [f"{source} is valid: {content}", *paragraph(document["timers"], indent=2), *more]
     suite = verdict_suite(source, Status.PASSED, "valid", content, "\n".join([*lines, *notes]))
     return Result(
         code=ExitCode.DONE,

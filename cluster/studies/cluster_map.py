@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from fnmatch import fnmatchcase
 
+from fusion.base.destinations import destinations, equal_name
 from fusion.base.names import format_names, suggestion
 from fusion.errors import InvalidInput
 from fusion.policy.rules import is_pattern
@@ -36,18 +36,9 @@ def parse_map(
         name = _known(old, present, "the estate")
         if names.setdefault(name, destination) != destination:
             raise InvalidInput(f"--map: {name} has two destinations; leave one out")
-    found, unclear = dict[str, str](), list[str]()
-    for name in present:
-        target = names.get(name)
-        if target is None:
-            matching = (new for old, new in patterns.items() if fnmatchcase(name.casefold(), old))
-            target = next(matching, _equal(name, there))
-        if target is None and len(there) == 1:
-            target = there[0]
-        if target is None and name not in empty:
-            unclear.append(name)
-        elif target:
-            found[name] = target
+    targets = destinations(present, there, names, patterns)
+    found = {name: target for name, target in targets.items() if target}
+    unclear = [name for name in present if name not in targets and name not in empty]
     if unclear:
         raise InvalidInput(_question(unclear, there))
     if not set(found) - set(empty):
@@ -67,15 +58,8 @@ def _question(unclear: Sequence[str], there: Sequence[str]) -> str:
 
 
 def _known(name: str, names: Sequence[str], whose: str) -> str:
-    found = _equal(name, names)
+    found = equal_name(name, names)
     if found is None:
         hint = suggestion(name, names, f"there are {format_names(names, _MOST_NAMED)}")
         raise InvalidInput(f"--map: {whose} has no cluster {name!r}; {hint}")
     return found
-
-
-def _equal(name: str, names: Sequence[str]) -> str | None:
-    """Return the one of ``names`` that equals ``name``, perhaps but for letter case."""
-    if name in names:
-        return name
-    return next((each for each in names if each.casefold() == name.casefold()), None)

@@ -71,7 +71,7 @@ class DiskRoom:
         left, fits = self._free[filled].copy(), np.ones(len(hosts), dtype=np.bool_)
         for index, volume in enumerate(vm.volumes):
             if self._catalog.needs_host(volume.datastore):
-                size = volume.size_bytes if filled or not volume.thin else 0
+                size = volume.size_bytes if filled or not volume.thin else volume.data_bytes
                 size += 0 if index else swap_bytes(vm, self._clusters[vm.cluster])
                 places = self._places_on(volume, hosts)
                 fits &= left[places] >= max(size, 1)

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import cycle, islice
 
+from cluster.files.datacenter.carried import VolumeKey
 from cluster.files.datacenter.expansion.expansion import expand
 from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, VmPlan
 from cluster.files.datacenter.expansion.storage_expansion import catalog_of, volumes
@@ -13,7 +14,7 @@ from cluster.files.datacenter.expansion.vm_plans import VmPlans
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from fusion.errors import InvalidInput
 from fusion.policy.disk_hosts import spread
-from fusion.spec import HostSpec, PlannedVm
+from fusion.spec import Datacenter, HostSpec, PlannedVm
 from fusion.storage.local_volumes import binding
 from fusion.vms.validation import PLACE, check_spec
 
@@ -31,9 +32,16 @@ def with_given_hosts(file: DatacenterFile, plan: VmPlan) -> VmPlan:
 
 
 def with_chosen_hosts(
-    file: DatacenterFile, hosts: Sequence[HostPlan], vms: VmPlans, mistakes: Mistakes
+    file: DatacenterFile,
+    hosts: Sequence[HostPlan],
+    vms: VmPlans,
+    data_bytes: Mapping[VolumeKey, int],
+    mistakes: Mistakes,
 ) -> VmPlans:
-    """Return the groups of an otherwise valid file, with a host for all local volumes."""
+    """Return the groups of an otherwise valid file, with a host for all local volumes.
+
+    Volumes that bring ``data_bytes`` get hosts with room for these, if all of them can.
+    """
     datacenter = expand(file, hosts, vms)
     planned = {vm.spec.name: vm for vm in datacenter.vms}
     host_of = {host.name: host for host in datacenter.hosts}
@@ -49,7 +57,10 @@ def with_chosen_hosts(
         replace(role, datastores=tuple(replace(it, other_bytes=0) for it in role.datastores))
         for role in datacenter.arrays
     )
-    chosen, plans = spread(replace(datacenter, arrays=roles)), list(vms)
+    empty, plans = replace(datacenter, arrays=roles), list(vms)
+    chosen = spread(_with_data(empty, data_bytes))
+    if data_bytes and any(each.host is None for each in chosen.values()):
+        chosen = spread(empty)  # the check of the data then says which host lacks how much
     for place, plan in enumerate(vms):
         if not all(plan.disk_hosts):
             plans[place] = replace(plan, disk_hosts=[chosen[it].host or "" for it in plan.names])
@@ -58,6 +69,17 @@ def with_chosen_hosts(
                     plan.place, f"the volumes of VM {name} get no host: {chosen[name].why}"
                 )
     return VmPlans(plans)
+
+
+def _with_data(datacenter: Datacenter, data_bytes: Mapping[VolumeKey, int]) -> Datacenter:
+    def filled(vm: PlannedVm) -> PlannedVm:
+        volumes = (
+            replace(volume, data_bytes=data_bytes.get((vm.spec.name, row), volume.data_bytes))
+            for row, volume in enumerate(vm.spec.volumes)
+        )
+        return replace(vm, spec=replace(vm.spec, volumes=tuple(volumes)))
+
+    return replace(datacenter, vms=tuple(map(filled, datacenter.vms))) if data_bytes else datacenter
 
 
 def _violations(vm: PlannedVm, host: HostSpec | None) -> Iterator[tuple[str, str]]:

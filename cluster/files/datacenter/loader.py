@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from cluster.files.datacenter.checks import checks
 from cluster.files.datacenter.checks.boot_checks import boot_warnings
@@ -52,10 +52,14 @@ from cluster.files.datacenter.schema.schema import LATER_NAMES, DatacenterFile
 from fusion.hosts.chassis import with_separable_hosts
 from fusion.spec import Datacenter
 
+if TYPE_CHECKING:
+    from cluster.files.datacenter.carried import CarriedData
+
 __all__ = [
     "MAX_FILE_BYTES",
     "NO_FILE",
     "CheckedFile",
+    "check_content",
     "check_file",
     "has_groups",
     "is_path",
@@ -197,12 +201,20 @@ class CheckedFile:
         idle = map(self.content.origins.with_own_place, idle_delays(self.own))
         notes = *datacenter.notes, *unprotected(datacenter), *idle
         notes += tuple(unmatched_unknowns(self.file, self.hosts, self.vms))
-        notes += tuple(boot_warnings(datacenter))
+        notes += (*boot_warnings(datacenter), *self.shortages(datacenter))
         return replace(
             datacenter,
             notes=(*notes, *fragile_quorums(datacenter), *paired_manager(datacenter)),
             written_keys=written_keys(self.own, self.hosts, self.vms),
         )
+
+    def shortages(self, expanded: Datacenter | None = None) -> list[str]:
+        """Return by how much a design is too small for its VMs; nothing for other files."""
+        if not self.content.has_design:
+            return []
+        from cluster.files.datacenter.designs.shortage import shortages
+
+        return list(shortages(expanded or expand(self.file, self.hosts, self.vms)))
 
 
 def check_file(
@@ -230,6 +242,29 @@ def check_file(
     content = FileContent(top, datasets=datasets, replaced=replaced, keys=keys)
     if speed is not None:
         content.origins.fixed.add("speed")
+    return check_content(
+        content, speed=speed, policy=policy, replaced=replaced, inherited=inherited
+    )
+
+
+def check_content(
+    content: FileContent,
+    *,
+    speed: float | None = None,
+    policy: str | None = None,
+    replaced: Mapping[str, Any] | None = None,
+    inherited: Mapping[str, Any] | None = None,
+    only_plans: bool = False,
+) -> CheckedFile:
+    """Return the file that has ``content``, as ``check_file`` does.
+
+    With ``only_plans``, entries aren't compared with each other, so VMs may lack room or hosts.
+    """
+    replaced = replaced or {}
+    if content.has_design:
+        from cluster.files.datacenter.designs.design import merge_design  # few files are designs
+
+        merge_design(content, replaced, partial(check_content, inherited=inherited))
     with content.origins.adding_lines(with_changes=False):
         own = _validate(content, replaced, inherited or {})
     with content.origins.adding_lines():
@@ -244,7 +279,13 @@ def check_file(
             raise DatacenterFileError(mistakes.sentences)  # the checks need their datastores
         plans = vm_plans(file, hosts, content.finder_at, mistakes, content.parts)
         vms = VmPlans(_with_load_place(plan, content.origins) for plan in plans)
-        vms = _checked(file, hosts, vms, mistakes)
+        vms = _with_own_hosts(file, hosts, vms, mistakes)
+        if not only_plans:
+            vms = _checked(file, hosts, vms, content.data, mistakes)
+        if content.data is not None and not mistakes.sentences:
+            from cluster.files.datacenter.designs.data import with_data
+
+            file = with_data(file, hosts, vms, content.data, mistakes)
         if policy is not None or any({"policy", "drs"} & each.given for each in file.clusters):
             from cluster.files.datacenter.policies import with_policies
 
@@ -260,17 +301,27 @@ def _with_load_place(plan: VmPlan, origins: Origins) -> VmPlan:
     return replace(plan, load_place=origins.described(f"{plan.place}.workload"))
 
 
-def _checked(
+def _with_own_hosts(
     file: DatacenterFile, hosts: Sequence[HostPlan], vms: VmPlans, mistakes: Mistakes
 ) -> VmPlans:
-    """Check the entries of a file; return its groups of VMs with the hosts of local volumes."""
-    if any(plan.group.belongs_to_host for plan in vms):
-        from cluster.files.datacenter.host_vms import with_own_hosts
+    if not any(plan.group.belongs_to_host for plan in vms):
+        return vms
+    from cluster.files.datacenter.host_vms import with_own_hosts
 
-        vms = VmPlans(
-            with_own_hosts(file, hosts, plan, mistakes) if plan.group.belongs_to_host else plan
-            for plan in vms
-        )
+    return VmPlans(
+        with_own_hosts(file, hosts, plan, mistakes) if plan.group.belongs_to_host else plan
+        for plan in vms
+    )
+
+
+def _checked(
+    file: DatacenterFile,
+    hosts: Sequence[HostPlan],
+    vms: VmPlans,
+    data: CarriedData | None,
+    mistakes: Mistakes,
+) -> VmPlans:
+    """Check the entries of a file; return its groups of VMs with the hosts of local volumes."""
     if not file.storage.local:
         checks.check(file, hosts, vms, mistakes)
         return vms
@@ -278,7 +329,12 @@ def _checked(
 
     vms = VmPlans(with_given_hosts(file, plan) for plan in vms)
     checks.check(file, hosts, vms, mistakes)
-    return vms if mistakes.sentences else with_chosen_hosts(file, hosts, vms, mistakes)
+    if data is not None and not mistakes.sentences:
+        from cluster.files.datacenter.designs.data import check_local_room
+
+        check_local_room(file, hosts, vms, data, mistakes)
+    data_bytes = {} if data is None else data.of_volumes
+    return vms if mistakes.sentences else with_chosen_hosts(file, hosts, vms, data_bytes, mistakes)
 
 
 def _validate(
@@ -299,6 +355,8 @@ def _validate(
         tree = {"datacenter": name, **own, **given}
         if "base" in tree:
             raise DatacenterFileError([f"base: only {source} itself can name its base"])
+        if "replaces" in tree:
+            raise DatacenterFileError([f"replaces: only {source} itself can have this key"])
         if too_large := excesses(tree):
             raise DatacenterFileError(too_large)
     try:

@@ -49,6 +49,11 @@ class Values:
         """Whether the sizes replace some of the values of the flavour."""
         return self._are_sizes_later and bool(_given(self.tree) & _FLAVOURS)
 
+    @property
+    def has_flavour_and_sizes(self) -> bool:
+        given = _given(self.tree)
+        return self._has_flavours and bool(given & _FLAVOURS and given & _SIZES)
+
     def apply(self, change: EntryChange) -> None:
         if self._has_flavours:
             self._displace_sizes(change.values)

@@ -198,7 +198,9 @@ class Merger:
             last_origin = values.applied[-1] if values.applied else origin
             self._spend(count_values(values.tree) + len(values.applied), last_origin)
             self.parts.of_groups[place] = GroupPart(group, part.in_group, part.in_matches)
-        if values.resizes_flavour:
+        # Only an earlier merger can have put sizes beside a flavour in a tree that it has checked.
+        was_resized = self._origins.is_stand_in(origin.file) and values.has_flavour_and_sizes
+        if values.resizes_flavour or was_resized:
             self.parts.resized.add(place)
 
     def _count_traces(self, load: TracesLoad, origin: Origin) -> int:

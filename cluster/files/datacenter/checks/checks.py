@@ -22,6 +22,7 @@ from cluster.files.datacenter.expansion.hibernation_expansion import hibernation
 from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, VmPlan
 from cluster.files.datacenter.expansion.storage_expansion import array
 from cluster.files.datacenter.expansion.vm_plans import VmPlans
+from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from cluster.files.datacenter.schema.vm_schema import VmGroup
 from cluster.files.datacenter.schema.workload_schema import BurstsLoad, StepLoad
@@ -79,6 +80,7 @@ def check(
 ) -> None:
     """Add all violations of rules between the entries of ``file`` to ``mistakes``."""
     _check_times(file, mistakes)
+    _check_takes(file, mistakes)
     _check_unique(
         ((f"clusters[{index}]", [each.name]) for index, each in enumerate(file.clusters)), mistakes
     )
@@ -176,6 +178,28 @@ def _check_rare_keys(
 def _passthrough(group: VmGroup) -> str:
     """Return the GPU that each VM of a group has alone; empty if it has none."""
     return "" if group.gpu_shared else group.gpu or ""
+
+
+def _check_takes(file: DatacenterFile, mistakes: Mistakes) -> None:
+    """Refuse each ``takes`` that is still there: a design removes those that it has applied."""
+    storage = file.storage
+    lists: dict[str, Sequence[Entry]] = {
+        "clusters": file.clusters,
+        "storage.pools": storage.pools,
+        "storage.local": storage.local,
+        **{
+            f"storage.arrays[{row}].datastores": it.datastores
+            for row, it in enumerate(storage.arrays)
+        },
+    }
+    for path, entries in lists.items():
+        for row in (row for row, entry in enumerate(entries) if "takes" in entry.given):
+            part = path.partition(".")[0]
+            mistakes.add(
+                f"{path}[{row}].takes",
+                f"only a new entry of a file with replaces: [{part}] can take over old ones; add "
+                "that beside base, or leave this key out",
+            )
 
 
 def _check_times(file: DatacenterFile, mistakes: Mistakes) -> None:

@@ -390,6 +390,11 @@ def _cpu(cpu: vm_schema.CpuQos, vcpus: int) -> spec.CpuQos:
     )
 
 
+def spread_phase_s(load: workload_schema.SineLoad, index: int, total: int) -> float:
+    """Return the phase of the ``index``-th of ``total`` VMs whose phases are spread."""
+    return load.period * index / total
+
+
 def workloads_of(plan: VmPlan) -> Sequence[spec.Workload]:
     """Return one workload for all VMs of the group, or one for each."""
     match plan.group.workload:
@@ -397,7 +402,7 @@ def workloads_of(plan: VmPlan) -> Sequence[spec.Workload]:
             return [spec.Constant(load.percent)]
         case workload_schema.SineLoad() as load:
             span = plan.span_of("workload")
-            spread = [load.period * index / span.total for index in span.indices]
+            spread = [spread_phase_s(load, index, span.total) for index in span.indices]
             phases = spread if load.phase == "spread" else [load.phase]
             return [spec.Sine(load.mean, load.amplitude, load.period, phase) for phase in phases]
         case workload_schema.StepLoad() as load:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import struct
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 import numpy as np
@@ -31,15 +31,21 @@ MAX_MISTAKES_PER_FOLDER = 5
 
 
 class TraceFinder:
-    """Finds traces in the first of ``places`` that has them, and reads every file once."""
+    """Finds traces in the first of ``places`` that has them, and reads every file once.
 
-    def __init__(self, places: Sequence[Path]) -> None:
+    The traces that are ``held`` need no file.
+    """
+
+    def __init__(self, places: Sequence[Path], held: Mapping[str, Trace] | None = None) -> None:
+        self._held = {} if held is None else held
         self._places = tuple(dict.fromkeys(places))
         self._read: dict[Path, Trace] = {}
         self._groups: dict[object, GroupTraces] = {}
 
     def trace(self, written: str, interval_s: float) -> Trace:
         """Return the trace in the file ``written``. Raises ``InvalidInput``."""
+        if written in self._held:
+            return self._held[written]
         path = self._find(
             written, "make one with: fusion traces FOLDER --count 1, and name its file here"
         )

@@ -7,7 +7,7 @@ users need the place in the file that has the value, and paths count from the fo
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
@@ -34,18 +34,21 @@ class Origin(NamedTuple):
 
 
 class Origins:
-    """Origins by places in the tree. What has none is at the same place in the file ``top``.
+    """Origins by places in the tree. What has none is at the same place in ``default``.
 
     The values of ``fixed`` keys come from elsewhere, so their mistakes have no line here.
     """
 
     def __init__(self, top: Source, fixed: Collection[str] = ()) -> None:
         self.top = top
+        #: The file of the places without an origin, such as missing keys.
+        self.default = top
         #: A place also stands for all that is below it and has no origin of its own.
         self.of_values: dict[str, Origin] = {}
         #: The last ``match`` of each entry that has been changed.
         self.of_changes: dict[str, Origin] = {}
         self.fixed = set(fixed)
+        self._carried: tuple[Source, Callable[[str], Origin]] | None = None
         self._lines: dict[str, WrittenFile] = {}
         self._messages: dict[str, str] = {}  # of the mistakes that have their own places
 
@@ -53,8 +56,19 @@ class Origins:
         """Return the origin of ``place``. Text after the place is kept."""
         for beginning in _beginnings(place) if self.of_values else ():
             if origin := self.of_values.get(beginning):
-                return Origin(origin.file, origin.place + place[len(beginning) :])
-        return Origin(self.top, place)
+                written = origin.place + place[len(beginning) :]
+                if self._carried is not None and origin.file is self._carried[0]:
+                    return self._carried[1](written)
+                return Origin(origin.file, written)
+        return Origin(self.default, place)
+
+    def stand_in(self, origin_of: Callable[[str], Origin]) -> Source:
+        """Return a file for a tree that was made of others; ``origin_of`` traces its places."""
+        self._carried = Source("<carried over>", "", None), origin_of
+        return self._carried[0]
+
+    def is_stand_in(self, file: Source) -> bool:
+        return self._carried is not None and file is self._carried[0]
 
     def described(self, place: str, seen_from: Source | None = None) -> str:
         """Return ``place`` as users find it, with its file unless that is ``seen_from``."""

@@ -85,6 +85,8 @@ EXAMPLES: Mapping[str, str] = {
     "at": "5m",
     "workload.base": "5",
     "base": "estate.yaml",
+    "replaces": "[hosts, storage]",
+    "takes": "[old-1, old-2]",
     "peak": "90",
     "mean_gap": "10m",
     "mean_burst": "1m",

@@ -204,6 +204,8 @@ VmNamePattern = Annotated[
 ]
 #: Text with names or patterns of services or VMs, in the form in which these are compared.
 Reference = Annotated[str, After(composed)]
+#: Names or patterns of the old clusters or datastores that a new one takes over.
+Takes = Annotated[list[Annotated[str, Limits(1)]], Before(listed)]
 Whole = Annotated[int, Before(number, WholeText)]
 Number = Annotated[float, Before(number, NumberText)]
 Count = Annotated[Whole, Limits(1, MAX_COUNT)]

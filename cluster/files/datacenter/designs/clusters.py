@@ -1,0 +1,104 @@
+"""Settings that VMs take along to their new clusters: HA, rules and the memory rule."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping, Sequence
+
+from cluster.files.datacenter.designs.dropped import DroppedList
+from cluster.files.datacenter.designs.flat import FlatFile
+from cluster.files.datacenter.designs.references import VmReferences
+from cluster.files.datacenter.designs.trees import Tree, entries, put
+from cluster.files.datacenter.schema.schema import Cluster
+from cluster.files.datacenter.schema.values import listed
+from cluster.files.yaml_text import flow
+from fusion.base.free_names import free_names
+from fusion.base.name_index import NameIndex
+
+_MEMORY_RULE = "memory_overcommit"
+
+
+def follow_rules(cluster: Tree, vms: VmReferences, dropped: DroppedList) -> None:
+    """Make the rules and DRS exceptions of ``cluster`` name its remaining VMs."""
+    kept = []
+    for rule in entries(cluster, "rules"):
+        found = vms.follow(map(str, listed(rule["vms"])))
+        least = 1 if rule["kind"] == "vms-to-hosts" else 2
+        if not found.patterns or (found.lost and len(found.remaining) < least):
+            dropped.add("clusters.rules", [str(rule["name"])], "too few of their VMs carry over")
+            continue
+        rule["vms"] = found.patterns
+        kept.append(rule)
+    put(cluster, "rules", kept)
+    for settings in entries(cluster, "drs"):
+        exceptions = entries(settings, "exceptions")
+        for each in exceptions:
+            each["vms"] = vms.follow(map(str, listed(each["vms"]))).patterns
+        put(settings, "exceptions", [each for each in exceptions if each["vms"]])
+
+
+def references_in(
+    flat: FlatFile, cluster: str, name_of: Mapping[str, str], new_members: Collection[str]
+) -> VmReferences:
+    """Return the references of the rules of ``cluster``, whose VMs join ``new_members``."""
+    own = [name for plan in flat.checked.vms if plan.cluster == cluster for name in plan.names]
+    own_name_of = {name: name_of[name] for name in own if name in name_of}
+    arrived = set(own_name_of.values())
+    strangers = (name for name in new_members if name not in arrived)
+    return VmReferences(NameIndex(own).matching, own_name_of, strangers, groups=False)
+
+
+def drop_host_settings(cluster: Tree, racks: int, dropped: DroppedList) -> None:
+    """Remove what names the old hosts of ``cluster``, or needs more ``racks`` than the new have."""
+    rules = entries(cluster, "rules")
+    for rule in rules:
+        if rule["kind"] == "vms-to-hosts":
+            dropped.add("clusters.rules", [str(rule["name"])], "they name the old hosts")
+        elif rule.get("across") == "racks" and racks < 2:
+            del rule["across"]
+            why = "the new hosts are in one rack, so the VMs are kept on different hosts"
+            dropped.add("clusters.rules.across", [str(rule["name"])], why)
+    put(cluster, "rules", [rule for rule in rules if rule["kind"] != "vms-to-hosts"])
+    if any("hosts" in each for each in entries(cluster, "admission")):
+        del cluster["admission"]
+        dropped.add("clusters.admission", [str(cluster["name"])], "it names the old hosts")
+
+
+def add_rules(new: Tree, old: Tree, dropped: DroppedList, *, own: Collection[str]) -> None:
+    """Add the rules of ``old`` to ``new``. Its ``own`` rules override those of the same name."""
+    rules = new.get("rules", [])
+    if not isinstance(rules, list):
+        return  # the schema refuses it
+    taken = {str(rule.get("name")) for rule in entries(new, "rules")}
+    name_of = free_names([str(rule["name"]) for rule in entries(old, "rules")], taken)
+    for rule in entries(old, "rules"):
+        name = str(rule["name"])
+        if name in own:
+            dropped.add("clusters.rules", [name], "the design has a rule of this name")
+        else:
+            rules.append({**rule, "name": name_of[name]})
+    put(new, "rules", rules)
+
+
+def add_memory_rule(new: Tree, olds: Sequence[Tree], dropped: DroppedList) -> None:
+    """Give ``new`` the strictest memory rule of ``olds``, unless it has its own."""
+    if _MEMORY_RULE in new:
+        why = "the new cluster has its own"
+    else:
+        strictest = min(olds, key=_leniency)
+        if _MEMORY_RULE in strictest:
+            new[_MEMORY_RULE] = strictest[_MEMORY_RULE]
+        written = flow(strictest.get(_MEMORY_RULE, False))
+        why = (
+            f"cluster {new['name']} takes the stricter rule of {strictest['name']}, {written}; "
+            f"give it a {_MEMORY_RULE} to choose another"
+        )
+    for old in olds:
+        if _MEMORY_RULE in old and old[_MEMORY_RULE] != new.get(_MEMORY_RULE):
+            dropped.add(f"clusters.{_MEMORY_RULE}", [str(old["name"])], why)
+
+
+def _leniency(cluster: Tree) -> tuple[bool, float, float]:
+    rule = Cluster.reader(_MEMORY_RULE)(cluster.get(_MEMORY_RULE, False))
+    if rule is None:
+        return False, 1.0, 1.0
+    return rule.counts == "used", rule.ratio, rule.restart_ratio or rule.ratio
