@@ -59,7 +59,13 @@ def study(
         )
     if not tariff and (decimal_mark, date_order) != (None, None):
         raise InvalidInput("--decimal-mark, --date-order: there is no table; add --tariff FILE")
-    if must_fit and not lose and into is None:
+    if into is not None and len(into) > 1:
+        designs = " ".join(f"--compare {file}" for file in into)
+        raise InvalidInput(
+            "--into: give it only once; to compare designs, give each file base and replaces, and "
+            f"run: fusion chaos survey {source} --quick {designs}"
+        )
+    if must_fit and not lose and not into:
         raise InvalidInput(
             "--must-fit: only with --lose or --into; add for example --lose host:any"
         )
@@ -83,7 +89,7 @@ def study(
             tolerated_hosts=tolerated_hosts,
             grow=grow,
             buy=buy,
-            into=into,
+            into=into[0] if into else None,
             map=tuple(cluster_map or ()),
             waves=waves,
             report=report,

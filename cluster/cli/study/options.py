@@ -151,7 +151,7 @@ Buy = Annotated[
 # A move to another platform
 
 Into = Annotated[
-    str | None,
+    list[str] | None,
     typer.Option(
         metavar="FILE",
         help="Check whether all VMs fit on the platform in this datacenter file.",
