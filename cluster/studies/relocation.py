@@ -5,7 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
+from typing import NamedTuple
 
+from cluster.files.datacenter.carried import Dropped
+from cluster.files.datacenter.loader import CheckedFile
+from cluster.files.datacenter.moves.after_file import AfterFile
+from cluster.files.datacenter.moves.move import Move
+from cluster.files.datacenter.states.description import describe, undescribed
 from cluster.runtime.policies import loading as policy
 from cluster.studies.cluster_map import parse_map
 from cluster.studies.columns import estate_of
@@ -22,6 +28,18 @@ from fusion.studies.relocation.relocation import relocate
 from fusion.studies.relocation.result import Relocation
 from fusion.studies.relocation.waves import MovePlan, Wave, even_waves, named_waves
 
+#: VMs of a datacenter whose file is made; files of more are too large to be read.
+MOST_WRITTEN = 10_000
+
+
+class PlannedMove(NamedTuple):
+    """The answer, with notes on it, what didn't move, and the file of the new datacenter if any."""
+
+    found: Relocation
+    notes: list[str]
+    dropped: list[Dropped]
+    file: AfterFile | None
+
 
 def relocation_of(
     present: Datacenter,
@@ -32,27 +50,74 @@ def relocation_of(
     *,
     limits: Limits,
     monthly: float = 0.0,
-) -> tuple[Relocation, list[str]]:
-    """Return where the VMs of the ``present`` datacenter fit on another ``platform``, and notes on
-    the waves. Raises ``InvalidInput``.
+    files: tuple[CheckedFile | None, CheckedFile | None] = (None, None),
+) -> PlannedMove:
+    """Return where the VMs of the ``present`` datacenter fit on another ``platform``.
+
+    ``files`` are those of both, unless they are states. Raises ``InvalidInput``.
     """
-    estate, there = _sites((workloads_only(present), workloads_only(platform)), until_s)
-    planned = [vm for vm in estate.datacenter.vms if not (vm.created_s or vm.spec.belongs_to_host)]
+    planned = [vm for vm in present.vms if not (vm.created_s or vm.spec.belongs_to_host)]
     if not planned:
-        raise InvalidInput(f"{estate.datacenter.name} has no VMs that could move")
-    clusters = [cluster.name for cluster in estate.datacenter.clusters]
+        raise InvalidInput(f"{present.name} has no VMs that could move")
+    clusters = [cluster.name for cluster in present.clusters]
     cluster_of = parse_map(
         cluster_map,
         clusters,
-        [cluster.name for cluster in there.datacenter.clusters],
+        [cluster.name for cluster in platform.clusters],
         set(clusters) - {vm.spec.cluster for vm in planned},
     )
+    old_file, new_file = files
+    move = Move(old_file or describe(present), present, new_file or describe(platform), cluster_of)
+    prepared = _prepared(platform, move.with_all_vms)
+    estate, there = _sites((workloads_only(present), workloads_only(prepared)), until_s)
     moving = [vm for vm in planned if vm.spec.cluster in cluster_of]
     chosen, notes = _waves(estate.datacenter, moving, waves)
     policies = stopping(policy.made(policy.sources(there.datacenter)))
-    plan = MovePlan(chosen, cluster_of)
-    found = relocate(estate, there, plan, policies, whole=platform, limits=limits, monthly=monthly)
-    return replace(found, datacenter=with_own_vms(found.datacenter, platform)), notes
+    arrived = {vm.spec.name: vm for vm in move.with_all_vms.vms}
+    plan = MovePlan(chosen, cluster_of, {old: arrived[new] for old, new in move.name_of.items()})
+    found = relocate(estate, there, plan, policies, whole=prepared, limits=limits, monthly=monthly)
+    found = replace(found, datacenter=with_own_vms(found.datacenter, prepared))
+    states = (it for it, file in zip((present, platform), files, strict=True) if file is None)
+    unread = [each for state in states for each in undescribed(state)]
+    answer = _finished(found, move)
+    return answer._replace(notes=[*notes, *answer.notes], dropped=[*unread, *answer.dropped])
+
+
+def _prepared(platform: Datacenter, joined: Datacenter) -> Datacenter:
+    """Return ``platform`` with the settings that the VMs bring, as ``joined`` has them."""
+    clusters = {cluster.name: cluster for cluster in joined.clusters}
+    hosts = (
+        replace(host, memory_ratio=then.memory_ratio, restart_ratio=then.restart_ratio)
+        for host, then in zip(platform.hosts, joined.hosts, strict=True)
+    )
+    return replace(
+        platform.with_hosts(hosts),
+        clusters=joined.clusters,
+        vms=tuple(
+            replace(vm, spec=vm.spec.in_cluster(clusters[vm.spec.cluster])) for vm in platform.vms
+        ),
+        network=platform.network or joined.network,
+        unknowns=joined.unknowns,
+    )
+
+
+def _finished(found: Relocation, move: Move) -> PlannedMove:
+    """Return ``found`` with the datacenter of its file, which has the services of the VMs."""
+    planned = found.datacenter
+    left_out = {vm: "they don't fit" for each in found.left_out for vm in each.vms}
+    if len(planned.vms) > MOST_WRITTEN:
+        return PlannedMove(found, [], move.dropped(left_out), None)
+    datacenter, file, dropped, why_no_file = move.finish(planned, left_out)
+    if file is not None:
+        datacenter = replace(
+            datacenter, second_site=planned.second_site, site_groups=planned.site_groups
+        )
+        return PlannedMove(replace(found, datacenter=datacenter), [], dropped, file)
+    # The calculation has the hosts, datastores and programs right, and lacks what refers to VMs.
+    referring = ("clusters", "services", "clients", "traffic", "guest_clusters")
+    state = replace(planned, **{name: getattr(datacenter, name) for name in referring})
+    note = f"the datacenter after the move can only be written as a state: {why_no_file}"
+    return PlannedMove(replace(found, datacenter=state), [note], dropped, None)
 
 
 def _sites(datacenters: Sequence[Datacenter], until_s: float) -> list[Site]:

@@ -21,10 +21,12 @@ from cluster.cli.study.growth import full_when_document, full_when_text
 from cluster.cli.study.must_fit import misfits_after_move, verdict_document, verdict_text
 from cluster.cli.terminal import columns, output
 from cluster.cli.terminal.columns import SHORTEST_NAME, Column
+from cluster.cli.terminal.dropped import dropped_document, dropped_text
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.result_files import deliver_verdict
 from cluster.cli.terminal.short_names import show_hosts_of, shown_hosts
 from cluster.cli.terminal.text import paragraph, table_width
+from cluster.files.datacenter.carried import Dropped
 from cluster.files.output_files import write_text
 from cluster.files.reports.page import without_shared_domain
 from cluster.studies.basis import basis_of
@@ -87,8 +89,8 @@ def answer(arguments: StudyArguments) -> int:
     waves = 1 if arguments.waves is None else parse_waves(arguments.waves)
     check_folder(arguments.report, "--report")
     until_s = arguments.until_s
-    present, here = load_site(arguments.source, arguments.datasets)
-    platform, there = load_site(arguments.into, arguments.datasets)
+    present, here, old_file = load_site(arguments.source, arguments.datasets)
+    platform, there, new_file = load_site(arguments.into, arguments.datasets)
     show_hosts_of(present, platform)
     for note in notes_on_models(present) or notes_on_models(platform):
         output.note(f"note: {note}")
@@ -99,7 +101,7 @@ def answer(arguments: StudyArguments) -> int:
         unknowns += unknowns_in(Scope(by_rack=True), platform)
     more = (*basis.more, *_on_dom0(present, platform))
     basis = replace(basis, unknowns=tuple(unknowns), more=more)
-    found, notes = relocation_of(
+    found, notes, dropped, after = relocation_of(
         present,
         platform,
         arguments.map,
@@ -107,6 +109,7 @@ def answer(arguments: StudyArguments) -> int:
         basis.until_s,
         limits=limits,
         monthly=monthly,
+        files=(old_file, new_file),
     )
     misfits = list(misfits_after_move(found, tolerated)) if arguments.must_fit else []
     verdict = verdict_document(misfits) if arguments.must_fit else {}
@@ -119,10 +122,11 @@ def answer(arguments: StudyArguments) -> int:
                 document(found)
                 | basis.document()
                 | conditions_document(limits, tolerated)
+                | dropped_document(dropped)
                 | verdict
             )
             return
-        for line in (*_text(found, tolerated), *basis_text(basis)):
+        for line in (*_text(found, tolerated), *_dropped(dropped), *basis_text(basis)):
             output.sentence(line)
         if arguments.must_fit:
             print(*verdict_text(misfits, with_losses=bool(tolerated)), sep="\n")
@@ -132,9 +136,11 @@ def answer(arguments: StudyArguments) -> int:
         from cluster.studies.report.relocation import relocation_page, write_relocation
 
         versions = provenance.library_versions()
-        page = relocation_page(found, tolerated, limits, arguments.command(), versions, basis=basis)
+        page = relocation_page(
+            found, tolerated, limits, arguments.command(), versions, basis=basis, dropped=dropped
+        )
         write_text(folder / "report.html", without_shared_domain(page, shown_hosts()))
-        write_relocation(found, folder)
+        write_relocation(found, after, folder)
         if not arguments.json:
             print(f"\nreport: {folder / 'report.html'}")
 
@@ -187,6 +193,10 @@ def _text(found: Relocation, tolerated: int | None) -> Iterator[str]:
     if found.full_when is not None:
         yield ""
         yield from full_when_text(found.full_when, tolerated)
+
+
+def _dropped(dropped: Sequence[Dropped]) -> list[str]:
+    return ["", *dropped_text(dropped, "dropped in the move")] if dropped else []
 
 
 def _clusters(found: Sequence[Destination]) -> Iterator[str]:

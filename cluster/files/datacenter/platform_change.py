@@ -47,14 +47,14 @@ def on_platform(site: Datacenter, platform: str) -> Datacenter:
     if (second := site.second_site) is not None:
         second = replace(second, datacenter=on_platform(second.datacenter, platform))
     written = frozenset(site.written_keys)
-    own = _own_keys(site, _site_keys(site), written)
+    own = own_site_keys(site)
     old, new = _file(site, site.platform, own), _file(site, platform, own)
-    clusters = {each.name: _cluster(site, each, platform, written) for each in site.clusters}
+    clusters = {each.name: _cluster(site, each, platform) for each in site.clusters}
 
     def host(spec: HostSpec) -> HostSpec:
         cluster = clusters[spec.cluster]
         stays = f"hosts.{spec.name}.boot" in written or spec.boot_s != old.hosts[0].boot
-        usable = spec.memory_ratio / _ratio(cluster)  # by the limits of the cluster
+        usable = spec.memory_ratio / ratio_of(cluster)  # by the limits of the cluster
         return replace(
             spec,
             boot_s=spec.boot_s if stays else new.hosts[0].boot,
@@ -89,13 +89,33 @@ def on_platform(site: Datacenter, platform: str) -> Datacenter:
     return with_separable_hosts(changed)
 
 
-def _cluster(
-    site: Datacenter, cluster: ClusterSpec, platform: str, written: Collection[str]
-) -> ClusterSpec:
-    """Return ``cluster`` with the defaults of ``platform`` for the keys that it has not set."""
+def own_site_keys(site: Datacenter) -> _Keys:
+    """Return the keys outside clusters in which ``site`` doesn't follow its platform."""
+    return _own_keys(site, _site_keys(site), frozenset(site.written_keys))
+
+
+def own_cluster_keys(site: Datacenter, cluster: ClusterSpec) -> _Keys:
+    """Return the keys in which ``cluster`` doesn't follow the platform of ``site``."""
     keys = _cluster_keys(cluster)
-    named = {key for key in keys if key.replace(".", f".{cluster.name}.", 1) in written}
-    found = cluster_of(_file(site, platform, _own_keys(site, keys, named)).clusters[0])
+    named = {key for key in keys if key.replace(".", f".{cluster.name}.", 1) in site.written_keys}
+    return _own_keys(site, keys, named)
+
+
+def as_tree(keys: _Keys) -> dict[str, Any]:
+    """Return the mappings for which the paths of ``keys`` stand."""
+    tree: dict[str, Any] = {}
+    for path in sorted(keys):
+        *above, key = path.split(".")
+        entry = tree
+        for step in above:
+            entry = entry.setdefault(step, {})
+        entry[key] = dict(keys[path]) if isinstance(keys[path], dict) else keys[path]
+    return tree
+
+
+def _cluster(site: Datacenter, cluster: ClusterSpec, platform: str) -> ClusterSpec:
+    """Return ``cluster`` with the defaults of ``platform`` for the keys that it has not set."""
+    found = cluster_of(_file(site, platform, own_cluster_keys(site, cluster)).clusters[0])
     migration = replace(
         cluster.migration,
         compression=found.migration.compression,
@@ -146,8 +166,8 @@ def _cluster_keys(cluster: ClusterSpec) -> _Keys:
         "clusters.migration.overhead": cluster.migration.overhead_s,
         "clusters.quorum": quorum is not None
         and {"watchdog": quorum.watchdog_s, "arbiter": quorum.arbiter},
-        _OVERCOMMIT: has_settings and {"ratio": _ratio(cluster), "counts": counts},
-        _RESTART_RATIO: cluster.restart_ratio or _ratio(cluster),
+        _OVERCOMMIT: has_settings and {"ratio": ratio_of(cluster), "counts": counts},
+        _RESTART_RATIO: cluster.restart_ratio or ratio_of(cluster),
     }
 
 
@@ -167,22 +187,15 @@ def _file(site: Datacenter, platform: str, keys: _Keys) -> DatacenterFile:
 
     The loader fills in that file, so that its rules for defaults exist only once.
     """
-    tree: dict[str, Any] = {
-        "heartbeat": {"interval": site.heartbeat_interval_s},
-        "clusters": {"name": "default"},
-    }
-    for path in sorted(keys):
-        *above, key = path.split(".")
-        entry = tree
-        for step in above:
-            entry = entry.setdefault(step, {})
-        entry[key] = dict(keys[path]) if isinstance(keys[path], dict) else keys[path]
+    fixed = {"heartbeat.interval": site.heartbeat_interval_s, "clusters.name": "default"}
+    tree = as_tree({**fixed, **keys})
     hosts = [{"name": "host", "cores": 8, "memory": "64GiB"}]
     tree |= {"datacenter": site.name, "platform": platform, "hosts": hosts}
     return with_platform(DatacenterFile.read(tree | {"clusters": [tree["clusters"]]}))
 
 
-def _ratio(cluster: ClusterSpec) -> float:
+def ratio_of(cluster: ClusterSpec) -> float:
+    """Return the overcommit ratio that is in effect in normal operation."""
     return cluster.memory_ratio if cluster.memory_overcommit else 1.0
 
 

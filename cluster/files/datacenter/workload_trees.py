@@ -14,10 +14,11 @@ class HeldTraces(dict[str, spec.Trace]):
     def __init__(self, folder: str, held: Mapping[str, spec.Trace] | None = None) -> None:
         super().__init__(held or {})
         self._folder = folder
+        self._path_of = {trace: path for path, trace in self.items()}
 
     def hold(self, trace: spec.Trace) -> str:
         """Return the path for ``trace``. It is numbered, as not every VM name is a file name."""
-        path = f"{self._folder}/{len(self) + 1:05d}.txt"
+        path = self._path_of.setdefault(trace, f"{self._folder}/{len(self) + 1:05d}.txt")
         self[path] = trace
         return path
 

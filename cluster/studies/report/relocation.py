@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 
+from cluster.files.datacenter.carried import Dropped
+from cluster.files.datacenter.moves.after_file import FILE_NAME, AfterFile
 from cluster.files.datacenter.resolved import resolved_text
-from cluster.files.output_files import write_text
+from cluster.files.output_files import reported, write_text
 from cluster.files.reports.charts.elements import Markup, element
 from cluster.files.reports.page import document, provenance, section
 from cluster.files.reports.tables import Cells, grid
 from cluster.studies.basis import Basis
 from cluster.studies.overview_phrases import after_loss
+from cluster.studies.relocation import MOST_WRITTEN
 from cluster.studies.relocation_phrases import (
     details,
     headline,
@@ -20,6 +23,7 @@ from cluster.studies.relocation_phrases import (
 )
 from cluster.studies.report.answers import full_when_table
 from cluster.studies.report.basis import basis_section
+from cluster.studies.report.dropped import dropped_section
 from cluster.studies.report.overview import DATASTORE_HEADINGS, datastore_cells
 from cluster.studies.report.style import style
 from cluster.studies.report.tables import Row, write_table
@@ -31,9 +35,6 @@ from fusion.units import format_size
 
 #: Rows of a table in the page, and VMs in one of them; the CSV tables have all.
 _MOST_ROWS, _MOST_NAMED = 200, 5
-
-#: VMs of a datacenter that is written; files of more are too large to be read.
-_MOST_SIMULATED = 10_000
 
 # A heading that begins with # is that of a numeric column.
 _LOADS = "#CPU", "#Memory", "#If one host dies"
@@ -47,6 +48,7 @@ def relocation_page(
     versions: Mapping[str, str],
     *,
     basis: Basis,
+    dropped: Sequence[Dropped],
 ) -> Markup:
     """Return the page of an answer that observes ``limits``; ``tolerated`` is 0 if no host needs to
     be spare.
@@ -79,18 +81,24 @@ def relocation_page(
         section("Months until full", full_when_table(found.full_when), "after the move")
         if found.full_when is not None
         else None,
+        dropped_section(dropped),
         basis_section(basis),
         section("To repeat it", provenance(command, versions)),
         more_style=style(),
     )
 
 
-def write_relocation(found: Relocation, folder: Path) -> None:
+def write_relocation(found: Relocation, after: AfterFile | None, folder: Path) -> None:
     """Write ``moved-vms.csv`` and ``waves.csv``, and the new platform with all VMs that fit."""
     write_table(folder / "moved-vms.csv", _vm_rows(found))
     write_table(folder / "waves.csv", _wave_rows(found))
-    if len(found.datacenter.vms) <= _MOST_SIMULATED:
-        write_text(folder / "after.yaml", resolved_text(found.datacenter))
+    if after is not None:
+        for path, text in after.texts():
+            with reported(folder / path):
+                (folder / path).parent.mkdir(exist_ok=True)
+            write_text(folder / path, text)
+    elif len(found.datacenter.vms) <= MOST_WRITTEN:
+        write_text(folder / FILE_NAME, resolved_text(found.datacenter))
 
 
 def _left_out(found: Relocation) -> Markup:

@@ -26,10 +26,14 @@ class Wave:
 
 @dataclass(frozen=True, slots=True)
 class MovePlan:
-    """Waves of VMs, and the new cluster of each present one."""
+    """Waves of VMs, and the new cluster of each present one.
+
+    ``carried`` has each VM as it will be there, but for its volumes, by its present name.
+    """
 
     waves: Sequence[Wave]
     cluster_of: Mapping[str, str]
+    carried: Mapping[str, PlannedVm]
 
     @property
     def vms(self) -> list[PlannedVm]:

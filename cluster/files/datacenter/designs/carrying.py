@@ -38,8 +38,10 @@ class Target:
     #: Old VMs that get another name, and those that stay behind, each with the reason.
     renamed: Mapping[str, str] = field(default_factory=dict)
     left_out: Mapping[str, str] = field(default_factory=dict)
-    #: VMs that the new clusters have already.
+    #: Other VMs of the new datacenter, which the rules of each new cluster must not take in.
     residents: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    #: The same for services, clients and all else outside clusters.
+    strangers: Sequence[str] = ()
 
     def hosts_in(self, cluster: str) -> list[Tree]:
         return [host for host in self.hosts if host.get("cluster") in (None, cluster)]
@@ -60,8 +62,10 @@ def carry(flat: FlatFile, target: Target, dropped: DroppedList) -> None:
         fit_uplinks(flat, target.hosts, dropped)
     if gone & (Part.ARRAYS | Part.DISKS):
         _drop_guesses_on_datastores(flat, gone, dropped)
-    strangers = [name for names in target.residents.values() for name in names]
-    Dependents(flat, name_of, dropped, retired=retired, strangers=strangers).follow_vms()
+    Dependents(flat, name_of, dropped, retired=retired, strangers=target.strangers).follow_vms()
+    has_lost_switch = not any(flat.tree.get(key) for key in ("traffic", "security_groups"))
+    if flat.file.has_switch and has_lost_switch and Part.SWITCH not in gone:
+        flat.tree.setdefault("networks", {})  # the traffic had implied it
     _carry_clusters(flat, target, name_of, dropped)
     for key in ("storage", "unknown"):
         put(flat.tree, key, flat.tree.get(key))
