@@ -33,6 +33,11 @@ LEFT_OUT = {
     "it needs a second file, and a plan is one file": (
         *(
             "base",
+            "replaces",
+            "clusters.takes",
+            "storage.arrays.datastores.takes",
+            "storage.pools.takes",
+            "storage.local.takes",
             "clusters.policy",
             "second_site.file",
             "vms.workload.file",

@@ -35,6 +35,8 @@ class Target:
     clusters: list[Tree]
     #: The new cluster of each old one that has any.
     cluster_of: Mapping[str, str]
+    #: Whether it has a datastore that several hosts use, as guest clusters need.
+    has_shared_datastore: bool = True
     #: Old VMs that get another name, and those that stay behind, each with the reason.
     renamed: Mapping[str, str] = field(default_factory=dict)
     left_out: Mapping[str, str] = field(default_factory=dict)
@@ -62,6 +64,9 @@ def carry(flat: FlatFile, target: Target, dropped: DroppedList) -> None:
         fit_uplinks(flat, target.hosts, dropped)
     if gone & (Part.ARRAYS | Part.DISKS):
         _drop_guesses_on_datastores(flat, gone, dropped)
+    if not target.has_shared_datastore and (shared := flat.tree.pop("guest_clusters", None)):
+        names = (name for each in shared for name in names_of(each))
+        dropped.add("guest_clusters", names, "their volumes need a datastore that hosts share")
     Dependents(flat, name_of, dropped, retired=retired, strangers=target.strangers).follow_vms()
     has_lost_switch = not any(flat.tree.get(key) for key in ("traffic", "security_groups"))
     if flat.file.has_switch and has_lost_switch and Part.SWITCH not in gone:

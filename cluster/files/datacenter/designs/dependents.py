@@ -14,7 +14,7 @@ from cluster.files.datacenter.schema.network_values import words
 from cluster.files.datacenter.schema.service_schema import Group
 from cluster.files.datacenter.schema.values import listed
 
-_NO_VMS = "none of its VMs carries over"
+_NO_VMS = "too few of their VMs carry over"
 _SOME_VMS = "these VMs don't carry over"
 
 #: Keys of ``unknown`` that are lists of VMs.
@@ -90,7 +90,7 @@ class Dependents:
 
     def _cluster(self, entry: Tree) -> bool:
         found = self._members.follow(_patterns(entry["vms"]))
-        return self._rewrite(entry, "vms", found, "guest_clusters")
+        return len(found.remaining) > 1 and self._rewrite(entry, "vms", found, "guest_clusters")
 
     def _client(self, entry: Tree) -> bool:
         if entry.get("guest_cluster") is not None:

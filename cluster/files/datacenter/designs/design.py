@@ -10,6 +10,7 @@ from cluster.files.datacenter.designs import storage
 from cluster.files.datacenter.designs.carrying import Target, carry
 from cluster.files.datacenter.designs.dropped import DroppedList
 from cluster.files.datacenter.designs.flat import Checked, FlatFile
+from cluster.files.datacenter.designs.idle_faults import drop_idle_faults
 from cluster.files.datacenter.designs.keys import REPLACED, Part
 from cluster.files.datacenter.designs.takes import Taker, assign
 from cluster.files.datacenter.designs.trees import Placed, Tree, entries, former_place, placed
@@ -48,11 +49,8 @@ def merge_design(
     mistakes, dropped = Mistakes(), DroppedList()
     target = _target(flat, design, parts, mistakes)
     carry(flat, target, dropped)
-    is_replaced = "storage" in parts
-    content.data = storage.move_volumes(
-        flat, design, target.gone, mistakes, is_replaced=is_replaced
-    )
-    storage.drop_idle_faults(flat, design, dropped)
+    content.data = storage.move_volumes(flat, design, target.gone, mistakes, dropped)
+    drop_idle_faults(flat, design, dropped)
     if Part.CLUSTERS not in target.gone:
         _check_kept_clusters(flat, design, parts, mistakes, dropped)
     elif not _new_clusters(design):
@@ -78,7 +76,7 @@ def _read_parts(layer: Layer, origins: Origins) -> list[str]:
 
 
 def _target(flat: FlatFile, design: Tree, parts: Sequence[str], mistakes: Mistakes) -> Target:
-    gone = Part.ARRAYS if storage.replaces_arrays(flat, design) else Part.NOTHING
+    gone = Part.NOTHING
     for part in parts:
         gone |= REPLACED[part]
     old = [cluster.name for cluster in flat.file.clusters]
@@ -97,6 +95,7 @@ def _target(flat: FlatFile, design: Tree, parts: Sequence[str], mistakes: Mistak
         hosts=entries(design, "hosts"),
         clusters=[taker.entry for taker in takers],
         cluster_of=cluster_of,
+        has_shared_datastore=storage.has_shared_datastore(flat, design, gone),
     )
     receiving = {cluster_of[name] for name in _with_vms(flat, gone)}
     for taker in takers if Part.HOSTS in gone and target.hosts else ():

@@ -85,8 +85,9 @@ class FlatFile:
     def datastores(self) -> list[str]:
         """Datastores as volumes name them: the local ones of all hosts share a name."""
         storage = self.file.storage
-        of_arrays = (store for array in storage.arrays for store in array.datastores)
-        return [*dict.fromkeys(it.name for it in (*of_arrays, *storage.pools, *storage.local))]
+        names = [store.name for array in storage.arrays for store in array.datastores]
+        names += [pool.name for pool in storage.pools]
+        return [*names, *dict.fromkeys(each.name for each in storage.local)]
 
     def datastores_of(self, entry: VmEntry) -> list[str]:
         """Return the one of ``datastores`` that has each volume of these VMs."""

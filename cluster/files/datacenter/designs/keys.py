@@ -60,7 +60,8 @@ TIES: Mapping[str, Mapping[str, Part]] = {
     "": {
         **_kept("vms flavours memory_profiles services clients guest_clusters traffic"),
         **_kept("clusters storage unknown"),
-        **_tied(Part.FILE, "base replaces datacenter platform seed speed starts_at tick"),
+        **_tied(Part.FILE, "base replaces datacenter platform seed speed starts_at"),
+        **_tied(Part.FILE | Part.PLATFORM, "tick"),  # it depends on the heartbeat
         **_tied(Part.FILE, "hosts_per_actor hosts_per_process first_port data_plane"),
         **_tied(Part.HOSTS, "hosts"),
         **_tied(Part.PLATFORM | Part.SITE, "heartbeat vrm"),
@@ -87,7 +88,8 @@ TIES: Mapping[str, Mapping[str, Part]] = {
         **_tied(Part.HOSTS, "least_hosts"),
     },
     "storage": {
-        **_tied(Part.PLATFORM | Part.SITE, "lease renewal"),
+        # These are timers of HA, and have to suit the quorum of each cluster.
+        **_tied(Part.PLATFORM | Part.CLUSTERS, "lease renewal"),
         **_tied(Part.ARRAYS, "arrays standby move_rate"),
         **_tied(Part.DISKS, "pools local"),
     },

@@ -14,7 +14,7 @@ from cluster.files.datacenter.designs.data import data_by_volume, data_without_v
 from cluster.files.datacenter.designs.dropped import DroppedList
 from cluster.files.datacenter.designs.flat import FlatFile
 from cluster.files.datacenter.designs.keys import REPLACED, Part
-from cluster.files.datacenter.designs.trees import Tree, entries, names_of
+from cluster.files.datacenter.designs.trees import Tree, entries
 from cluster.files.datacenter.expansion.expansion import expand
 from cluster.files.datacenter.loader import CheckedFile, check_content
 from cluster.files.datacenter.moves.after_file import FILE_NAME, TRACES_FOLDER, AfterFile
@@ -164,15 +164,13 @@ class Move:
         residents: dict[str, list[str]] = {}
         for entry in new.vms:
             residents.setdefault(entry.plan.cluster, []).extend(entry.names)
-        if not (file.storage.arrays or file.storage.pools) and old.file.guest_clusters:
-            names = (name for it in old.tree.pop("guest_clusters") for name in names_of(it))
-            dropped.add("guest_clusters", names, "no datastore there is shared by hosts")
         target = Target(
             gone=_GONE | (Part.SWITCH if file.has_switch else Part.NOTHING),
             platform=file.platform,
             hosts=entries(new.tree, "hosts"),
             clusters=clusters,
             cluster_of=self._cluster_of,
+            has_shared_datastore=bool(file.storage.arrays or file.storage.pools),
             renamed={old: new for old, new in self.name_of.items() if old != new},
             left_out=staying,
             residents=residents,

@@ -47,8 +47,8 @@ def put_disks(flat: FlatFile, placed: Mapping[str, PlannedVm], *, has_switch: bo
 
 def put_used(tree: Tree, storage: Storage) -> None:
     """Write the key ``used`` of each datastore of ``tree`` as it is in ``storage``."""
-    stores = [*(store for array in storage.arrays for store in array.datastores), *storage.pools]
-    used_bytes = {store.name: store.used for store in stores}
+    used_bytes = {store.name: store.used for array in storage.arrays for store in array.datastores}
+    used_bytes |= {pool.name: pool.used for pool in storage.pools}
     if not entries(tree, "storage.arrays") and any(used_bytes.values()) and storage.arrays:
         [array] = storage.arrays  # the default one
         datastores = [

@@ -11,7 +11,9 @@ from cluster.files.datacenter.schema import balancing_schema, pool_schema, stora
 from cluster.files.datacenter.schema.host_schema import HostGroup, Nic
 from cluster.files.datacenter.schema.schema import Cluster, ClusterLimits, DatacenterFile
 from cluster.files.datacenter.states.values import percent, written
+from cluster.files.yaml_text import size
 from fusion import spec
+from fusion.hosts.compute.power_classes import CLASSES, assumed_watts
 from fusion.policy.balancing.settings import BalancingSettings, PowerSettings
 from fusion.policy.launch_space import allocated_at_launch
 from fusion.storage.local_volumes import entry_of
@@ -108,7 +110,8 @@ def host_entries(state: spec.Datacenter) -> list[Tree]:
 
 
 def _host(host: spec.HostSpec, *, is_measured: bool) -> Tree:
-    dom0 = {"vcpus": host.dom0.vcpus, "memory": host.dom0.memory_bytes}
+    dom0 = {"vcpus": host.dom0.vcpus, "memory": size(host.dom0.memory_bytes)}
+    dom0 |= {"measured": True} if is_measured else {}
     nics = [written(Nic, name=it.name, link=it.link_bps, planes=it.planes) for it in host.nics]
     scheduler, gpus = host.scheduler, host.gpus
     return written(
@@ -121,11 +124,9 @@ def _host(host: spec.HostSpec, *, is_measured: bool) -> Tree:
         memory_bytes=host.memory_bytes,
         numa_nodes=host.numa.nodes,
         nics=None if nics == [{"name": HostGroup.nics[0].name}] else nics,
-        dom0={**dom0, "measured": True}
-        if is_measured
-        else (host.dom0 != spec.Dom0() and dom0) or None,
+        dom0=dom0 if is_measured or host.dom0 != spec.Dom0() else None,
         cpu_generation=host.cpu_generation,
-        power=host.power_watts,
+        power=_power_class(host) or host.power_watts,
         migration_network="unlimited" if math.isinf(host.migration_bps) else host.migration_bps,
         networks=host.networks,
         start=host.start and not host.maintenance,
@@ -135,6 +136,16 @@ def _host(host: spec.HostSpec, *, is_measured: bool) -> Tree:
         nested_paging_cost=percent(host.nested_paging_cost) if host.nested_paging_cost else None,
         gpus=gpus and {"model": gpus.model, "passthrough": gpus.passthrough, "shared": gpus.shared},
     )
+
+
+def _power_class(host: spec.HostSpec) -> str:
+    """Return the CPU generation from which the power curve of ``host`` is assumed, if it is."""
+    cores = host.sockets * host.cores_per_socket
+    classes = CLASSES if host.assumes_power else ()
+    fitting = (
+        it for it in classes if assumed_watts(it, cores, host.memory_bytes) == host.power_watts
+    )
+    return next(fitting, "")
 
 
 def storage_entry(state: spec.Datacenter) -> Tree:

@@ -11,7 +11,7 @@ from cluster.files.datacenter.schema.entry import Entry
 from cluster.files.yaml_text import size
 
 
-def written(kind: type[Entry], **values: Any) -> Tree:
+def written(kind: type[Entry], /, **values: Any) -> Tree:
     """Return an entry of ``kind`` without the ``values`` that are unset, unlimited or default.
 
     A key that ends in ``_bytes`` is written as a size, and loses that ending.
@@ -22,7 +22,7 @@ def written(kind: type[Entry], **values: Any) -> Tree:
         value = given.value if isinstance(given, Enum) else given
         value = list(value) if isinstance(value, tuple) else value
         if value not in (None, "", [], {}, math.inf, getattr(kind, key, None)):
-            entry[key] = value if key == name else size(value)
+            entry[key] = value if key == name else size(given)
     return entry
 
 
