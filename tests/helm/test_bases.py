@@ -31,7 +31,12 @@ ESTATE = {
 TEAM = {"base": "../import/estate.yaml", "heartbeat": {"misses": 6}}
 OWN = {"base": "team.yaml", "clusters": [{"match": "c.[12]", "drs": {"interval": "2m"}}]}
 
+DESIGN = {"base": "a.yaml", "replaces": "hosts", "hosts": CUSTOM_DATACENTER["hosts"]}
+
 CHAINS: dict[str, Values] = {
+    "new hosts": {"datacenter": DESIGN, "bases": [ESTATE]},
+    "new platform": {"datacenter": {**DESIGN, "platform": "vsphere"}, "bases": [ESTATE]},
+    "new clusters": {"datacenter": {"base": "a.yaml", "replaces": ["clusters"]}, "bases": [ESTATE]},
     "files": {"datacenter": OWN, "bases": [TEAM, yaml.safe_dump(ESTATE)]},
     "scenario": {"datacenter": "base: balancing\nclusters: [{match: '*', ha: false}]"},
     "both": {"datacenter": {"base": "a.yaml", "speed": 2}, "bases": ["base: consolidation"]},

@@ -47,7 +47,8 @@ base-{{ $row }}.yaml: | {{- toYaml $file | nindent 2 }}
 
 {{/*
 All files merged, as YAML. That is right for single values, for the mappings at the top, and for the
-`drs` of clusters; the chart reads nothing else.
+`drs` of clusters; the chart reads nothing else. A file with `replaces` drops some of these, as
+cluster/files/datacenter/designs/keys.py says.
 */}}
 {{- define "fusion.settings" -}}
 {{- $files := (include "fusion.files" . | fromYaml).files -}}
@@ -57,6 +58,22 @@ All files merged, as YAML. That is right for single values, for the mappings at 
 {{- $merged := dict "datacenter" (include "fusion.name" .) "first_port" 17000 -}}
 {{- $clusters := list -}}
 {{- range reverse $files -}}
+{{- if .replaces -}}
+{{- $replaced := kindIs "slice" .replaces | ternary .replaces (list .replaces) -}}
+{{- $before := $merged.platform | default "none" | toString | lower -}}
+{{- if ne (.platform | default $before | toString | lower) $before -}}
+{{- $merged = omit $merged "heartbeat" "vrm" -}}
+{{- range $cluster := $clusters -}}
+{{- $_ := set $cluster "drs" false -}}
+{{- end -}}
+{{- end -}}
+{{- if has "storage" $replaced -}}
+{{- $merged = omit $merged "storage" -}}
+{{- end -}}
+{{- if has "clusters" $replaced -}}
+{{- $clusters = list -}}
+{{- end -}}
+{{- end -}}
 {{- $merged = mergeOverwrite $merged (pick . "datacenter" "first_port" "platform" "speed" "heartbeat" "vrm") -}}
 {{- if kindIs "map" .storage -}}
 {{- $merged = mergeOverwrite $merged (dict "storage" (pick .storage "standby")) -}}
