@@ -60,8 +60,10 @@ def join(there: Datacenter, estate: Datacenter, plan: MovePlan, storage: float =
     for planned in moving:
         cluster = cluster_of[planned.spec.cluster]
         vm = planned.spec
-        arrived = plan.carried[vm.name].spec
-        disks = space.place(vm, cluster, swap_bytes(arrived, settings[cluster]) * planned.at_launch)
+        arrived = replace(plan.carried[vm.name].spec, volumes=vm.volumes)
+        disks = space.place(
+            arrived, cluster, swap_bytes(arrived, settings[cluster]) * planned.at_launch
+        )
         if disks.lack:
             without[vm.name] = disks.lack
             if not disks.full:

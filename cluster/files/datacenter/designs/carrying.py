@@ -35,7 +35,7 @@ class Target:
     clusters: list[Tree]
     #: The new cluster of each old one that has any.
     cluster_of: Mapping[str, str]
-    #: Whether it has a datastore that several hosts use, as guest clusters need.
+    #: Whether it has a datastore that several hosts use, as guest clusters and FT need.
     has_shared_datastore: bool = True
     #: Old VMs that get another name, and those that stay behind, each with the reason.
     renamed: Mapping[str, str] = field(default_factory=dict)
@@ -64,9 +64,8 @@ def carry(flat: FlatFile, target: Target, dropped: DroppedList) -> None:
         fit_uplinks(flat, target.hosts, dropped)
     if gone & (Part.ARRAYS | Part.DISKS):
         _drop_guesses_on_datastores(flat, gone, dropped)
-    if not target.has_shared_datastore and (shared := flat.tree.pop("guest_clusters", None)):
-        names = (name for each in shared for name in names_of(each))
-        dropped.add("guest_clusters", names, "their volumes need a datastore that hosts share")
+    if not target.has_shared_datastore:
+        _drop_shared_disks(flat, dropped)
     Dependents(flat, name_of, dropped, retired=retired, strangers=target.strangers).follow_vms()
     has_lost_switch = not any(flat.tree.get(key) for key in ("traffic", "security_groups"))
     if flat.file.has_switch and has_lost_switch and Part.SWITCH not in gone:
@@ -138,6 +137,16 @@ def _drop(owner: Tree, mapping: Tree, path: str, cause: Part, dropped: DroppedLi
     dropped.add(path, names, why)
 
 
+def _drop_shared_disks(flat: FlatFile, dropped: DroppedList) -> None:
+    """Remove what works only if several hosts use the same volume."""
+    why = "this needs a datastore that hosts share"
+    for cluster in flat.tree.pop("guest_clusters", ()):
+        dropped.add("guest_clusters", names_of(cluster), why)
+    for entry in flat.vms:
+        if entry.values.pop("fault_tolerance", None) not in (None, False):
+            dropped.add("vms.fault_tolerance", entry.names, why)
+
+
 def _drop_guesses_on_datastores(flat: FlatFile, gone: Part, dropped: DroppedList) -> None:
     staying = datastores_that_stay(flat, gone)
     for marks in entries(flat.tree, "unknown"):
@@ -177,6 +186,9 @@ def _carry_clusters(
         if Part.HOSTS in target.gone:
             racks = {str(host.get("rack", HostGroup.rack)) for host in target.hosts_in(new)}
             clusters.drop_host_settings(old, len(racks), dropped)
+        elif Part.CLUSTERS in target.gone:
+            merged = [each for each in olds if target.cluster_of.get(each) == new]
+            clusters.follow_hosts(flat, old, name, merged)
         references = clusters.references_in(flat, name, name_of, members.get(new, ()))
         clusters.follow_rules(old, references, dropped)
     if Part.CLUSTERS in target.gone:

@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 
 from cluster.files.datacenter.designs.dropped import DroppedList
 from cluster.files.datacenter.designs.flat import FlatFile
-from cluster.files.datacenter.designs.references import VmReferences
+from cluster.files.datacenter.designs.references import References
 from cluster.files.datacenter.designs.trees import Tree, entries, put
 from cluster.files.datacenter.schema.schema import Cluster
 from cluster.files.datacenter.schema.values import listed
@@ -17,7 +17,7 @@ from fusion.base.name_index import NameIndex
 _MEMORY_RULE = "memory_overcommit"
 
 
-def follow_rules(cluster: Tree, vms: VmReferences, dropped: DroppedList) -> None:
+def follow_rules(cluster: Tree, vms: References, dropped: DroppedList) -> None:
     """Make the rules and DRS exceptions of ``cluster`` name its remaining VMs."""
     kept = []
     for rule in entries(cluster, "rules"):
@@ -38,13 +38,25 @@ def follow_rules(cluster: Tree, vms: VmReferences, dropped: DroppedList) -> None
 
 def references_in(
     flat: FlatFile, cluster: str, name_of: Mapping[str, str], new_members: Collection[str]
-) -> VmReferences:
+) -> References:
     """Return the references of the rules of ``cluster``, whose VMs join ``new_members``."""
     own = [name for plan in flat.checked.vms if plan.cluster == cluster for name in plan.names]
     own_name_of = {name: name_of[name] for name in own if name in name_of}
     arrived = set(own_name_of.values())
     strangers = (name for name in new_members if name not in arrived)
-    return VmReferences(NameIndex(own).matching, own_name_of, strangers, groups=False)
+    return References(NameIndex(own).matching, own_name_of, strangers, groups=False)
+
+
+def follow_hosts(flat: FlatFile, cluster: Tree, name: str, merged: Collection[str]) -> None:
+    """Keep the host rules of the cluster ``name`` from taking in hosts of ``merged`` ones."""
+    plans = flat.checked.hosts
+    own = [host for plan in plans if plan.cluster == name for host in plan.names]
+    others = (
+        host for it in plans if it.cluster != name and it.cluster in merged for host in it.names
+    )
+    hosts = References(NameIndex(own).matching, {it: it for it in own}, others, groups=False)
+    for rule in entries(cluster, "rules"):
+        put(rule, "hosts", hosts.follow(map(str, listed(rule.get("hosts", [])))).patterns)
 
 
 def drop_host_settings(cluster: Tree, racks: int, dropped: DroppedList) -> None:
@@ -75,7 +87,8 @@ def add_rules(new: Tree, old: Tree, dropped: DroppedList, *, own: Collection[str
         if name in own:
             dropped.add("clusters.rules", [name], "the design has a rule of this name")
         else:
-            rules.append({**rule, "name": name_of[name]})
+            rule["name"] = name_of[name]
+            rules.append(rule)
     put(new, "rules", rules)
 
 

@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 
 from cluster.files.datacenter.designs.dropped import DroppedList
 from cluster.files.datacenter.designs.flat import FlatFile
-from cluster.files.datacenter.designs.references import Followed, VmReferences
+from cluster.files.datacenter.designs.references import Followed, References
 from cluster.files.datacenter.designs.trees import Tree, entries, names_of, put
 from cluster.files.datacenter.expansion import guest_cluster_expansion
 from cluster.files.datacenter.expansion.service_expansion import patterns
@@ -42,8 +42,8 @@ class Dependents:
         self._flat, self._tree, self._dropped = flat, flat.tree, dropped
         self._name_of, self._retired = name_of, retired
         vms, groups = flat.checked.vms, not flat.stands_alone
-        self._vms = VmReferences(lambda it: vms.named([it]), name_of, strangers, groups=groups)
-        self._members = VmReferences(
+        self._vms = References(lambda it: vms.named([it]), name_of, strangers, groups=groups)
+        self._members = References(
             lambda it: guest_cluster_expansion.members(it, vms), name_of, strangers, groups=groups
         )
 

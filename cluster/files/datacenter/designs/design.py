@@ -13,18 +13,21 @@ from cluster.files.datacenter.designs.flat import Checked, FlatFile
 from cluster.files.datacenter.designs.idle_faults import drop_idle_faults
 from cluster.files.datacenter.designs.keys import REPLACED, Part
 from cluster.files.datacenter.designs.takes import Taker, assign
-from cluster.files.datacenter.designs.trees import Placed, Tree, entries, former_place, placed
+from cluster.files.datacenter.designs.trees import Placed, Tree, entries, former_place, placed, put
 from cluster.files.datacenter.expansion.plan import Mistakes
 from cluster.files.datacenter.reading.origins import Origins
 from cluster.files.datacenter.schema.mistakes import sentences
 from cluster.files.datacenter.schema.readers import Unreadable
 from cluster.files.datacenter.schema.schema import DatacenterFile
+from cluster.files.datacenter.schema.values import listed
 from cluster.files.datacenter.workload_trees import HeldTraces
 from cluster.files.yaml_text import flow
 from fusion.base.names import some_of
 
 #: Folder of the recorded loads that are only held in memory.
 _NO_FOLDER = "<base>"
+
+_UNKNOWN_OF_CLUSTERS = ("ha", "no_ha", "storage_fault", "memory_used")
 
 _WITHOUT_BASE = (
     "replaces: only a file with a base can replace parts of it; add for example base: estate.yaml"
@@ -136,9 +139,12 @@ def _check_kept_clusters(
     old = entries(flat.tree, "clusters")
     kept = [each for each in old if each["name"] in (*with_vms, *named)] or old[:1]
     if len(kept) < len(old):
-        empty = (str(each["name"]) for each in old if each not in kept)
+        empty = [str(each["name"]) for each in old if each not in kept]
         dropped.add("clusters", empty, "they have neither VMs nor hosts any more")
         flat.tree["clusters"] = kept
+        for marks in entries(flat.tree, "unknown"):
+            for key in _UNKNOWN_OF_CLUSTERS:
+                put(marks, key, [it for it in listed(marks.get(key, [])) if it not in empty])
     is_only_cluster = len(kept) == 1 and not _new_clusters(design)
     if not is_only_cluster and (lacking := [name for name in with_vms if name not in named]):
         mistakes.add(

@@ -18,7 +18,7 @@ class Followed(NamedTuple):
     lost: list[str]
 
 
-class VmReferences:
+class References:
     """Rewrites references so that they select the same VMs as before, as far as these remain.
 
     ``select`` returns the VMs that a pattern selected. ``name_of`` has the new names of those that
