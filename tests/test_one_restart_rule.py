@@ -19,7 +19,10 @@ READERS = {
     "carry the setting": (
         "cluster/api/operations/clusters.py",
         "cluster/api/operations/vm_settings.py",
+        "cluster/files/datacenter/designs/carrying.py",
         "cluster/files/datacenter/expansion/expansion.py",
+        "cluster/files/datacenter/states/guests.py",
+        "cluster/files/datacenter/states/hardware.py",
         "cluster/rpc/clusters.py",
         "fusion/studies/overview.py",
     ),
@@ -41,6 +44,9 @@ READERS = {
     "find the switch that a remedy has to turn on": (
         "cluster/tools/remedies/edits.py",
         "cluster/tools/remedies/sorts.py",
+    ),
+    "find the guesses about it that are still open": (
+        "cluster/files/datacenter/expansion/unknown_expansion.py",
     ),
     "enable admission control": ("fusion/policy/availability/admission.py",),
 }

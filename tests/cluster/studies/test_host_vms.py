@@ -61,7 +61,8 @@ def test_answers_are_those_of_smaller_hosts(tmp_path, fusion, options):
     for file in files:
         words = [file if word == "ITSELF" else word for word in options]
         answer = json.loads(fusion("study", file, *words, "--json").out, object_hook=without_shares)
-        answers.append({key: answer[key] for key in answer.keys() - {"assumptions", "datastores"}})
+        of_own_vms = {"assumptions", "datastores", "dropped"}
+        answers.append({key: answer[key] for key in answer.keys() - of_own_vms})
     assert answers[0] == answers[1]
 
 
