@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
 from fusion.base.calendar import DEFAULT_START
+from fusion.spec import ArraySpec
+from fusion.studies import not_modelled
 from fusion.studies.assumed_power import hosts_with_assumed_power, sentences_on
 from fusion.studies.demands import longest_judged_s
 from fusion.studies.estate import Estate
@@ -149,7 +151,9 @@ def basis_of(*estates: Estate, until_s: float | None = None) -> Basis:
             int((~each.host_sizes.metered[each.host_kind]).sum()) for each in estates
         ),
         hosts_with_assumed_power=sum(map(hosts_with_assumed_power, estates)),
-        storage=tuple(dict.fromkeys(note for each in estates for note in _on_storage(each))),
+        storage=tuple(
+            dict.fromkeys(note for each in estates for note in storage_notes(each.arrays))
+        ),
         host_vms=sum(each.host_vms for each in estates),
         unknowns=tuple(unknown for each in estates for unknown in _unknowns(each)),
         counts_used_memory=any(it.counts_used_memory for each in estates for it in each.clusters),
@@ -157,12 +161,13 @@ def basis_of(*estates: Estate, until_s: float | None = None) -> Basis:
     )
 
 
-def _on_storage(estate: Estate) -> list[str]:
-    if not any(array.on_hosts for array in estate.arrays):
+def storage_notes(arrays: Sequence[ArraySpec]) -> list[str]:
+    """Return what a study assumes about storage on the disks of hosts."""
+    if not any(array.on_hosts for array in arrays):
         return []
     from fusion.storage.pool_notes import pool_notes  # most studies have no need of it
 
-    return pool_notes(estate.arrays)
+    return [*pool_notes(arrays), not_modelled.OF_STORAGE]
 
 
 def _unknowns(estate: Estate) -> list[Unknown]:

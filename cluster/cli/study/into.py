@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import asdict, replace
+from dataclasses import asdict
 from math import isfinite
 from pathlib import Path
 from typing import Any
@@ -33,6 +33,7 @@ from cluster.studies.basis import basis_of
 from cluster.studies.estates import load_site
 from cluster.studies.overview_phrases import after_loss
 from cluster.studies.relocation import relocation_of
+from cluster.studies.relocation_basis import basis_after_move
 from cluster.studies.relocation_phrases import (
     WaveRow,
     details,
@@ -45,13 +46,8 @@ from cluster.studies.wave_table import parse_waves
 from fusion.base.shared_reasons import sentences as reasons
 from fusion.errors import InvalidInput
 from fusion.programs.notes import notes_on_models
-from fusion.spec import Datacenter
-from fusion.studies.estate import Estate
 from fusion.studies.relocation.result import Destination, Filled, Relocation
 from fusion.units import format_size
-from fusion.unknowns.implied import measured_hosts
-from fusion.unknowns.questions import unknowns_of_capacity, unknowns_of_demand
-from fusion.unknowns.scope import Scope, unknowns_in
 
 #: Options of other questions.
 _OTHERS = (
@@ -94,23 +90,18 @@ def answer(arguments: StudyArguments) -> int:
     show_hosts_of(present, platform)
     for note in notes_on_models(present) or notes_on_models(platform):
         output.note(f"note: {note}")
-    basis = replace(basis_of(here, there, until_s=until_s), more=tuple(_on_disks(here, there)))
-    unknowns = unknowns_of_demand(here.unknowns, here.arrays)
-    unknowns += unknowns_of_capacity(there.unknowns, there.arrays)
-    if len(there.rack_names) > 1:  # the answer then says whether a rack may fail
-        unknowns += unknowns_in(Scope(by_rack=True), platform)
-    more = (*basis.more, *_on_dom0(present, platform))
-    basis = replace(basis, unknowns=tuple(unknowns), more=more)
+    of_inputs = basis_of(here, there, until_s=until_s)
     found, notes, dropped, after = relocation_of(
         present,
         platform,
         arguments.map,
         waves,
-        basis.until_s,
+        of_inputs.until_s,
         limits=limits,
         monthly=monthly,
         files=(old_file, new_file),
     )
+    basis = basis_after_move(of_inputs, present, found)
     misfits = list(misfits_after_move(found, tolerated)) if arguments.must_fit else []
     verdict = verdict_document(misfits) if arguments.must_fit else {}
 
@@ -147,30 +138,6 @@ def answer(arguments: StudyArguments) -> int:
     return deliver_verdict(
         ExitCode.FAILED if misfits else ExitCode.DONE, show, (arguments.report, write)
     )
-
-
-def _on_dom0(present: Datacenter, platform: Datacenter) -> Iterator[str]:
-    """Yield a clause if the new hosts set less memory aside than the present ones use."""
-    measured = measured_hosts(present.unknowns)
-    used_bytes = max(
-        (it.dom0.memory_bytes for it in present.hosts if it.name in measured), default=0
-    )
-    kept_bytes = min(host.dom0.memory_bytes for host in platform.hosts)
-    if used_bytes > kept_bytes:
-        yield (
-            f"the present hosts use up to {format_size(used_bytes)} themselves, but the new ones "
-            f"keep only {format_size(kept_bytes)} (dom0)"
-        )
-
-
-def _on_disks(here: Estate, there: Estate) -> Iterator[str]:
-    if any(store.other_bytes for array in here.arrays for store in array.datastores):
-        yield (
-            "the data in use on a datastore moves with its volumes, in proportion to their sizes, "
-            "and adds to that in use on the new platform"
-        )
-    if there.pools:
-        yield "further hosts join each pool of their cluster, with the same disks as its hosts"
 
 
 def _text(found: Relocation, tolerated: int | None) -> Iterator[str]:

@@ -13,12 +13,13 @@ from cluster.tools.survey.findings.worst_cases import FailureKind
 from cluster.tools.survey.terminal.words import remarks_on_parts, with_remarks
 from cluster.tools.survey.yearly.assumptions import NOT_TRIED
 from fusion.base.names import capitalised
+from fusion.studies import not_modelled
 
 NOT_COUNTED = (
     "prices and licences",
-    "failures of single disks",
-    "storage traffic and the network speed that it needs",
-    "the time that the move itself takes",
+    not_modelled.SINGLE_DISKS,
+    not_modelled.STORAGE_TRAFFIC,
+    not_modelled.TIME_OF_MOVE,
     "how often each failure happens",
 )
 
@@ -85,9 +86,10 @@ class SideBySide:
 
 def assumptions_of(column: Column) -> list[str]:
     """Return what the survey and the study of a design have assumed. Some of it is the same."""
-    of_survey = (each for each in column.survey.assumptions if each != NOT_TRIED)
+    among_limits = (NOT_TRIED, not_modelled.OF_STORAGE)
+    assumed = (*column.survey.assumptions, *column.capacity.assumptions)
     of_site = ["a recovery at the second site isn't counted"] * column.has_second_site
-    return _sentences((*of_survey, *column.capacity.assumptions, *of_site))
+    return _sentences(each for each in (*assumed, *of_site) if each not in among_limits)
 
 
 def warnings_of(column: Column) -> list[str]:

@@ -156,3 +156,16 @@ def test_a_repeated_into_is_refused(files: Files, fusion: Fusion) -> None:
     answer = fusion("study", "demo", "--into", "ha", "--into", "demo")
     assert answer.code == 2
     assert "--compare ha --compare demo" in answer.err
+
+
+@pytest.mark.parametrize(("counts", "says_used"), [(None, True), ("configured", False)])
+def test_a_move_states_the_assumptions_of_its_result(files: Files, fusion, counts, says_used):
+    own_rule = {"clusters": [{"name": "new", "memory_overcommit": {"counts": counts}}]}
+    new = PLATFORM | {"storage": CEPH} | (own_rule if counts else {})
+    source, target = files.write(ESTATE, name="old"), files.write(new, name="new")
+    assumed = "\n".join(fusion("study", source, "--into", target, "--json").document["assumptions"])
+    assert ("used memory counts" in assumed) is says_used
+    assert "taken as empty" not in assumed
+    assert "4 to 8 GiB of memory per OSD" in assumed
+    assert "not modelled: the time that the move itself takes" in assumed
+    assert "not modelled: failures of single disks; storage traffic" in assumed

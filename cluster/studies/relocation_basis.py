@@ -1,0 +1,65 @@
+"""Assumptions of a move, which are those of the datacenter after it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from cluster.studies.basis import Basis, storage_notes
+from fusion.spec import Datacenter
+from fusion.studies.not_modelled import TIME_OF_MOVE
+from fusion.studies.relocation.result import Relocation
+from fusion.units import format_size
+from fusion.unknowns.implied import implied_unknowns, measured_hosts
+from fusion.unknowns.questions import unknowns_of_capacity
+from fusion.unknowns.scope import Scope, unknowns_in
+
+
+def basis_after_move(of_inputs: Basis, present: Datacenter, found: Relocation) -> Basis:
+    """Return the basis of the answer ``found`` for the VMs of the ``present`` datacenter.
+
+    Only the period and the loads are those ``of_inputs``, because VMs that don't fit count too.
+    """
+    after = found.datacenter
+    unknowns = unknowns_of_capacity((*after.unknowns, *implied_unknowns(after)), after.arrays)
+    if len({host.rack for host in after.hosts}) > 1:  # the answer then says whether a rack may fail
+        unknowns += unknowns_in(Scope(by_rack=True), after)
+    receiving = {each.filled.cluster for each in found.destinations}
+    return replace(
+        of_inputs,
+        counts_used_memory=any(
+            cluster.counts_used_memory for cluster in after.clusters if cluster.name in receiving
+        ),
+        host_vms=sum(vm.start and vm.spec.belongs_to_host for vm in after.vms),
+        storage=tuple(storage_notes(after.arrays)),
+        unknowns=tuple(unknowns),
+        more=(
+            *_on_disks(present, after),
+            *_on_dom0(present, after),
+            f"not modelled: {TIME_OF_MOVE}",
+        ),
+    )
+
+
+def _on_dom0(present: Datacenter, after: Datacenter) -> Iterator[str]:
+    """Yield a clause if the new hosts set less memory aside than the present ones use."""
+    measured = measured_hosts(present.unknowns)
+    used_bytes = max(
+        (it.dom0.memory_bytes for it in present.hosts if it.name in measured), default=0
+    )
+    kept_bytes = min(host.dom0.memory_bytes for host in after.hosts)
+    if used_bytes > kept_bytes:
+        yield (
+            f"the present hosts use up to {format_size(used_bytes)} themselves, but the new ones "
+            f"keep only {format_size(kept_bytes)} (dom0)"
+        )
+
+
+def _on_disks(present: Datacenter, after: Datacenter) -> Iterator[str]:
+    if any(store.other_bytes for array in present.arrays for store in array.datastores):
+        yield (
+            "the data in use on a datastore moves with its volumes, in proportion to their sizes, "
+            "and adds to that in use on the new platform"
+        )
+    if any(store.pool and not store.host for array in after.arrays for store in array.datastores):
+        yield "further hosts join each pool of their cluster, with the same disks as its hosts"
