@@ -53,6 +53,7 @@ class Tolerance:
     ) -> None:
         self.losses = Losses(datacenter, launch, policies, demand_mhz)
         self._hosts = datacenter.hosts
+        self._cluster_of = {vm.spec.name: vm.spec.cluster for vm in datacenter.vms}
         self._rows_on = [row for row, state in enumerate(launch.hosts.state) if state != OFF]
         self._pools = pools_of(datacenter, storage)
 
@@ -79,15 +80,34 @@ class Tolerance:
         return replace(worst, vms=sum(each.vms for each in found if each.lack is worst.lack))
 
     def of_racks(self, cluster: str) -> dict[str, Obstacle | None]:
-        """Return for each rack of a cluster why it must not fail; empty if there is only one."""
+        """Return for each rack of a cluster why it must not fail; empty if there is only one.
+
+        The hosts of other clusters fail with the rack too, and may be members of the same pools.
+        """
         racks = dict.fromkeys(self._hosts[row].rack for row in self._rows_of(cluster))
         if len(racks) < 2:
             return {}
         found = {}
         for rack in racks:
-            rows = [row for row in self._rows_of(cluster) if self._hosts[row].rack == rack]
-            found[rack] = min(self._of_failures([rows]), key=_gravity, default=None)
+            loss = self.losses.of("", (it for it in self._rows_on if self._hosts[it].rack == rack))
+            found[rack] = min(self._in_cluster(loss, cluster), key=_gravity, default=None)
         return found
+
+    def _in_cluster(self, loss: Loss, cluster: str) -> Iterator[Obstacle]:
+        """Yield the obstacles that concern the VMs, hosts or pools of one cluster."""
+        own = replace(
+            loss,
+            clusters=tuple(each for each in loss.clusters if each.cluster == cluster),
+            lacks={vm: it for vm, it in loss.lacks.items() if self._cluster_of[vm] == cluster},
+        )
+        yield from self._of_vms(own)
+        yield from self._of_hosts(own)
+        hosts = {self._hosts[row].name for row in self._rows_of(cluster)}
+        own_pools = {pool.name for pool in self._pools if not hosts.isdisjoint(pool.spec.hosts)}
+        has_blocked_vms = Lack.POOL in own.lacks.values()
+        for obstacle in self._of_pools(loss):
+            if obstacle.part in own_pools or (has_blocked_vms and obstacle.vms):
+                yield obstacle
 
     def _rows_of(self, cluster: str) -> list[int]:
         return [row for row in self._rows_on if self._hosts[row].cluster == cluster]

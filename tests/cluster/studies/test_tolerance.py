@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+
 import pytest
 
 from tests.support.placement.designs import SWAPPING, design, replicated, written
@@ -132,3 +134,23 @@ def test_a_room_that_must_not_fail_is_named(fusion, tmp_path, has_witness):
         text = " ".join(fusion("study", file, *options).out.split())
         is_named = "racks a, b must not fail: without a, the cluster loses its quorum" in text
         assert is_named != has_witness, text
+
+
+@pytest.mark.parametrize(("domain", "is_fatal"), [("host", True), ("rack", False)])
+def test_a_rack_fails_with_the_hosts_of_all_clusters(fusion, tmp_path, domain, is_fatal):
+    host = {"cores": 16, "memory": "256GiB"}
+    pool = {"name": "ceph", "like": "ceph", "hosts": "*", "disks": "10TB", "domain": domain}
+    keys = {
+        "clusters": [{"name": it} for it in "ab"],
+        "hosts": [
+            {"name": f"{it}{rack}", "cluster": it, "rack": f"r{rack}", **host}
+            for it in "ab"
+            for rack in (1, 2, 3)
+        ],
+        "storage": {"pools": [pool]},
+        "vms": [{"name": f"{it}-vm", "cluster": it, "vcpus": 1, "memory": "8GiB"} for it in "ab"],
+    }
+    file = tmp_path / "racks.yaml"
+    file.write_text(json.dumps(keys), encoding="utf-8")
+    assert ("must not fail" in fusion("study", str(file), "--for", "1h").out) is is_fatal
+    assert fusion("study", str(file), "--lose", "rack:any", "--must-fit").code == int(is_fatal)
