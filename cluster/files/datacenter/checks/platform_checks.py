@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from fnmatch import fnmatchcase
 
-from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes, VmPlan
+from cluster.files.datacenter.expansion.plan import HostPlan, Mistakes
+from cluster.files.datacenter.expansion.service_expansion import members
 from cluster.files.datacenter.expansion.storage_expansion import lease_and_renewal_s
+from cluster.files.datacenter.expansion.vm_plans import VmPlans
 from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from fusion.availability.platforms import PLATFORMS, has_setting, needs_quorum
@@ -103,7 +104,7 @@ def fragile_quorums(datacenter: Datacenter) -> Iterator[str]:
             yield warning
 
 
-def check_vrm_vms(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistakes) -> None:
+def check_vrm_vms(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> None:
     """Add the mistakes of ``vrm.vms``."""
     if not file.vrm.vms:
         if "takeover" in file.vrm.given:
@@ -119,11 +120,11 @@ def check_vrm_vms(file: DatacenterFile, vms: Sequence[VmPlan], mistakes: Mistake
         mistakes.add("vrm.vms", f"there is no VM {name!r}; {did_you_mean(name, plans, 'there is')}")
     if not unknown and not any(plans[name].group.start for name in file.vrm.vms):
         mistakes.add("vrm.vms", "none of these VMs starts, so nobody could start one later")
-    patterns = [pattern for group in file.site_groups for pattern in group.vms]
+    copied = {name for group in file.site_groups for name in members(group.vms, vms)}
     for name in (name for name in file.vrm.vms if name in plans):
         if plans[name].group.created_at or plans[name].group.deleted_at is not None:
             mistakes.add("vrm.vms", f"{name} must always exist; remove created_at and deleted_at")
-        if any(fnmatchcase(name, pattern) for pattern in patterns):
+        if name in copied:
             mistakes.add("vrm.vms", f"{name} must stay at its site; leave it out of site_groups")
 
 
