@@ -58,6 +58,7 @@ def _what_happens(obstacle: Obstacle) -> str:
             "host; mark VMs that are a part of their host with belongs_to_host"
         ),
         Lack.PINNED_HOST: f"{obstacle.vms:,} of its VMs can run on one host only",
+        Lack.RULE: "affinity rules leave some of its VMs no host",
         Lack.HOST: "not all of its VMs find a host with enough room",
         Lack.MEMORY: f"its VMs restart only by overfilling {obstacle.part}",
         Lack.CPU: f"{obstacle.part} is short of CPU",

@@ -27,6 +27,7 @@ _MOST_PROVISIONED = 0.9
 
 #: Cells of tables for the obstacles that are no lack of room.
 _LABELS = {
+    Lack.RULE: "rule",
     Lack.COPY: "no copy",
     Lack.HA_FOR_COPY: "no HA",
     Lack.LOCAL_DISKS: "local disks",

@@ -28,7 +28,9 @@ class Lack(StrEnum):
     HA_FOR_COPY = "ha_for_copy"
     LOCAL_DISKS = "local_disks"
     PINNED_HOST = "pinned_host"
-    #: No remaining host can take a VM.
+    #: A rule bars a VM from all remaining hosts.
+    RULE = "rule"
+    #: No remaining host can take a VM for any other reason.
     HOST = "host"
     #: All VMs restart, but only by overfilling hosts.
     MEMORY = "memory"

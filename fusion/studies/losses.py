@@ -17,7 +17,7 @@ from typing import NamedTuple
 import numpy as np
 
 from fusion.arrays import Floats, Ints, places
-from fusion.base.reasons import is_lack_of_room
+from fusion.base.reasons import ObstacleKind, is_lack_of_room, obstacle_of
 from fusion.base.shared_reasons import grouped
 from fusion.health.accounts.causes import Cause
 from fusion.health.vm_fates.words import reason_for
@@ -353,7 +353,9 @@ def _not_restarted(
 
 def _without_host(vm: VmSpec, why: str) -> _Down:
     reason = reason_for(Cause.NO_ROOM if is_lack_of_room(why) else Cause.NO_HOST)
-    return _Down(why, reason, Lack.PINNED_HOST if vm.pinned_to else Lack.HOST)
+    if vm.pinned_to:
+        return _Down(why, reason, Lack.PINNED_HOST)
+    return _Down(why, reason, Lack.RULE if obstacle_of(why) == ObstacleKind.RULE else Lack.HOST)
 
 
 def _lost_place(volumes: Iterable[VolumeSpec], gone: frozenset[str]) -> str:

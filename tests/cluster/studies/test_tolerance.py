@@ -9,6 +9,7 @@ import pytest
 from tests.support.placement.designs import SWAPPING, design, replicated, written
 
 KIND = "cores: 16, mhz: 2600, memory: 128GiB"
+APART = {"name": "apart", "kind": "keep-apart", "vms": "v*"}
 
 
 def pooled(used):
@@ -58,6 +59,7 @@ def passes_losses(fusion, file):
         (replicated("1510GiB", clusters=SWAPPING), "copy"),  # for want of a second swap file
         (pooled("899GiB"), None),
         (pooled("901GiB"), "pool"),
+        (two_hosts() | {"clusters": [{"name": "c", "rules": [APART]}]}, "rule"),
         (two_hosts("4GiB"), None),
         (two_hosts("5GiB"), "host"),
         (two_hosts("5GiB") | {"platform": "vsphere"}, "memory"),
