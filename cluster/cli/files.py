@@ -100,8 +100,8 @@ def _validate(source: str, speed: float | None, datasets: Path | None) -> Result
     except InvalidInput as error:  # on one machine, such a speed is only not reached
         notes.append(f"a launch on several machines will be refused: {error}")
     notes += port_group_warnings(found)
-    shortages = [] if file is None else file.shortages(found)
-    serious = {*boot_warnings(found), *port_group_warnings(found), *shortages}
+    of_design = [] if file is None else file.design_warnings(found)
+    serious = {*boot_warnings(found), *port_group_warnings(found), *of_design}
     for note in notes:
         if note in serious:
             output.warning(note)

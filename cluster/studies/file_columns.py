@@ -173,7 +173,7 @@ def _notes(checked: CheckedFile, protected: int) -> tuple[str, ...]:
     return (
         *notes_of(checked.vms),
         *unmatched_unknowns(file, checked.hosts, checked.vms),
-        *checked.shortages(),
+        *checked.design_warnings(),
         *left_out,
     )
 

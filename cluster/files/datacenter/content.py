@@ -40,6 +40,7 @@ class FileContent:
         #: For a design: the data that its VMs bring, and what they have left behind.
         self.data: CarriedData | None = None
         self.dropped: Sequence[Dropped] | None = None
+        self.has_new_hosts = False
         #: The file and its bases, the lowest first; none for a file that stands alone.
         self.layers: Sequence[Layer] = ()
         self._datasets = datasets

@@ -201,20 +201,20 @@ class CheckedFile:
         idle = map(self.content.origins.with_own_place, idle_delays(self.own))
         notes = *datacenter.notes, *unprotected(datacenter), *idle
         notes += tuple(unmatched_unknowns(self.file, self.hosts, self.vms))
-        notes += (*boot_warnings(datacenter), *self.shortages(datacenter))
+        notes += (*boot_warnings(datacenter), *self.design_warnings(datacenter))
         return replace(
             datacenter,
             notes=(*notes, *fragile_quorums(datacenter), *paired_manager(datacenter)),
             written_keys=written_keys(self.own, self.hosts, self.vms),
         )
 
-    def shortages(self, expanded: Datacenter | None = None) -> list[str]:
-        """Return by how much a design is too small for its VMs; nothing for other files."""
+    def design_warnings(self, expanded: Datacenter | None = None) -> list[str]:
+        """Return what is wrong with a design, such as too little memory; nothing for others."""
         if not self.content.has_design:
             return []
-        from cluster.files.datacenter.designs.shortage import shortages
+        from cluster.files.datacenter.designs.warnings import warnings
 
-        return list(shortages(expanded or expand(self.file, self.hosts, self.vms)))
+        return warnings(expanded or expand(self.file, self.hosts, self.vms))
 
 
 def check_file(
@@ -285,6 +285,10 @@ def check_content(
         if content.data is not None and not mistakes.sentences:
             from cluster.files.datacenter.designs.data import with_data
 
+            if content.has_new_hosts:
+                from cluster.files.datacenter.designs.first_hosts import with_first_hosts
+
+                vms = with_first_hosts(file, hosts, vms, content.data)
             file = with_data(file, hosts, vms, content.data, mistakes)
         if policy is not None or any({"policy", "drs"} & each.given for each in file.clusters):
             from cluster.files.datacenter.policies import with_policies

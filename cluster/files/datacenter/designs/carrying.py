@@ -35,6 +35,8 @@ class Target:
     clusters: list[Tree]
     #: The new cluster of each old one that has any.
     cluster_of: Mapping[str, str]
+    #: New clusters that say ``ha: true``, which then holds also for VMs that had no HA.
+    turning_on_ha: Collection[str] = ()
     #: Whether it has a datastore that several hosts use, as guest clusters and FT need.
     has_shared_datastore: bool = True
     #: Old VMs that get another name, and those that stay behind, each with the reason.
@@ -209,8 +211,7 @@ def _join_clusters(
     for entry in flat.vms:
         old = entry.plan.cluster
         put_cluster(entry.values, old)
-        is_turned_on = news[target.cluster_of[old]].get("ha") is True
-        if old in without_ha and not is_turned_on:
+        if old in without_ha and target.cluster_of[old] not in target.turning_on_ha:
             entry.values["ha"] = False
     for values, plan in zip(entries(flat.tree, "hosts"), flat.checked.hosts, strict=False):
         put_cluster(values, plan.cluster)
@@ -224,8 +225,11 @@ def _join_clusters(
         )
         for old in sources:
             clusters.add_rules(new, olds[old], dropped, own=own)
-        if arriving := [olds[old] for old in sources if old in with_vms]:
-            clusters.add_memory_rule(new, arriving, dropped)
+        origins = [old for old in sources if old in with_vms]
+        if not (origins or is_move):  # only a match can give it VMs, and from any old cluster
+            origins = [old for old in olds if old in with_vms]
+        if origins:
+            clusters.add_memory_rule(new, [olds[old] for old in origins], dropped)
     for marks in entries(flat.tree, "unknown"):
         estimated = (old for old in listed(marks.get("memory_used", [])) if old in with_vms)
         put(marks, "memory_used", [*dict.fromkeys(target.cluster_of[old] for old in estimated)])

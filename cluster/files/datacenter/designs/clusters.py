@@ -93,25 +93,36 @@ def add_rules(new: Tree, old: Tree, dropped: DroppedList, *, own: Collection[str
 
 
 def add_memory_rule(new: Tree, olds: Sequence[Tree], dropped: DroppedList) -> None:
-    """Give ``new`` the strictest memory rule of ``olds``, unless it has its own."""
+    """Give ``new`` a memory rule that is as strict as all of ``olds``, unless it has its own."""
     if _MEMORY_RULE in new:
         why = "the new cluster has its own"
     else:
-        strictest = min(olds, key=_leniency)
-        if _MEMORY_RULE in strictest:
-            new[_MEMORY_RULE] = strictest[_MEMORY_RULE]
-        written = flow(strictest.get(_MEMORY_RULE, False))
+        strictest = _strictest([old.get(_MEMORY_RULE, False) for old in olds])
+        put(new, _MEMORY_RULE, strictest)
         why = (
-            f"cluster {new['name']} takes the stricter rule of {strictest['name']}, {written}; "
-            f"give it a {_MEMORY_RULE} to choose another"
+            f"cluster {new['name']} takes the strictest settings of the old rules, "
+            f"{flow(strictest)}; give it a {_MEMORY_RULE} to choose another"
         )
     for old in olds:
-        if _MEMORY_RULE in old and old[_MEMORY_RULE] != new.get(_MEMORY_RULE):
+        if old.get(_MEMORY_RULE) and old[_MEMORY_RULE] != new.get(_MEMORY_RULE):
             dropped.add(f"clusters.{_MEMORY_RULE}", [str(old["name"])], why)
 
 
-def _leniency(cluster: Tree) -> tuple[bool, float, float]:
-    rule = Cluster.reader(_MEMORY_RULE)(cluster.get(_MEMORY_RULE, False))
+def _strictest(written: Sequence[object]) -> object:
+    """Return the rule with the strictest value of each setting, if possible as it is written."""
+    rules = [_settings(each) for each in written]
+    counts_used, ratio, restart_ratio = strictest = tuple(map(min, zip(*rules, strict=True)))
+    if strictest in rules:
+        return written[rules.index(strictest)]
+    if strictest == _settings(False):
+        return False
+    rule = {"ratio": ratio, "counts": "used" if counts_used else "configured"}
+    return rule | ({"restart_ratio": restart_ratio} if restart_ratio > ratio else {})
+
+
+def _settings(written: object) -> tuple[bool, float, float]:
+    """Return whether used memory counts, and both ratios. In each, less is stricter."""
+    rule = Cluster.reader(_MEMORY_RULE)(written)
     if rule is None:
         return False, 1.0, 1.0
     return rule.counts == "used", rule.ratio, rule.restart_ratio or rule.ratio

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
+from dataclasses import replace
+from fnmatch import fnmatchcase
 
 from cluster.files.datacenter.bases.chain import Layer
 from cluster.files.datacenter.content import FileContent
@@ -50,7 +52,10 @@ def merge_design(
     flat, design = FlatFile(base, traces), placed(layer.tree)
     del design["replaces"]
     mistakes, dropped = Mistakes(), DroppedList()
+    above = [each.tree for each in chain[row + 1 :]]
     target = _target(flat, design, parts, mistakes)
+    turning_on_ha = _turning_on_ha(target.cluster_of.values(), [design, *above])
+    target = replace(target, turning_on_ha=turning_on_ha)
     carry(flat, target, dropped)
     content.data = storage.move_volumes(flat, design, target.gone, mistakes, dropped)
     drop_idle_faults(flat, design, dropped)
@@ -63,6 +68,7 @@ def merge_design(
     carried = origins.stand_in(lambda it: base.content.origins.origin_of(former_place(tree, it)))
     design_layer = Layer(layer.file, design, [*layer.mistakes, *mistakes.sentences])
     content.merge([Layer(carried, tree), design_layer, *chain[row + 1 :]], replaced)
+    content.has_new_hosts = Part.HOSTS in target.gone
     content.dropped = [*(base.content.dropped or ()), *dropped]
 
 
@@ -106,6 +112,17 @@ def _target(flat: FlatFile, design: Tree, parts: Sequence[str], mistakes: Mistak
             sentence = f"it gets VMs, but has no hosts; give some hosts cluster: {taker.name}"
             mistakes.add(taker.place, sentence)
     return target
+
+
+def _turning_on_ha(clusters: Iterable[str], files: Sequence[Tree]) -> set[str]:
+    """Return the ``clusters`` for which the last of ``files`` to mention HA turns it on."""
+    has_ha = dict.fromkeys(clusters, False)
+    for entry in (each for file in files for each in entries(file, "clusters") if "ha" in each):
+        patterns = [str(each) for each in listed(entry.get("match", entry.get("name", [])))]
+        for name in has_ha:
+            if any(fnmatchcase(name, pattern) for pattern in patterns):
+                has_ha[name] = entry["ha"] is True
+    return {name for name, is_on in has_ha.items() if is_on}
 
 
 def _new_clusters(design: Tree) -> list[Taker]:

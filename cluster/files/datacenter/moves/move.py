@@ -170,6 +170,7 @@ class Move:
             hosts=entries(new.tree, "hosts"),
             clusters=clusters,
             cluster_of=self._cluster_of,
+            turning_on_ha=[each["name"] for each in clusters if each.get("ha") is True],
             has_shared_datastore=bool(file.storage.arrays or file.storage.pools),
             renamed={old: new for old, new in self.name_of.items() if old != new},
             left_out=staying,
