@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
+from itertools import product
 
 from cluster.files.datacenter.designs.dropped import DroppedList
 from cluster.files.datacenter.designs.flat import FlatFile
@@ -114,6 +115,7 @@ class Dependents:
         services = self._at("services")
         broken = [each for each in services if not self._service(each)]
         self._note("services", broken, "they need VMs that don't carry over")
+        services = self._without_retired(services, broken)
         while broken:  # those that need a dropped service go too
             services = [each for each in services if not _is_among(each, broken)]
             gone = {each["name"] for each in broken}
@@ -123,8 +125,18 @@ class Dependents:
             self._note("services", broken, "they need a service that is dropped")
         put(self._tree, "services", services)
 
+    def _without_retired(self, services: list[Tree], broken: Sequence[Tree]) -> list[Tree]:
+        """Remove the services that went with the old hosts. Others no longer need these."""
+        while retired := [it for it in services if not (it.get("needs") or _is_among(it, broken))]:
+            self._note("services", retired, "their VMs belong to the old hosts")
+            services = [each for each in services if not _is_among(each, retired)]
+            gone = {each["name"] for each in retired}
+            for each, key in product(services, ("needs", "wants")):
+                put(each, key, [it for it in entries(each, key) if not _is_on(it, gone)])
+        return services
+
     def _service(self, entry: Tree) -> bool:
-        """Rewrite the groups of a service; return whether it can still be up."""
+        """Rewrite the groups of a service; return False if it needs VMs that are missing."""
         for key in ("needs", "wants"):
             kept = []
             for group in entries(entry, key):
@@ -136,7 +148,7 @@ class Dependents:
                 else:
                     self._dropped.add(f"services.{key}", names_of(entry), "a group lacks its VMs")
             put(entry, key, kept)
-        return "needs" in entry
+        return True
 
     def _service_group(self, group: Tree, section: str) -> list[str] | None:
         """Rewrite a group of a service. If too few VMs remain, return those that it has lost."""

@@ -255,3 +255,48 @@ def test_packaged_scenarios_move_to_other_hardware(files: Files, scenario: str, 
     assert [each.name for each in files.load(design).services] == [
         each.name for each in load(scenario).services
     ]
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "expected"),
+    [
+        ({"ratio": 4}, {"counts": "used"}, (False, False)),
+        ({"ratio": 4, "counts": "used"}, {"ratio": 2}, (False, True)),
+        ({"ratio": 4, "counts": "used"}, {"counts": "used"}, (True, False)),
+    ],
+)
+def test_merged_clusters_get_the_strictest_of_each_setting(files: Files, first, second, expected):
+    prod, test = ESTATE["clusters"]
+    clusters = [prod | {"memory_overcommit": first}, test | {"memory_overcommit": second}]
+    design = files.load(ESTATE | {"clusters": clusters}, DESIGN)
+    is_overcommitted = design.hosts[0].memory_ratio > 1
+    assert (design.clusters[0].counts_used_memory, is_overcommitted) == expected
+
+
+def test_a_cluster_that_is_split_off_gets_the_memory_rule(files: Files) -> None:
+    [hosts] = NEW
+    split = {
+        "clusters": [{"name": "main", "takes": ["prod", "test"]}, {"name": "sql"}],
+        "hosts": [hosts | {"cluster": "main"}, hosts | {"name": "sql{}", "cluster": "sql"}],
+        "vms": [{"match": "db", "cluster": "sql"}],
+    }
+    assert all(each.counts_used_memory for each in files.load(ESTATE, DESIGN | split).clusters)
+
+
+@pytest.mark.parametrize("has_ha", [True, False])
+def test_a_file_above_the_design_turns_ha_on(files: Files, has_ha) -> None:
+    above = {"clusters": [{"match": "default", "ha": has_ha}]}
+    assert vms_of(files.load(ESTATE, DESIGN, above))["ci-1"].ha is has_ha
+
+
+def test_a_service_outlives_one_that_went_with_the_old_hosts(files: Files) -> None:
+    controller = {"name": "cvm", "cluster": "prod", "belongs_to_host": True, **VM}
+    estate = ESTATE | {
+        "vms": [*ESTATE["vms"], controller | {"initial_host": "esx1"}],
+        "services": [
+            {"name": "storage", "needs": [{"all": "cvm"}]},
+            {"name": "shop", "needs": [{"all": "db"}, {"service": "storage"}]},
+        ],
+    }
+    assert [each.name for each in files.load(estate, DESIGN).services] == ["shop"]
+    assert files.dropped(estate, DESIGN)["services"] == ["storage"]
