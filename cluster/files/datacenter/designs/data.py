@@ -120,6 +120,8 @@ def check_local_room(
         if needed_bytes > room_bytes:
             row = local.index(own[0][1])
             sentence = too_little_room(f"{name} on all its hosts", needed_bytes, room_bytes)
+            if own[0][1].replication:
+                sentence += f"; to hold all copies too, each host needs {format_size(needed_bytes)}"
             mistakes.add(f"storage.local[{row}]", sentence)
 
 
@@ -141,11 +143,16 @@ def _volumes(datacenter: Datacenter) -> Iterator[tuple[VolumeKey, VolumeSpec]]:
 def _arriving(new: Datacenter, data: CarriedData) -> tuple[Counter[str], Counter[str]]:
     """Return by datastore the ``data`` that arrives, and all space that its VMs take."""
     volume_at: Mapping[VolumeKey, VolumeSpec] = dict(_volumes(new))
-    in_use, allocated = Counter[str](), Counter[str]()
+    last_row = dict(volume_at.keys())
+    data_bytes = Counter[VolumeKey]()
     for (name, row), size_bytes in data.of_volumes.items():
-        if volume := volume_at.get((name, row)):
-            in_use[volume.datastore] += size_bytes
-            allocated[volume.datastore] += max(size_bytes, 0 if volume.thin else volume.size_bytes)
+        if name in last_row:  # a design may give a VM fewer volumes; the last gets the rest
+            data_bytes[name, min(row, last_row[name])] += size_bytes
+    in_use, allocated = Counter[str](), Counter[str]()
+    for key, size_bytes in data_bytes.items():
+        volume = volume_at[key]
+        in_use[volume.datastore] += size_bytes
+        allocated[volume.datastore] += max(size_bytes, 0 if volume.thin else volume.size_bytes)
     settings = {cluster.name: cluster for cluster in new.clusters}
     for vm in new.vms:
         has_arrived = vm.at_launch and (vm.spec.name, 0) in data.of_volumes

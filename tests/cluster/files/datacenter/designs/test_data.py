@@ -133,3 +133,10 @@ def test_hosts_that_are_too_small_say_by_how_much(files: Files, host, short) -> 
     notes = files.load(ESTATE, DESIGN | {"hosts": [NEW[0] | host]}).notes
     found = [note for note in notes if note.startswith("the VMs don't fit")]
     assert [note.partition(" is ")[2].partition(",")[0] for note in found] == short
+
+
+def test_the_data_of_merged_volumes_stays_with_the_vm(files: Files) -> None:
+    two_disks = ESTATE["vms"][1] | disks("gold", "silver")
+    estate = ESTATE | {"vms": [ESTATE["vms"][0], two_disks, ESTATE["vms"][2]]}
+    merged = DESIGN | {"vms": [{"match": "db", "volumes": [{"size": "200GiB"}]}]}
+    assert used_gib(files.load(estate, merged)) == used_gib(files.load(estate, DESIGN))
