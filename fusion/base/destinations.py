@@ -22,14 +22,18 @@ def destinations(
     """
     found: dict[str, str] = {}
     for name in old:
-        folded = name.casefold()
-        matching = (it for each, it in patterns.items() if fnmatchcase(folded, each.casefold()))
+        matching = (it for pattern, it in patterns.items() if matches(name, pattern))
         by_pattern, by_name = next(matching, None), equal_name(name, new)
         implied = (by_name, by_pattern) if equal_names_first else (by_pattern, by_name)
         choices = (named.get(name), *implied, new[0] if len(new) == 1 else None)
         if (chosen := next((each for each in choices if each is not None), None)) is not None:
             found[name] = chosen
     return found
+
+
+def matches(name: str, pattern: str) -> bool:
+    """Return whether ``name`` matches ``pattern``, perhaps but for letter case."""
+    return fnmatchcase(name.casefold(), pattern.casefold())
 
 
 def equal_name(name: str, names: Sequence[str]) -> str | None:

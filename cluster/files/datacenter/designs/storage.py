@@ -22,6 +22,8 @@ from fusion.spec import Datacenter
 
 _LISTS = ("storage.arrays.datastores", "storage.pools", "storage.local")
 
+_EXAMPLE = flow({"pools": [{"name": "tank", "like": "ceph", "hosts": "*", "disks": "8TiB"}]})
+
 _NO_DATA = CarriedData({}, {})
 
 
@@ -53,8 +55,11 @@ def move_volumes(
     needed.update(name for _, names in on for name in names)
     if not takers:
         takers = [Taker({"name": Storage.arrays[0].datastores[0].name}, "storage")]
-        if not is_replaced and (homeless := [name for name in old if name in needed]):
+        homeless = [name for name in old if name in needed]
+        if homeless and not is_replaced:
             mistakes.add("replaces", _why_homeless(flat, homeless))
+        elif homeless and not _has_only_default_array(flat):
+            mistakes.add("replaces", _why_without_storage(homeless))
     new_of = assign("datastore", old, takers, needed, mistakes)
     has_choice = len({*staying, *(taker.name for taker in takers)}) > 1
     for entry, names in on:
@@ -97,15 +102,17 @@ def _has_own_arrays(flat: FlatFile) -> bool:
     return bool(entries(flat.checked.content.tree, "storage.arrays"))
 
 
+def _has_only_default_array(flat: FlatFile) -> bool:
+    return bool(flat.file.storage.arrays) and not _has_own_arrays(flat)
+
+
 def _displaces_arrays(flat: FlatFile, design: Tree) -> bool:
     """Return whether the arrays of the base go although ``design`` doesn't replace its storage.
 
     A list of arrays takes the place of the one before it, and any datastore that of the default.
     """
-    has_default_array = bool(flat.file.storage.arrays) and not _has_own_arrays(flat)
-    return bool(
-        entries(design, "storage.arrays") or (has_default_array and _new_datastores(design))
-    )
+    displaces_default = _has_only_default_array(flat) and _new_datastores(design)
+    return bool(entries(design, "storage.arrays") or displaces_default)
 
 
 def _drop_displaced(flat: FlatFile, takers: Sequence[Taker], dropped: DroppedList) -> None:
@@ -122,11 +129,17 @@ def _shared_volumes(flat: FlatFile) -> Iterator[tuple[Tree, str]]:
         yield volume, str(volume.get("datastore") or flat.datastores[0])
 
 
+def _why_without_storage(homeless: Sequence[str]) -> str:
+    return (
+        f"no new datastore takes the volumes of {some_of(homeless)}; add one, such as "
+        f"storage: {_EXAMPLE}, or take storage out of replaces to keep the old arrays"
+    )
+
+
 def _why_homeless(flat: FlatFile, homeless: Sequence[str]) -> str:
-    pool = {"name": "tank", "like": "ceph", "hosts": "*", "disks": "8TiB"}
     sentence = (
         f"the disks of the old hosts hold {some_of(homeless)}, and no new datastore takes their "
-        f"volumes; add one, such as storage: {flow({'pools': [pool]})}"
+        f"volumes; add one, such as storage: {_EXAMPLE}"
     )
     arrays = placed(entries(flat.tree, "storage.arrays"))
     if not arrays:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
-from fnmatch import fnmatchcase
 from typing import NamedTuple
 
 from cluster.files.datacenter.designs.trees import Tree
@@ -12,7 +11,7 @@ from cluster.files.datacenter.schema.mistakes import did_you_mean
 from cluster.files.datacenter.schema.readers import Unreadable, reader_of
 from cluster.files.datacenter.schema.values import Takes
 from cluster.files.yaml_text import flow
-from fusion.base.destinations import destinations
+from fusion.base.destinations import destinations, matches
 from fusion.base.names import format_names
 from fusion.policy.rules import is_pattern
 
@@ -76,7 +75,7 @@ def _pop_takes(taker: Taker) -> list[str]:
 def _why_not(name: str, noun: str, old: Sequence[str], named: dict[str, str]) -> str:
     if name in named:
         return f"{name} is taken by {named[name]} already; name it only once"
-    if name in old or (is_pattern(name) and any(fnmatchcase(each, name) for each in old)):
+    if name in old or (is_pattern(name) and any(matches(each, name) for each in old)):
         return ""
-    hint = did_you_mean(name, old, "there is") if old else "leave it out"
+    hint = did_you_mean(name, old, "there is") if old else "add storage to replaces"
     return f"{name!r} is no {noun} that this file replaces; {hint}"
