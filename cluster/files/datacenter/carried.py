@@ -29,7 +29,8 @@ class Dropped(NamedTuple):
     @property
     def sentence(self) -> str:
         which = f" ({some_of(self.names)})" if self.names else ""
-        return f"{self.key}{which}: {self.why}"
+        guess = "the import's guess " if self.key.startswith("unknown.") else ""
+        return f"{guess}{self.key}{which}: {self.why}"
 
     def document(self) -> dict[str, Any]:
         return {"key": self.key, "names": list(self.names), "why": self.why}

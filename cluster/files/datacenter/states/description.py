@@ -126,5 +126,5 @@ def undescribed(state: Datacenter) -> Iterator[Dropped]:
     yield from (Dropped(key, tuple(names), _WHY) for key, names in named.items() if names)
     if off := tuple(host.name for host in state.hosts if host.maintenance):
         yield Dropped("hosts.maintenance", off, "these hosts count as off")
-    if pools := tuple(name for name, pool in state.pools.items() if pool.state is not None):
-        yield Dropped("storage.pools.state", pools, "these pools count as complete")
+    if pools := tuple(name for name, pool in state.shared_pools.items() if pool.state.absences):
+        yield Dropped("storage.pools", pools, "they lack hosts in this state, but count as healthy")
