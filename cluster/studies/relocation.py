@@ -59,6 +59,9 @@ def relocation_of(
     planned = [vm for vm in present.vms if not (vm.created_s or vm.spec.belongs_to_host)]
     if not planned:
         raise InvalidInput(f"{present.name} has no VMs that could move")
+    old_file, new_file = files
+    if new_file and new_file.content.has_design:
+        _check_not_moved_already(planned, platform, new_file.content.origins.top.name)
     clusters = [cluster.name for cluster in present.clusters]
     cluster_of = parse_map(
         cluster_map,
@@ -66,7 +69,6 @@ def relocation_of(
         [cluster.name for cluster in platform.clusters],
         set(clusters) - {vm.spec.cluster for vm in planned},
     )
-    old_file, new_file = files
     move = Move(old_file or describe(present), present, new_file or describe(platform), cluster_of)
     prepared = _prepared(platform, move.with_all_vms)
     estate, there = _sites((workloads_only(present), workloads_only(prepared)), until_s)
@@ -81,6 +83,16 @@ def relocation_of(
     unread = [each for state in states for each in undescribed(state)]
     answer = _finished(found, move)
     return answer._replace(notes=[*notes, *answer.notes], dropped=[*unread, *answer.dropped])
+
+
+def _check_not_moved_already(moving: Sequence[PlannedVm], design: Datacenter, file: str) -> None:
+    """Refuse a design that has taken over these VMs from its base, since they would count twice."""
+    there = {vm.spec.name for vm in design.vms}
+    if all(vm.spec.name in there for vm in moving):
+        raise InvalidInput(
+            f"--into: {file} is a design that has these VMs already; to see whether they fit, run "
+            f"fusion study {file}; to plan waves, give --into a copy without base and replaces"
+        )
 
 
 def _prepared(platform: Datacenter, joined: Datacenter) -> Datacenter:

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from cluster.files.datacenter.platform_change import ratio_of
 from cluster.studies.basis import Basis, storage_notes
-from fusion.spec import Datacenter
+from fusion.spec import ClusterSpec, Datacenter
 from fusion.studies.not_modelled import TIME_OF_MOVE
 from fusion.studies.relocation.result import Relocation
 from fusion.units import format_size
@@ -15,8 +16,10 @@ from fusion.unknowns.questions import unknowns_of_capacity
 from fusion.unknowns.scope import Scope, unknowns_in
 
 
-def basis_after_move(of_inputs: Basis, present: Datacenter, found: Relocation) -> Basis:
-    """Return the basis of the answer ``found`` for the VMs of the ``present`` datacenter.
+def basis_after_move(
+    of_inputs: Basis, present: Datacenter, platform: Datacenter, found: Relocation
+) -> Basis:
+    """Return the basis of the answer ``found`` for a move from ``present`` to ``platform``.
 
     Only the period and the loads are those ``of_inputs``, because VMs that don't fit count too.
     """
@@ -34,11 +37,29 @@ def basis_after_move(of_inputs: Basis, present: Datacenter, found: Relocation) -
         storage=tuple(storage_notes(after.arrays)),
         unknowns=tuple(unknowns),
         more=(
+            *_on_inherited_rules(platform, after),
             *_on_disks(present, after),
             *_on_dom0(present, after),
             f"not modelled: {TIME_OF_MOVE}",
         ),
     )
+
+
+def _on_inherited_rules(platform: Datacenter, after: Datacenter) -> Iterator[str]:
+    """Yield a clause for each cluster whose memory rule has come with the VMs."""
+    before = {cluster.name: _memory_rule(cluster) for cluster in platform.clusters}
+    for cluster in after.clusters:
+        if (rule := _memory_rule(cluster)) != before[cluster.name]:
+            yield (
+                f"cluster {cluster.name} takes over the old memory rule ({rule}); give it a "
+                "memory_overcommit to choose another"
+            )
+
+
+def _memory_rule(cluster: ClusterSpec) -> str:
+    counted = "used" if cluster.counts_used_memory else "configured"
+    restarts = f", {cluster.restart_ratio:g} in failovers" if cluster.restart_ratio else ""
+    return f"{counted} memory, ratio {ratio_of(cluster):g}{restarts}"
 
 
 def _on_dom0(present: Datacenter, after: Datacenter) -> Iterator[str]:

@@ -101,7 +101,7 @@ def answer(arguments: StudyArguments) -> int:
         monthly=monthly,
         files=(old_file, new_file),
     )
-    basis = basis_after_move(of_inputs, present, found)
+    basis = basis_after_move(of_inputs, present, platform, found)
     misfits = list(misfits_after_move(found, tolerated)) if arguments.must_fit else []
     verdict = verdict_document(misfits) if arguments.must_fit else {}
 

@@ -22,7 +22,7 @@ from cluster.studies.resource_names import format_filling
 from fusion.studies.estate import Estate
 from fusion.studies.overview import ClusterOverview
 
-#: VMs of an estate with an overview, which takes some 50 us for each.
+#: VMs of an estate with an overview, which takes some 100 us for each.
 MOST_VMS = 100_000
 
 

@@ -32,7 +32,7 @@ class Filled:
     survives: bool
     obstacle: Obstacle | None = None
     pools: tuple[str, ...] = ()
-    has_local_volumes: bool = False  # of running VMs
+    has_local_volumes: bool = False  # of running VMs; only the JSON of a move has it
 
 
 @dataclass(frozen=True, slots=True)
