@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 from collections.abc import Sequence
 from contextlib import suppress
 from itertools import pairwise, takewhile
@@ -25,6 +26,9 @@ UNFINISHED = "It has no result: the command was interrupted or killed, or is sti
 
 #: The other files of a report stay until they are replaced, since a live run cannot be made again.
 _VERDICTS = ("report.html", "report.json")
+
+#: Folder of one design in the report of a comparison.
+_DESIGN = re.compile(r"design-[0-9]+")
 
 
 def invalidate_reports(arguments: Sequence[str]) -> None:
@@ -44,7 +48,8 @@ def invalidate_reports(arguments: Sequence[str]) -> None:
             elif words[0] == "study":
                 _remove_page(folder / "report.html")
             elif words[:2] == ["chaos", "survey"]:
-                for each in (folder, folder / "changed", *folder.glob("design-[0-9]*")):
+                designs = (it for it in folder.glob("design-*") if _DESIGN.fullmatch(it.name))
+                for each in (folder, folder / "changed", *designs):
                     _remove_survey_report(each)
 
 
