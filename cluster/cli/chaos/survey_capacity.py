@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import math
+from collections import defaultdict
 from collections.abc import Iterator, Mapping
 
 from cluster.cli.chaos.survey_runs import Design
+from cluster.files.datacenter.designs.warnings import cpu_shortages
+from cluster.files.datacenter.schema.storage_schema import Storage
 from cluster.studies.basis import basis_of
 from cluster.studies.columns import estate_of
 from cluster.studies.overview import Overview, overview_of_state
@@ -15,6 +18,7 @@ from cluster.tools.survey.designs.capacity import Capacity, Redundancy, Shortage
 from cluster.tools.survey.designs.redundancy import host_groups, slowest
 from cluster.tools.survey.findings.worst_cases import FailureKind
 from fusion.spec import Datacenter
+from fusion.storage.local_volumes import entry_of
 from fusion.studies.capacity.pools import pools_of
 from fusion.studies.pool_losses import PoolLoss, PoolLosses
 
@@ -35,12 +39,13 @@ def capacity_of(design: Design) -> Capacity:
         memory_after_failure=_fullest({it.name: it.memory_share_after_loss for it in clusters}),
         storage=_fullest(stored),
         storage_after_failure=_fullest(stored | in_pools),
-        storage_bytes=sum(each.capacity_bytes for each in found.datastores),
+        storage_bytes=_usable_bytes(datacenter),
         storage_used_bytes=sum(it.allocated_bytes - it.copy_bytes for it in found.datastores),
         vms_without_ha=sum(each.vms_without_ha for each in clusters),
         intolerant=tuple(each.name for each in clusters if not each.survives),
         doubtful=tuple(found.doubted),
         shortage=_shortage(design, found),
+        cpu_shortages=tuple(cpu_shortages(datacenter)),
         rebuilds=dict(_rebuilds(datacenter)),
         lacks_space_for_copies=bool(found.missing_copies),
         warnings=(*design.without_room, *map(str, findings)),
@@ -55,6 +60,26 @@ def _fullest(shares: Mapping[str, float | None]) -> Usage:
         for name, share in shares.items()
     )
     return max(usages, key=lambda each: each.share, default=Usage())
+
+
+def _usable_bytes(datacenter: Datacenter) -> int | None:
+    """Return the data that all datastores can hold; None if there is only the default one.
+
+    The hosts of a cluster copy a replicated datastore to each other, so its smallest one counts.
+    """
+    stores = [store for array in datacenter.arrays for store in array.datastores]
+    [default] = Storage.arrays[0].datastores
+    if [(it.name, it.capacity_bytes) for it in stores] == [(default.name, default.capacity)]:
+        return None
+    cluster_of = {host.name: host.cluster for host in datacenter.hosts}
+    sizes = defaultdict[tuple[str, str], list[int]](list)
+    for store in stores:
+        if store.pool and store.pool.replication_s:
+            key = entry_of(store.name, store.host), cluster_of[store.host]
+        else:
+            key = store.name, ""
+        sizes[key].append(store.capacity_bytes)
+    return sum(map(min, sizes.values()))
 
 
 def _shortage(design: Design, found: Overview) -> Shortage | None:

@@ -52,8 +52,9 @@ class Capacity:
     memory_after_failure: Usage = Usage()
     storage: Usage = Usage()
     storage_after_failure: Usage = Usage()
-    storage_bytes: int = 0
-    #: Without the copies of pools and of replicated volumes, so that designs can be compared.
+    #: Both are without the copies of pools and of replicated volumes, so that designs can be
+    #: compared. The size is None if the file describes no storage.
+    storage_bytes: int | None = 0
     storage_used_bytes: int = 0
     vms_without_ha: int = 0
     #: Clusters that cannot tolerate a host failure, and those for which that is doubtful.
@@ -61,6 +62,8 @@ class Capacity:
     doubtful: tuple[str, ...] = ()
     #: None if all VMs fit.
     shortage: Shortage | None = None
+    #: Clauses on the clusters that lack CPU even with all their hosts. Their VMs run, but slowly.
+    cpu_shortages: tuple[str, ...] = ()
     #: Slowest rebuild of a pool after the failure of a host, and of a rack.
     rebuilds: Mapping[FailureKind, Redundancy] = field(default_factory=dict)
     #: Whether a datastore with copies of local volumes lacks the space for them.

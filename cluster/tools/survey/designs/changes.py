@@ -11,7 +11,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 
 from cluster.tools.survey.designs.capacity import Capacity, Redundancy, Usage
-from cluster.tools.survey.designs.column import Column
+from cluster.tools.survey.designs.column import Column, without
+from cluster.tools.survey.designs.setup import Setup
 from cluster.tools.survey.designs.words import (
     Direction,
     Topic,
@@ -54,14 +55,26 @@ class Change:
 
 def changes_of(before: Column, after: Column) -> list[Change]:
     """Return how the design ``after`` differs from the one ``before``."""
-    found = [*_of_workloads(before, after), *_of_capacity(before, after)]
+    found = [
+        *_of_workloads(before, after),
+        *_of_protection(before.setup, after.setup),
+        *_of_capacity(before, after),
+    ]
     if not (before.capacity.shortage or after.capacity.shortage):
         found += (each for kind in FailureKind for each in _of_failure(kind, before, after))
-    if not (after.missing_vms(before) or after.capacity.shortage):
+    if after.missing_vms(before) or after.capacity.shortage:
+        text = "nothing counts as better, since not all VMs run"
+    elif _new_cpu_shortages(before.capacity, after.capacity):
+        text = "nothing counts as better, since the VMs lack CPU"
+    else:
         return found
-    text = "nothing counts as better, since not all VMs run"
     not_better = [each for each in found if each.direction is not Direction.BETTER]
     return [*not_better, Change(Direction.NOT_COMPARED, Topic.VMS, text)]
+
+
+def _new_cpu_shortages(old: Capacity, new: Capacity) -> tuple[str, ...]:
+    is_worse = not old.cpu_shortages or new.cpu.share > old.cpu.share
+    return new.cpu_shortages if is_worse else ()
 
 
 def _change(old: float, new: float, topic: Topic, text: str) -> Change:
@@ -95,8 +108,23 @@ def _of_workloads(before: Column, after: Column) -> Iterator[Change]:
         yield _change(old, new, Topic.WITHOUT_HA, text)
 
 
+def _of_protection(old: Setup, new: Setup) -> Iterator[Change]:
+    """Yield what the ``new`` design does without, and may therefore find easier."""
+    if vms := without(old.fault_tolerant_vms, new.fault_tolerant_vms):
+        text = f"{vms_that(len(vms), 'loses', 'lose')} fault tolerance: {some_of(vms)}"
+        yield Change(Direction.WORSE, Topic.PROTECTION, text)
+    if lost := without(old.guest_clusters, new.guest_clusters):
+        text = f"it lacks {format_count(len(lost), 'guest cluster')}: {some_of(lost)}"
+        yield Change(Direction.WORSE, Topic.PROTECTION, text)
+    if rules := without(old.rules, new.rules):
+        text = f"it lacks {format_count(len(rules), 'affinity rule')}: {some_of(rules)}"
+        yield Change(Direction.NOT_COMPARED, Topic.PROTECTION, text)
+
+
 def _of_capacity(before: Column, after: Column) -> Iterator[Change]:
     old, new = before.capacity, after.capacity
+    for clause in _new_cpu_shortages(old, new):
+        yield Change(Direction.WORSE, Topic.CPU, f"the VMs don't fit: {clause}")
     if new.intolerant and not old.intolerant:
         yield Change(Direction.WORSE, Topic.TOLERANCE, "it can't tolerate a host failure")
     if old.intolerant and not (new.intolerant or new.doubtful):
@@ -108,6 +136,11 @@ def _of_capacity(before: Column, after: Column) -> Iterator[Change]:
         yield Change(Direction.NOT_COMPARED, Topic.MEMORY, "memory, since its rule differs")
     if new.lacks_space_for_copies and not old.lacks_space_for_copies:
         yield Change(Direction.WORSE, Topic.STORAGE, "not all copies of replicated disks fit")
+    if undescribed := [it.name for it in (before, after) if it.capacity.storage_bytes is None]:
+        if len(undescribed) == 1:
+            text = f"storage, since {undescribed[0]} doesn't give its size"
+            yield Change(Direction.NOT_COMPARED, Topic.STORAGE, text)
+        return
     for change in _of_usage(Topic.STORAGE, old.storage_after_failure, new.storage_after_failure):
         if change.direction is Direction.BETTER and (lack := _lack_of_data(old, new)):
             yield Change(Direction.NOT_COMPARED, Topic.STORAGE, f"storage, since {lack}")
@@ -161,7 +194,7 @@ def _differences(kind: FailureKind, before: Column, after: Column) -> Iterator[C
     old, new = before.cases.get(kind, harmless), after.cases.get(kind, harmless)
     if kind not in after.cases:
         if old.affected:
-            text = f"there is no {kind}, whose failure {_harm(old)}"
+            text = f"it has no {kind} that can fail; before, such a failure {_harm(old)}"
             yield Change(Direction.BETTER, Topic.TRIED, text)
         return
     if old.staying_down != new.staying_down:
@@ -227,7 +260,7 @@ def _of_services(kind: FailureKind, before: Column, after: Column) -> Iterator[C
         was = _state(old_s, before, "stayed down", "stayed up", "was {}")
         text = f"service {name} {now} ({was})"
         if others := [each for each in names if each != name]:
-            text += f", likewise {some_of(others, 2)}"
+            text += f"; {'better' if names is gaining else 'worse'} too: {some_of(others, 2)}"
         yield _change(old_s, new_s, Topic.SERVICES_DOWN, text)
 
 

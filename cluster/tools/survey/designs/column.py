@@ -46,10 +46,10 @@ class Column:
 
     def missing_vms(self, other: Column) -> list[str]:
         """Return the VMs that run in the ``other`` design, and are absent or off in this one."""
-        return _without(other.setup.vms, self.setup.vms)
+        return without(other.setup.vms, self.setup.vms)
 
     def missing_services(self, other: Column) -> list[str]:
-        return _without(other.setup.services, self.setup.services)
+        return without(other.setup.services, self.setup.services)
 
     def services_down_s(self, kind: FailureKind) -> dict[str, float]:
         """Return the worst downtime of the declared services that have any, the longest first."""
@@ -58,6 +58,7 @@ class Column:
         return {name: own_s for name, own_s in down_s.items() if name in declared}
 
 
-def _without(names: Iterable[str], others: Iterable[str]) -> list[str]:
+def without(names: Iterable[str], others: Iterable[str]) -> list[str]:
+    """Return the ``names`` that are not among ``others``."""
     known = set(others)
     return [name for name in names if name not in known]

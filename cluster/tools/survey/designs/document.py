@@ -64,6 +64,7 @@ def _capacity(capacity: Capacity) -> dict[str, Any]:
         "intolerant_clusters": capacity.intolerant,
         "doubtful_clusters": capacity.doubtful,
         "shortage": capacity.shortage and asdict(capacity.shortage),
+        "cpu_shortages": capacity.cpu_shortages,
     }
 
 

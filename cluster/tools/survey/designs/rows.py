@@ -128,15 +128,19 @@ def _services(column: Column, first: Column) -> Cell:
 
 def _capacity_rows(columns: Sequence[Column]) -> Iterator[Row]:
     found = [each.capacity for each in columns]
-    yield Row("CPU in use", [_usage(each.cpu) for each in found])
+    yield Row("CPU in use", [_usage(each.cpu) for each in found], Topic.CPU)
     yield Row("Memory rule", [Cell("; ".join(each.setup.memory_rules)) for each in columns])
     yield Row("Memory in use", [_usage(each.memory) for each in found])
     yield Row("  if a host dies", [_usage(it.memory_after_failure) for it in found], Topic.MEMORY)
-    yield Row("Storage size", [Cell(format_size(each.storage_bytes)) for each in found])
+    yield Row("Storage size", [_storage_size(each.storage_bytes) for each in found])
     yield Row("Data stored", [Cell(format_size(each.storage_used_bytes)) for each in found])
     yield Row("Storage in use", [_usage(each.storage) for each in found])
     yield Row("  if a host dies", [_usage(it.storage_after_failure) for it in found], Topic.STORAGE)
     yield Row("Can lose a host", [_tolerance(each) for each in columns], Topic.TOLERANCE)
+
+
+def _storage_size(size_bytes: int | None) -> Cell:
+    return Cell("not given" if size_bytes is None else format_size(size_bytes))
 
 
 def _usage(usage: Usage) -> Cell:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from fusion.availability.assumed_values import assumed_values
+from fusion.availability.guest_clusters.spec import without_guest_clusters
 from fusion.availability.platforms import NO_PLATFORM, PLATFORMS
 from fusion.availability.timers import boot_span, whose_timers
 from fusion.policy.memory_settings import memory_limit_share
@@ -50,6 +51,10 @@ class Setup:
     vms: tuple[str, ...]
     #: The services that its file declares.
     services: tuple[str, ...]
+    #: Protection that another design can lack: these VMs, guest clusters, and affinity rules.
+    fault_tolerant_vms: tuple[str, ...] = ()
+    guest_clusters: tuple[str, ...] = ()
+    rules: tuple[str, ...] = ()
 
 
 def setup_of(datacenter: Datacenter, *, declares_services: bool) -> Setup:
@@ -69,6 +74,14 @@ def setup_of(datacenter: Datacenter, *, declares_services: bool) -> Setup:
         timers=_timers(datacenter),
         vms=tuple(vm.name for vm in vms),
         services=tuple(each.name for each in datacenter.services if declares_services),
+        fault_tolerant_vms=tuple(vm.name for vm in vms if vm.fault_tolerance),
+        guest_clusters=tuple(each.name for each in datacenter.guest_clusters),
+        rules=tuple(
+            rule.name
+            for cluster in without_guest_clusters(datacenter).clusters
+            for rule in cluster.rules
+            if rule.enabled
+        ),
     )
 
 

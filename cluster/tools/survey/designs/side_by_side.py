@@ -45,7 +45,7 @@ class SideBySide:
 
     @property
     def title(self) -> str:
-        return f"What gets better and what gets worse than in {self.columns[0].name}"
+        return f"What gets better and what gets worse, compared with {self.columns[0].name}"
 
     def headline(self, column: Column) -> dict[Direction, list[Point]]:
         """Return the changes of a design, with those of each kind of failure together."""

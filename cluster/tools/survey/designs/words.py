@@ -41,6 +41,8 @@ class Topic(StrEnum):
     VMS = "vms"
     WITHOUT_HA = "vms-without-ha"
     SERVICES = "services"
+    PROTECTION = "protection"
+    CPU = "cpu"
     MEMORY = "memory"
     STORAGE = "storage"
     TOLERANCE = "tolerates-host-failure"

@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 
 from cluster.tools.survey.analysis.failures import Failure
@@ -95,7 +95,12 @@ def untried_cases(failures: Iterable[Failure]) -> dict[FailureKind, WorstCase]:
 
 def worst_cases(survey: Survey) -> dict[FailureKind, WorstCase]:
     """Return the worst case of each kind of failure that a quick ``survey`` has."""
-    ranked = ranked_singles(survey)
+    # These go with their hosts, so a design without them would seem to lose fewer VMs.
+    of_hosts = {vm.spec.name for vm in survey.run.datacenter.vms if vm.spec.belongs_to_host}
+    ranked = [
+        replace(result, fates=tuple(fate for fate in result.fates if fate.vm not in of_hosts))
+        for result in ranked_singles(survey)
+    ]
     found = untried_cases(survey.failures)
     for kind, untried in found.items():
         if results := [it for it in ranked if FailureKind.of(_failure_of(it)) is kind]:
@@ -106,8 +111,8 @@ def worst_cases(survey: Survey) -> dict[FailureKind, WorstCase]:
 def _worst_case(
     survey: Survey, kind: FailureKind, results: Sequence[TrialResult], failures: int
 ) -> WorstCase:
-    """Return the worst of ``results``, which begin with the one that leaves most VMs down."""
-    worst = results[0]
+    """Return the worst of ``results``, which are ranked by their harm."""
+    worst = max(results, key=lambda result: sum(fate.is_down for fate in result.fates))
     down = [fate for fate in worst.fates if fate.is_down]
     equal = {group[0]: len(group) for group in survey.classes}
     doubts = {it.case: why for it in results if (why := it.problem or it.unfinished)}
@@ -166,5 +171,7 @@ def _side_effects(survey: Survey, results: Sequence[TrialResult]) -> Iterator[Si
         yield SideEffect.NO_QUORUM
     if any(map(reasons.stops_management, results)):
         yield SideEffect.NO_MANAGEMENT
-    if any(result.overfilled for result in results):
+    # If no VM runs during the failure, hosts can be overfilled only after the repair.
+    running = sum(vm.lasting and not vm.spec.belongs_to_host for vm in survey.run.datacenter.vms)
+    if any(it.overfilled and sum(fate.is_down for fate in it.fates) < running for it in results):
         yield SideEffect.OVERFILLED

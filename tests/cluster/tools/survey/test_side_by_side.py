@@ -187,3 +187,44 @@ def test_a_full_survey_compares_only_two_designs(fusion):
     done = fusion("chaos", "survey", "demo", "--compare", "demo", "--compare", "demo")
     assert done.code == 2
     assert "give it once, or add --quick" in " ".join(done.err.split())
+
+
+def test_nothing_is_better_in_a_design_that_lacks_cpu(fusion, tmp_path):
+    busy = {"mhz": 2000, "workload": {"kind": "constant", "percent": 90}}
+    slow = [{"name": "h{}", "count": 3, "cores": 1, "mhz": 1500, "memory": "64GiB", "dom0": "none"}]
+    file = tmp_path / "slow.yaml"
+    today = written(tmp_path, "today", vm=busy)
+    file.write_text(json.dumps({"base": today, "replaces": "hosts", "hosts": slow}), "utf-8")
+    _, design = compare(fusion, today, str(file)).document["designs"]
+    assert design["better"] == []
+    assert any("900 MHz of CPU short" in each["text"] for each in design["worse"])
+
+
+def test_lost_protection_and_usable_storage_are_shown(fusion, tmp_path):
+    apart = [
+        {"name": "c", "rules": [{"name": "apart", "kind": "keep-apart", "vms": ["db", "web"]}]}
+    ]
+    today = written(tmp_path, "today", vm={"fault_tolerance": True}, clusters=apart)
+    first, zfs = compare(fusion, today, written(tmp_path, "zfs", storage=ZFS)).document["designs"]
+    assert (None, "protection") in topics(zfs, "worse") & topics(zfs, "not_compared")
+    assert (first["capacity"]["storage_bytes"], zfs["capacity"]["storage_bytes"]) == (None, 1 << 40)
+    assert (None, "storage") in topics(zfs, "not_compared")
+
+
+def test_vms_of_hosts_are_not_counted_as_affected(fusion, tmp_path):
+    file = tmp_path / "controllers.yaml"
+    own = {"name": "cvm{}", "count": 3, "belongs_to_host": True, "initial_host": ["h1", "h2", "h3"]}
+    more = {"vms": [VM | own], "services": [{"name": "store", "needs": [{"any": "cvm*"}]}]}
+    plain = written(tmp_path, "plain")
+    file.write_text(json.dumps({"base": plain, **more}), "utf-8")
+    first, second = compare(fusion, str(file), plain).document["designs"]
+    for key in ("affected", "staying_down"):
+        assert first["failures"]["host"]["worst"][key] == second["failures"]["host"]["worst"][key]
+
+
+def test_a_survey_leaves_other_reports_below_its_folder(fusion, tmp_path):
+    other = tmp_path / "out" / "design-4nodes" / "survey.json"
+    other.parent.mkdir(parents=True)
+    other.write_text("{}", "utf-8")
+    fusion("chaos", "survey", "missing.yaml", "--report", str(tmp_path / "out"))
+    assert other.exists()
