@@ -10,7 +10,7 @@ from fusion.arrays import Floats
 from fusion.policy.balancing.settings import RuleKind
 from fusion.policy.bounds import attached
 from fusion.policy.rules import RuleIndex
-from fusion.spec import Datacenter, HostSpec, Vnic
+from fusion.spec import Datacenter, HostSpec, PlannedVm, Vnic
 from fusion.storage.swap_files import swap_bytes
 from fusion.studies.relocation.disks import DiskSpace, Stored
 from fusion.studies.relocation.waves import MovePlan
@@ -56,7 +56,7 @@ def join(there: Datacenter, estate: Datacenter, plan: MovePlan, storage: float =
     space, without = DiskSpace(there, storage, estate), dict[str, str]()
     stored = dict[str, Stored]()
     settings = {each.name: each for each in there.clusters}
-    vms, missing = [], Counter[str]()
+    arriving, missing = dict[str, PlannedVm](), Counter[str]()
     for planned in moving:
         cluster = cluster_of[planned.spec.cluster]
         vm = planned.spec
@@ -75,7 +75,9 @@ def join(there: Datacenter, estate: Datacenter, plan: MovePlan, storage: float =
             missing.update(unknown)
             cards = tuple(_card(card, unknown) for card in cards)
         spec = replace(arrived, volumes=disks.volumes, vnics=cards)
-        vms.append(replace(plan.carried[vm.name], spec=spec, group=spec.name))
+        arriving[vm.name] = replace(plan.carried[vm.name], spec=spec, group=spec.name)
+    # Copies and restarts follow the order of the VMs, which the file after the move keeps.
+    vms = (arriving[vm.spec.name] for vm in estate.vms if vm.spec.name in arriving)
     name_of = {each: plan.carried[each].spec.name for each in stored}
     tied = _tied_to_hosts(estate) & name_of.keys()
     return Joined(
