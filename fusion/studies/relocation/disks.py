@@ -12,7 +12,7 @@ import numpy as np
 from fusion.arrays import Bools
 from fusion.spec import Datacenter, VmSpec, VolumeSpec
 from fusion.storage.local_volumes import entry_of
-from fusion.storage.used_data import densities, first_volumes
+from fusion.storage.used_data import densities, first_volumes, with_data_in_volumes
 from fusion.studies.capacity.pools import pools_of
 from fusion.studies.capacity.reserves import Reserves
 from fusion.units import distinct_sizes
@@ -130,7 +130,10 @@ class DiskSpace:
 
 
 def with_data(datacenter: Datacenter, stored: Iterable[Stored]) -> Datacenter:
-    """Return the datacenter with the data that VMs have brought."""
+    """Return the datacenter with the data that VMs have brought.
+
+    The volumes of a datastore then share its data by their sizes, as they do in any file.
+    """
     more = Counter[str]()
     for each in stored:
         more.update(each.data_bytes)
@@ -138,4 +141,6 @@ def with_data(datacenter: Datacenter, stored: Iterable[Stored]) -> Datacenter:
     for array in datacenter.arrays:
         its = (replace(it, other_bytes=it.other_bytes + more[it.name]) for it in array.datastores)
         arrays.append(replace(array, datastores=tuple(its)))
-    return replace(datacenter, arrays=tuple(arrays))
+    stated = {store.name for array in arrays for store in array.datastores if store.other_bytes}
+    stated.update(volume.datastore for volume in first_volumes(datacenter) if volume.data_bytes)
+    return with_data_in_volumes(replace(datacenter, arrays=tuple(arrays)), stated)

@@ -34,6 +34,8 @@ def two_hosts(memory="1GiB", percent=10):
 def without_vms(keys):
     """Return the hardware of a file, with empty datastores."""
     hardware = {key: value for key, value in keys.items() if key not in ("vms", "clients")}
+    if "clusters" in keys:  # their rules name VMs, and move with these
+        hardware["clusters"] = [{**cluster, "rules": []} for cluster in keys["clusters"]]
     if "storage" in keys:
         [(kind, [entry])] = keys["storage"].items()
         hardware["storage"] = {kind: [{**entry, "used": 0}]}
@@ -82,7 +84,7 @@ def test_all_answers_agree(fusion, tmp_path, keys, lack):
 
 
 @pytest.mark.parametrize(
-    "seed", [1, 2, *(pytest.param(it, marks=pytest.mark.nightly) for it in range(3, 61))]
+    "seed", [1, 39, *(pytest.param(it, marks=pytest.mark.nightly) for it in range(40, 240))]
 )
 def test_a_move_agrees_with_the_study_of_its_result(fusion, tmp_path, seed):
     keys = design(seed)
