@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from cluster.files.datacenter.platform_change import ratio_of
 from cluster.studies.basis import Basis, storage_notes
+from fusion.policy.memory_settings import ratio_of
 from fusion.spec import ClusterSpec, Datacenter
 from fusion.studies.not_modelled import TIME_OF_MOVE
 from fusion.studies.relocation.result import Relocation

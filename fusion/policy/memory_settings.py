@@ -5,9 +5,14 @@ from __future__ import annotations
 from fusion.spec import ClusterSpec, HostSpec
 
 
+def ratio_of(cluster: ClusterSpec) -> float:
+    """Return the overcommit ratio that is in effect in normal operation."""
+    return cluster.memory_ratio if cluster.memory_overcommit else 1.0
+
+
 def memory_limit_share(host: HostSpec, cluster: ClusterSpec) -> float:
     """Return ``limits.memory`` of ``cluster``, which only the ratios of its hosts contain."""
-    return host.memory_ratio / (cluster.memory_ratio if cluster.memory_overcommit else 1.0)
+    return host.memory_ratio / ratio_of(cluster)
 
 
 def memory_setting(limit_share: float, *, counts_used: bool) -> str:

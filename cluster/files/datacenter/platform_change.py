@@ -26,6 +26,7 @@ from cluster.files.datacenter.expansion.storage_expansion import lease_and_renew
 from cluster.files.datacenter.schema.mistakes import DatacenterFileError
 from cluster.files.datacenter.schema.schema import DatacenterFile
 from fusion.hosts.chassis import with_separable_hosts
+from fusion.policy.memory_settings import memory_limit_share, ratio_of
 from fusion.spec import ClusterSpec, Datacenter, HostSpec, PlannedVm
 
 #: Values by the paths of their keys, in the form of a file.
@@ -54,7 +55,7 @@ def on_platform(site: Datacenter, platform: str) -> Datacenter:
     def host(spec: HostSpec) -> HostSpec:
         cluster = clusters[spec.cluster]
         stays = f"hosts.{spec.name}.boot" in written or spec.boot_s != old.hosts[0].boot
-        usable = spec.memory_ratio / ratio_of(cluster)  # by the limits of the cluster
+        usable = memory_limit_share(spec, cluster)
         return replace(
             spec,
             boot_s=spec.boot_s if stays else new.hosts[0].boot,
@@ -192,11 +193,6 @@ def _file(site: Datacenter, platform: str, keys: _Keys) -> DatacenterFile:
     hosts = [{"name": "host", "cores": 8, "memory": "64GiB"}]
     tree |= {"datacenter": site.name, "platform": platform, "hosts": hosts}
     return with_platform(DatacenterFile.read(tree | {"clusters": [tree["clusters"]]}))
-
-
-def ratio_of(cluster: ClusterSpec) -> float:
-    """Return the overcommit ratio that is in effect in normal operation."""
-    return cluster.memory_ratio if cluster.memory_overcommit else 1.0
 
 
 def _mistakes(site: Datacenter) -> Iterator[str]:

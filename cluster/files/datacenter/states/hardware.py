@@ -6,7 +6,7 @@ import math
 
 from cluster.files.datacenter.designs.trees import Tree
 from cluster.files.datacenter.expansion.platform_expansion import with_platform
-from cluster.files.datacenter.platform_change import as_tree, own_cluster_keys, ratio_of
+from cluster.files.datacenter.platform_change import as_tree, own_cluster_keys
 from cluster.files.datacenter.schema import balancing_schema, pool_schema, storage_schema
 from cluster.files.datacenter.schema.host_schema import HostGroup, Nic
 from cluster.files.datacenter.schema.schema import Cluster, ClusterLimits, DatacenterFile
@@ -16,6 +16,7 @@ from fusion import spec
 from fusion.hosts.compute.power_classes import CLASSES, assumed_watts
 from fusion.policy.balancing.settings import BalancingSettings, PowerSettings
 from fusion.policy.launch_space import allocated_at_launch
+from fusion.policy.memory_settings import memory_limit_share
 from fusion.storage.local_volumes import entry_of
 from fusion.unknowns.implied import measured_hosts
 
@@ -45,7 +46,7 @@ def cluster_entry(state: spec.Datacenter, cluster: spec.ClusterSpec) -> Tree:
         protected_vcpus_per_host=cluster.protected_vcpus_per_host,
     )
     if host := next((each for each in state.hosts if each.cluster == cluster.name), None):
-        usable = round(100 * host.memory_ratio / ratio_of(cluster), 9)
+        usable = round(100 * memory_limit_share(host, cluster), 9)
         limits = written(ClusterLimits, memory=usable, vcpus_per_core=host.vcpus_per_core)
         numa = host.numa
         entry |= written(Cluster, limits=limits, host_numa=numa.placement, guest_numa=numa.guest)
