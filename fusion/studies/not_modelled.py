@@ -1,4 +1,4 @@
-"""What people ask about a design, and neither studies nor surveys calculate."""
+"""Phrases for the aspects of a design that neither studies nor surveys calculate."""
 
 SINGLE_DISKS = "failures of single disks"
 STORAGE_TRAFFIC = "storage traffic and the network speed that it needs"

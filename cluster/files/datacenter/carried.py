@@ -1,4 +1,4 @@
-"""What the VMs of a file bring to other hardware, and what they leave behind."""
+"""Records of the data that VMs bring to other hardware, and of the settings that they lose."""
 
 from __future__ import annotations
 

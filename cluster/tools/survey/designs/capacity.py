@@ -1,4 +1,4 @@
-"""What a study finds out about the capacity of a design, as plain data.
+"""Capacity of a design according to a study, as plain data.
 
 Surveys and studies do not import each other, so the command fills this in.
 """

@@ -1,4 +1,4 @@
-"""What gets better and what gets worse from one design to another, apart from noise.
+"""Changes for the better and for the worse from one design to another, apart from noise.
 
 An improvement needs evidence. Failures that were not tried, VMs that do not run, and services that
 are missing make nothing better.

@@ -1,4 +1,4 @@
-"""What a design is, by its file: platform, hardware, memory rule, VMs, and timers."""
+"""Setup of a design by its file: platform, hardware, memory rule, VMs, and timers."""
 
 from __future__ import annotations
 

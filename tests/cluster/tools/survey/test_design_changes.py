@@ -1,4 +1,4 @@
-"""What the headline of a comparison of designs counts as better or worse."""
+"""Rules by which the headline of a comparison counts a design as better or worse."""
 
 from __future__ import annotations
 

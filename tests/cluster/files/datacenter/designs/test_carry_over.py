@@ -1,4 +1,4 @@
-"""What a design keeps of its base, and what it drops."""
+"""A design keeps the workloads of its base, and drops the settings of the old hardware."""
 
 from __future__ import annotations
 
