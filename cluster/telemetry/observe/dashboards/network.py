@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from cluster.telemetry.observe import features, variables
-from cluster.telemetry.observe.alerts import UPLINK_FULL
+from cluster.telemetry.observe.alerts.network import UPLINK_FULL
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
 from cluster.telemetry.observe.marks import FAULTS
 from cluster.telemetry.observe.panels import (

@@ -1,0 +1,49 @@
+"""Definition of an alert, and parts of conditions that several alerts share."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import StrEnum
+
+from cluster.telemetry.observe.timing import RuleTimes
+
+
+class AlertSeverity(StrEnum):
+    """Urgency of an alert."""
+
+    CRITICAL = "critical"
+    WARNING = "warning"
+    INFO = "info"
+
+
+@dataclass(frozen=True, slots=True)
+class Alert:
+    """Definition of one alert, which fires for every series of its expression."""
+
+    #: Name of the rule. It is a released interface.
+    name: str
+    #: Value of the label ``severity``. It also decides the default of ``gaps``.
+    severity: AlertSeverity
+    #: Condition in PromQL. In the result of ``alerts``, it also covers the ``gaps``.
+    expression: str
+    #: Template of one line that names the subject.
+    summary: str
+    #: Template of a few sentences on the effect and the remedy.
+    description: str
+    #: Emulated seconds, as text, for which a series has to exist first; empty to fire at once.
+    lasting: str = ""
+    #: Situations in which the alert keeps its last state. Each is PromQL that follows a series and
+    #: selects it during the gap, such as ``unless on () (…)``. None stands for the default: a
+    #: critical alert keeps its state while the VRM cannot judge, and others have no gaps.
+    gaps: tuple[str, ...] | None = None
+
+
+def news_period(matcher: str, times: RuleTimes) -> str:
+    """Return an expression for the emulated seconds for which a single event is reported.
+
+    That is ``times.news``, or the emulated time that passes in a window if that is more. So an
+    event does not slip between two scrapes after the speed was raised.
+    """
+    clock = f"fusion_vrm_clock_seconds{{{matcher}}}[{times.window}]"
+    passed_in_window = f"max(max_over_time({clock})) - min(min_over_time({clock}))"
+    return f"scalar(clamp_min({passed_in_window}, {times.news}))"

@@ -1,0 +1,89 @@
+"""Alerts about hosts and their clusters."""
+
+from __future__ import annotations
+
+from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, news_period
+from cluster.telemetry.observe.timing import RuleTimes, over_window
+from fusion.hosts.compute.spec import LEAST_RUN_S
+
+#: Time for which a cluster has to be at risk. The VRM calculates that only once a minute, so a
+#: passing state, such as a host that is silent for seconds, is reported for that long.
+_AT_RISK_S = "90"
+
+
+def host_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
+    speed = f"fusion_time_speed{{{matcher}}}[{times.window}]"
+    time_has_crawled = f"min_over_time({speed}) <= 0.1 * max_over_time({speed})"
+    heartbeat_age = f"host:fusion_heartbeat_age:seconds{{{matcher}}}"
+    return (
+        Alert(
+            "FusionHostDown",
+            AlertSeverity.CRITICAL,
+            "max by (datacenter, cluster, rack, host)"
+            f' (fusion_vrm_host_state{{{matcher},state=~"disconnected|isolated|faulty"}}) == 1'
+            f" unless on (host) fusion_vrm_host_out_of_service{{{matcher}}} == 1",
+            "Host {{ $labels.host }} is dead or cut off",
+            "It sends no heartbeats to the VRM, or is cut off. 'fusion status' says what its VMs "
+            "wait for, and until when.",
+            lasting=times.settled,
+        ),
+        Alert(
+            "FusionNoQuorum",
+            AlertSeverity.CRITICAL,
+            f"max by (datacenter, cluster, host) (fusion_vrm_host_no_quorum{{{matcher}}}) == 1",
+            "Host {{ $labels.host }} has no quorum",
+            "It reaches at most half of the votes of cluster {{ $labels.cluster }}, and takes no "
+            "VMs. If it has VMs with HA, its watchdog resets it. Repair the management network, or "
+            "switch more hosts on.",
+            lasting=times.settled,
+        ),
+        Alert(
+            "FusionWatchdogReset",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_clock_seconds{{{matcher}}} - on (datacenter) group_right ()"
+            f" fusion_vrm_host_reset_seconds{{{matcher}}} < {news_period(matcher, times)}",
+            "Host {{ $labels.host }} was reset by its watchdog",
+            "It had no quorum, or hung, and has lost all its VMs. Those with HA restart on hosts "
+            "with the quorum once their leases have ended.",
+        ),
+        Alert(
+            "FusionHeartbeatLate",
+            AlertSeverity.WARNING,
+            f"{over_window('avg_over_time', heartbeat_age, times.window)} > {times.late}"
+            # While time stands still, each scrape has the same age, which outweighs all others.
+            f" unless on (datacenter) {time_has_crawled}",
+            "Heartbeats of {{ $labels.host }} are late",
+            "The last heartbeat is {{ $value | humanizeDuration }} old on average, with an "
+            f"interval of {times.heartbeat} s: the host or its management network is overloaded. "
+            f"After {times.misses} missed heartbeats, the host counts as silent.",
+            lasting=times.settled,
+        ),
+        Alert(
+            "FusionHostLossNotTolerated",
+            AlertSeverity.WARNING,
+            f"max by (datacenter, cluster) (fusion_vrm_tolerates_host_loss{{{matcher}}}) == 0",
+            "Cluster {{ $labels.cluster }} would not survive the loss of one of its hosts",
+            "HA could not restart all VMs that have HA: the other hosts lack the room, the quorum "
+            "or their disks, or a rule forbids it.",
+            lasting=_AT_RISK_S,
+        ),
+        Alert(
+            "FusionHostSwapping",
+            AlertSeverity.WARNING,
+            f'fusion_host_memory_reclaimed_bytes{{{matcher},mechanism="swapping"}} > 0',
+            "Host {{ $labels.host }} swaps memory of its VMs out",
+            "The VMs need more memory than the host has, and wait for pages to be swapped in: see "
+            "'fusion host memory {{ $labels.host }}'. Migrate some VMs, or lower the overcommit "
+            "ratio of the cluster.",
+            lasting=times.settled,
+        ),
+        Alert(
+            "FusionRealtimeVmsWait",
+            AlertSeverity.WARNING,
+            f"fusion_host_realtime_wake_seconds{{{matcher}}} > {LEAST_RUN_S:g}",
+            "Realtime VMs wait for a CPU on {{ $labels.host }}",
+            "A vCPU that wakes waits for {{ $value | humanizeDuration }}. Its VM demands more "
+            "than its share, or the host has fewer CPUs than realtime vCPUs. Migrate some VMs.",
+            lasting=times.settled,
+        ),
+    )

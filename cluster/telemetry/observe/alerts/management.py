@@ -1,0 +1,115 @@
+"""Alerts about the VRM, and about pairs of an active and a standby node."""
+
+from __future__ import annotations
+
+from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, news_period
+from cluster.telemetry.observe.last_known import LastKnown
+from cluster.telemetry.observe.timing import RuleTimes
+
+
+def vrm_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Alert, ...]:
+    matcher = f'datacenter="{datacenter}"'
+    clock = f"fusion_vrm_clock_seconds{{{matcher}}}"
+    # A takeover by the standby VRM lasts for one or two scrapes, so that chance would decide about
+    # the alert. A standby can take over if it reaches the witness.
+    standby_takes_over = (
+        f'fusion_node_witness_away{{{matcher},pair="vrm"}} == 0'
+        f" and on () last_over_time({clock}[{times.window}])"
+    )
+    switched_off = f'fusion_vrm_host_state{{{matcher},state=~"powered-off|booting"}}'
+    return (
+        Alert(
+            "FusionVrmDown",
+            AlertSeverity.CRITICAL,
+            f"absent({clock}) and on () {past.vrm_is_due} unless on () ({standby_takes_over})",
+            "The VRM of {{ $labels.datacenter }} does not respond to scrapes",
+            "VMs keep running, but none is placed, migrated or restarted until the VRM is back.",
+            lasting=times.settled,
+            gaps=(),  # Prometheus itself observes it
+        ),
+        Alert(
+            "FusionManagementDown",
+            AlertSeverity.CRITICAL,
+            f"max by (datacenter) (fusion_vrm_management_down{{{matcher}}}) == 1",
+            "Management of {{ $labels.datacenter }} is down",
+            "VMs keep running, but changes are refused, and DRS and schedules stop. 'fusion alarm "
+            "list' has the reason, and says whether HA waits.",
+            lasting=times.settled,
+        ),
+        Alert(
+            "FusionVrmRestarted",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_clock_seconds{{{matcher}}} - fusion_vrm_started_seconds{{{matcher}}}"
+            f" < {news_period(matcher, times)} and fusion_vrm_generation{{{matcher}}} > 1",
+            "The VRM of {{ $labels.datacenter }} has restarted",
+            "It resumes operations from its store; its logs have the reason for the restart.",
+        ),
+        Alert(
+            "FusionProcessDown",
+            AlertSeverity.WARNING,
+            # Service discovery drops a host that is switched off only some scrapes later.
+            f'up{{job="fusion-{datacenter}"}} == 0 unless on (process)'
+            f' label_replace({switched_off}, "process", "$1", "host", "(.*)")',
+            "{{ $labels.process }} does not respond to scrapes",
+            "The process (role {{ $labels.role }}) is dead, hangs, or is cut off from Prometheus.",
+            lasting=times.settled,
+        ),
+    )
+
+
+def pair_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Alert, ...]:
+    """Return the alerts of *pairs*: a VRM or an array with an active and a standby node.
+
+    A third party, the *witness*, decides which node is active.
+    """
+    node_is_unreported = f"unless on (node) fusion_node_disk_failed{{{matcher}}}"
+    last_takeover = f'fusion_node_last_takeover_seconds{{{matcher},kind="unplanned"}}'
+    return (
+        Alert(
+            "FusionNoStandby",
+            AlertSeverity.WARNING,
+            f'max by (datacenter, pair) (fusion_node_state{{{matcher},state="paired"}}) == 0',
+            "{{ $labels.pair }} has no standby",
+            "Only the active node has the current data, so it must not be lost. The other node is "
+            "dead, cut off or too slow; it rejoins automatically when it recovers.",
+            lasting=times.settled,
+        ),
+        Alert(
+            "FusionWitnessAway",
+            AlertSeverity.WARNING,
+            f"max by (datacenter, pair) (fusion_node_witness_away{{{matcher}}}) == 1",
+            "{{ $labels.pair }} does not reach the witness",
+            "Roles cannot change: the standby cannot take over, and the active node stops if it "
+            "loses the standby. Check the arbiter, and the management network.",
+            lasting=times.settled,
+        ),
+        Alert(
+            "FusionStandbyLags",
+            AlertSeverity.WARNING,
+            f"max by (datacenter, pair) (fusion_node_lag_seconds{{{matcher}}}) > {times.late}",
+            "The standby of {{ $labels.pair }} lags by {{ $value | humanizeDuration }}",
+            "Answers wait for the standby. The active node continues alone after half a lease "
+            "of the pair, unless it cannot reach the witness either.",
+            lasting=times.settled,
+        ),
+        Alert(
+            "FusionTakeover",
+            AlertSeverity.WARNING,
+            f"max by (datacenter) (fusion_vrm_clock_seconds{{{matcher}}}) - on (datacenter)"
+            f" group_right () max by (datacenter, pair) ({last_takeover})"
+            f" < {news_period(matcher, times)}",
+            "The standby of {{ $labels.pair }} has taken over",
+            "The previously active node stopped responding. Nothing that it had acknowledged is "
+            "lost.",
+        ),
+        Alert(
+            "FusionNodeDiskFailed",
+            AlertSeverity.CRITICAL,
+            f"max by (datacenter, pair, node) (fusion_node_disk_failed{{{matcher}}}) == 1",
+            "{{ $labels.node }} cannot write to its disk",
+            "It can be neither active nor the standby. Free space on its machine; the node then "
+            "rejoins automatically.",
+            lasting=times.settled,
+            gaps=(f"{node_is_unreported} {past.without('vrm|standby|array')}",),
+        ),
+    )

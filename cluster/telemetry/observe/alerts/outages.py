@@ -1,0 +1,115 @@
+"""Alerts about services, VMs and clients that are down."""
+
+from __future__ import annotations
+
+from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity
+from cluster.telemetry.observe.last_known import LastKnown
+from cluster.telemetry.observe.timing import RuleTimes
+from fusion.availability.services.client_names import MARK
+from fusion.health.verdict import FIRST_ANSWER_S
+
+
+def _outage_sentence(kind: str, label: str) -> str:
+    """Return a template for a sentence on how long an outage has lasted, and what it waits for.
+
+    ``kind`` is "service" or "vm", and the alert's ``label`` has the name of that service or VM.
+    The template queries Prometheus, and is empty if that has no such outage.
+    """
+    began = f"fusion_outage_began_seconds{{datacenter=%q,kind='{kind}',name=%q}}"
+    age = f"scalar(max(fusion_time_seconds{{datacenter=%q}})) - {began}"
+    query = f'printf "{age}" $labels.datacenter $labels.datacenter $labels.{label}'
+    sentence = " Down for {{ .Value | humanizeDuration }}; now: {{ .Labels.wait }}."
+    return "{{ range " + query + " | query }}" + sentence + "{{ end }}"
+
+
+def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Alert, ...]:
+    """Return an alert for each sort of outage in ``fusion.health.verdict``."""
+    matcher = f'datacenter="{datacenter}"'
+    # A host that is silent for the VRM may still answer Prometheus.
+    works_on_silent_host = (
+        f'fusion_vrm_vm_down{{{matcher},reason="silent"}}'
+        f' and on (vm) fusion_vm_state{{{matcher},state="running"}}'
+        f" unless on (vm) fusion_vm_guest_fault{{{matcher}}}"
+    )
+    # The metrics of outages go on while the VRM, which reports the states of services, is down too.
+    down_without_vrm = (
+        f'label_replace(fusion_outage_began_seconds{{{matcher},kind="service"}},'
+        f' "service", "$1", "name", "(.*)") unless on () fusion_service_up{{{matcher}}}'
+    )
+    unanswered = f"fusion_client_unanswered{{{matcher}}}"
+    last_answer = f"fusion_client_last_answer_seconds{{{matcher}}}"
+    gateway_has_just_started = f"and on (vm) {unanswered} unless on (vm) {last_answer}"
+    # Clients that were added only to measure a service have ``MARK`` in their names.
+    answer_age = f'fusion_client_answer_age_seconds{{{matcher},client!~".*{MARK}.*"}}'
+    # A probe checks a user's real program, and fails without harm while the launch starts that.
+    awaits_programs = (
+        f'fusion_probe_attempts_total{{{matcher},outcome="answered"}} == 0'
+        f' and on () fusion_program_state{{{matcher},state="starting"}}'
+        f" unless on () {past.launch_is_over}"
+    )
+    return (
+        Alert(
+            "FusionServiceDown",
+            AlertSeverity.CRITICAL,
+            f"max by (datacenter, service) (fusion_service_up{{{matcher}}} < bool 1) == 1"
+            f" or count by (datacenter, service) ({down_without_vrm})",
+            "Service {{ $labels.service }} is down",
+            f"Some or all of its users get no answers.{_outage_sentence('service', 'service')} "
+            "'fusion status' names the VMs that do not answer.",
+            lasting=times.settled,
+            gaps=(f"unless on () fusion_service_up{{{matcher}}}",),
+        ),
+        Alert(
+            "FusionVmDown",
+            AlertSeverity.CRITICAL,
+            f"max by (datacenter, cluster, vm, vm_name) (fusion_vrm_vm_down{{{matcher}}}) == 1"
+            f" unless on (vm) ({works_on_silent_host})",
+            "{{ $labels.vm_name }} is down",
+            f"It should run, and does not work.{_outage_sentence('vm', 'vm_name')} "
+            "'fusion status' says when it is expected back.",
+            lasting=times.settled,
+        ),
+        Alert(
+            "FusionClientsUnanswered",
+            AlertSeverity.CRITICAL,
+            f"max by (datacenter, vm) ({unanswered}) == 1",
+            "Clients of {{ $labels.vm }} get no answer",
+            "They had answers before. If the VM runs, check its guest, its storage and its "
+            "network: 'fusion net trace client {{ $labels.vm }} --port N'.",
+            lasting=times.settled,
+            gaps=(past.without("gateway"), gateway_has_just_started),
+        ),
+        Alert(
+            "FusionClientsNeverAnswered",
+            AlertSeverity.WARNING,
+            "max by (datacenter, vm)"
+            f" ({answer_age} >= {FIRST_ANSWER_S:g}"
+            f" unless {last_answer} unless {unanswered} == 1)",
+            "Clients of {{ $labels.vm }} have never had an answer",
+            "They cannot show an outage. Check the way to the VM: "
+            "'fusion net trace client {{ $labels.vm }} --port N'.",
+            lasting=times.settled,
+        ),
+        Alert(
+            "FusionProbeFailing",
+            AlertSeverity.CRITICAL,
+            f"fusion_probe_up{{{matcher}}} == 0 unless on (probe) ({awaits_programs})",
+            "Probe {{ $labels.probe }} fails",
+            "The real programs that it calls do not answer as expected. 'fusion status' shows "
+            "their states.",
+            lasting=times.settled,
+            gaps=(),  # probes do not depend on the VRM
+        ),
+        Alert(
+            "FusionSiteDown",
+            AlertSeverity.CRITICAL,
+            f'max(up{{job="fusion-{datacenter}",role=~"vrm|standby|agent|array"}}) == 0'
+            f' and on () up{{job="fusion-{datacenter}",role="agent"}}'
+            f" and on () {past.vrm_is_due}",
+            "All VMs of {{ $labels.datacenter }} are down",
+            "No host, array or VRM responds to scrapes: the site has no power, or is cut off "
+            "from Prometheus.",
+            lasting=times.settled,
+            gaps=(),  # Prometheus itself observes it
+        ),
+    )

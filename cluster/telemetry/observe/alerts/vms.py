@@ -1,0 +1,78 @@
+"""Alerts about single VMs, except for their outages."""
+
+from __future__ import annotations
+
+from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, news_period
+from cluster.telemetry.observe.timing import RuleTimes
+
+#: Multiple of the wanted interval beyond which the checkpoints of a fault-tolerant VM are late.
+_LATE_CHECKPOINTS = 1.5
+
+#: Rounds of pages after which a migration should have nearly converged.
+_CONVERGING_ROUNDS = 3
+
+
+def vm_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
+    sending_rate = f"fusion_vrm_migration_rate_bytes_per_second{{{matcher}}}"
+    return (
+        Alert(
+            "FusionVmRestarted",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_clock_seconds{{{matcher}}} - on (datacenter) group_right ()"
+            f" fusion_vrm_vm_restarted_seconds{{{matcher}}} < {news_period(matcher, times)}",
+            "{{ $labels.vm_name }} was restarted on {{ $labels.host }}",
+            "High availability restarted it after its loss ({{ $labels.cause }}). See "
+            "'fusion client list' for the effect on clients.",
+        ),
+        Alert(
+            "FusionGuestFaulty",
+            AlertSeverity.WARNING,
+            # A guest that only waits for other VMs needs no reboot.
+            f'fusion_vm_guest_fault{{{matcher},fault!="awaits_needs"}} == 1',
+            "The guest of {{ $labels.vm_name }} does not work ({{ $labels.fault }})",
+            "{{ $labels.host }} does not restart it. Reboot the VM. For a hang or a crash, you can "
+            "also change its response: "
+            "'fusion vm set {{ $labels.vm_name }} --on-guest-fault restart'.",
+            lasting=times.settled,
+        ),
+        Alert(
+            "FusionMigrationNotConverging",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_migration_dirty_bytes_per_second{{{matcher}}} >= {sending_rate}"
+            f" and {sending_rate} > 0"
+            f" and fusion_vrm_migration_round{{{matcher}}} >= {_CONVERGING_ROUNDS}",
+            "The migration of {{ $labels.vm_name }} does not converge",
+            "Its guest writes memory as fast as {{ $labels.source }} sends it, although it is "
+            "slowed down as far as its cluster allows. Cancel it, or retry at lower load.",
+            lasting=times.settled,
+        ),
+        Alert(
+            "FusionVmUnprotected",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_vm_protected{{{matcher}}} == 0",
+            "{{ $labels.vm_name }} has no standby",
+            "If its host dies, the VM loses its memory state. No suitable host has room, or the "
+            "copy is not complete; 'fusion ft list' has the reason.",
+            lasting=times.ignored,
+        ),
+        Alert(
+            "FusionCheckpointsLate",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_pair_interval_seconds{{{matcher}}}"
+            f" > {_LATE_CHECKPOINTS} * fusion_vrm_pair_wanted_interval_seconds{{{matcher}}}",
+            "Checkpoints of {{ $labels.vm_name }} are taken less often than configured",
+            "One every {{ $value | humanizeDuration }}: its guest writes memory faster than the "
+            "migration network carries, so its answers are late. Allow a longer interval, or "
+            "end its protection.",
+            lasting=times.settled,
+        ),
+        Alert(
+            "FusionHibernationPlanLate",
+            AlertSeverity.WARNING,
+            f"fusion_vrm_vms_due{{{matcher}}} > 0",
+            "VMs are overdue to {{ $labels.action }} by their plans",
+            "Their hosts or arrays do not respond, or no host has room. The events "
+            "'vm.hibernation-plan' name a VM and its reason.",
+            lasting=times.ignored,
+        ),
+    )
