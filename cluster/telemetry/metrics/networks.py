@@ -32,7 +32,8 @@ class NetworkView:
     refused: Mapping[_Refusal, int] = field(default_factory=dict)
     #: Yields host, network card, and bits sent, received and possible per second.
     uplinks: Callable[[], Iterable[tuple[str, str, Sequence[float]]]] = tuple
-    dom0: Sequence[tuple[str, float, float]] = ()  # host, cores that it needs, cores that it has
+    #: Each host, with the values of ``_DOM0_SERIES``.
+    dom0: Sequence[tuple[str, float, float, float]] = ()
 
 
 #: Metrics of ports, in the order of the columns of ``PortTotals``.
@@ -47,6 +48,15 @@ _REFUSED = "fusion_port_refused_requests_total"
 
 #: Reasons that the settings of a port cause. Every VM has their series.
 _USUAL_REASONS = (Reason.RULE.value, Reason.PORT_DOWN.value, Reason.OTHER_VLAN.value)
+
+_DOM0_SERIES = (
+    ("fusion_host_dom0_demand_cores", "Cores that all work of Dom0 needs"),
+    ("fusion_host_dom0_capacity_cores", "Cores that Dom0 has"),
+    (
+        "fusion_host_dom0_compression_cores",
+        "Part of Dom0's demand that compresses memory for migrations, snapshots and hibernation",
+    ),
+)
 
 #: Metrics of uplinks, and their values from the bits sent, received and possible per second.
 _UPLINK_SERIES: tuple[tuple[str, str, Callable[[float, float, float], float]], ...] = (
@@ -113,10 +123,9 @@ class NetworkMetrics(Collector):
             yield _metric(
                 name, documentation, [(labels, figure(*load)) for labels, load in uplinks]
             )
-        needed = [(self._hosts[host], cores) for host, cores, _ in view.dom0]
-        there = [(self._hosts[host], cores) for host, _, cores in view.dom0]
-        yield _metric("fusion_host_dom0_demand_cores", "Cores that all work of Dom0 needs", needed)
-        yield _metric("fusion_host_dom0_capacity_cores", "Cores that Dom0 has", there)
+        for place, (name, documentation) in enumerate(_DOM0_SERIES):
+            samples = [(self._hosts[host], cores[place]) for host, *cores in view.dom0]
+            yield _metric(name, documentation, samples)
         yield from self._of_ports(view)
 
     def _of_ports(self, view: NetworkView) -> Iterator[Metric]:

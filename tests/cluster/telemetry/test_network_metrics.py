@@ -23,7 +23,7 @@ VIEW = NetworkView(
     totals=np.array([[1.0, 9.0], [2.0, 9.0], [3.0, 9.0], [4.0, 9.0], [5.0, 9.0]]),
     refused={(7, 1, "security-rule"): 6, (8, 0, "port-down"): 9},
     uplinks=lambda: [("cna-01", "eth0", (8e9, 4e9, 1e10)), ("cna-01", "eth1", (0.0, 0.0, 0.0))],
-    dom0=[("cna-01", 1.5, 2.0)],
+    dom0=[("cna-01", 1.5, 2.0, 0.5)],
 )
 
 

@@ -36,6 +36,11 @@ class Dom0Work:
         self._disks = np.zeros(len(cores))
         self._users: dict[tuple[str, object], float] = {}
 
+    @property
+    def compression_cores(self) -> Floats:
+        """Cores that the users need on each host ``[H]``; all of them compress memory."""
+        return self._used
+
     def counts(self, host: str) -> bool:
         """Return whether a host has a Dom0 with an account. Without one, VMs do its work."""
         return bool(self._cores[self._hosts[host]])

@@ -36,6 +36,7 @@ class NetworkObservation:
         switches, counters = self._context.switches, self._counters
         keys, totals = counters.totals()
         names, demand, cores = self._rates.dom0_loads()
+        compression = self._rates.dom0.compression_cores
         self._view = NetworkView(
             revision=switches.revision,
             latest=switches.latest,
@@ -43,7 +44,7 @@ class NetworkObservation:
             totals=totals,
             refused=dict(counters.refused),
             uplinks=counters.uplinks.loads.rows,
-            dom0=[*zip(names, demand.tolist(), cores.tolist(), strict=True)],
+            dom0=[*zip(names, demand.tolist(), cores.tolist(), compression.tolist(), strict=True)],
         )
 
     def _group_of(self, vm: int, vnic: int) -> str:

@@ -11,6 +11,12 @@ UPLINK_FULL = 0.95
 
 def network_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
     refused = f'fusion_port_refused_requests_total{{{matcher},reason="security-rule"}}'
+    # Compression takes all cores that it can get, so an ordinary migration fills Dom0.
+    only_compression_fills_it = (
+        f"fusion_host_dom0_demand_cores{{{matcher}}}"
+        f" - fusion_host_dom0_compression_cores{{{matcher}}}"
+        f" < fusion_host_dom0_capacity_cores{{{matcher}}}"
+    )
     return (
         Alert(
             "FusionUplinkDown",
@@ -34,9 +40,10 @@ def network_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
         Alert(
             "FusionDom0Full",
             AlertSeverity.WARNING,
-            f"host:fusion_dom0_utilisation:ratio{{{matcher}}} >= 1",
+            f"host:fusion_dom0_utilisation:ratio{{{matcher}}} >= 1"
+            f" unless on (host) ({only_compression_fills_it})",
             "Dom0 of {{ $labels.host }} is full",
-            "Switching, I/O and compression need more cores than it has, so all of them are slow. "
+            "Switching and I/O need more cores than it has, so both are slow. "
             "Migrate busy VMs, or use network cards that need less of it.",
             lasting=times.settled,
         ),
