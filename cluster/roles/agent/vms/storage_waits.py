@@ -52,6 +52,10 @@ class StorageWaits:
         if is_change or unserved:
             self.checked()
 
+    def silent_arrays(self) -> set[str]:
+        """Return the arrays that do not answer; callable from any thread."""
+        return self._silent.copy()
+
     def wait_of(self, copy: VmCopy) -> tuple[DownCause, float] | None:
         """Return what the guest of ``copy`` waits for and since when; None if it does not wait."""
         for array in copy.until_s:
