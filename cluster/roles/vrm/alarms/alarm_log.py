@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import AsyncIterator, Iterable, Sequence
+from collections.abc import AsyncIterator, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from heapq import nsmallest
 from typing import NamedTuple
 
 from cluster.roles.vrm.tasks.broadcast import Broadcast
@@ -19,9 +18,6 @@ from fusion.errors import NotFound, Refused
 #: Number of changes after which a cleared alarm is deleted.
 KEPT = KEPT_RECORDS
 _PAGE = 500
-
-#: Number of active alarms that metrics name.
-_NAMED = 50
 
 
 class AlarmObject(NamedTuple):
@@ -93,16 +89,12 @@ class AlarmLog:
 
     def totals(self) -> dict[tuple[str], int]:
         """Return the number of active alarms by level."""
-        levels = Counter(each.level for of in self._active.values() for each in of.values())
+        levels = Counter(each.level for each in self.all_active())
         return {(level.name.lower(),): levels[level] for level in Level}
 
-    def most_urgent(self) -> dict[tuple[str, ...], float]:
-        """Return when the most urgent active alarms were raised, by the labels of their metric."""
-        active = (each for of in self._active.values() for each in of.values())
-        return {
-            (it.name, it.level.name.lower(), it.vm or it.object, it.vm, it.host): it.raised_s
-            for it in nsmallest(_NAMED, active, key=lambda it: (it.level, -it.serial))
-        }
+    def all_active(self) -> Iterator[AlarmRecord]:
+        for records in self._active.values():
+            yield from records.values()
 
     def raise_alarm(
         self,
@@ -158,8 +150,7 @@ class AlarmLog:
 
     def serials(self) -> list[int]:
         """Return the numbers of all active alarms, the latest first."""
-        found = (each.serial for of in self._active.values() for each in of.values())
-        return sorted(found, reverse=True)
+        return sorted((each.serial for each in self.all_active()), reverse=True)
 
     # Orders of operators
 
@@ -192,7 +183,7 @@ class AlarmLog:
 
     def find(self, serials: Iterable[int]) -> list[AlarmRecord]:
         """Return alarms by their numbers. Raises ``NotFound``."""
-        active = {each.serial: each for of in self._active.values() for each in of.values()}
+        active = {each.serial: each for each in self.all_active()}
         return [active.get(serial) or self._stored(serial) for serial in dict.fromkeys(serials)]
 
     def select(

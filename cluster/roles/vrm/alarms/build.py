@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cluster.roles.vrm.alarms import quorum_metrics
+from cluster.roles.vrm.alarms import alarm_metrics, quorum_metrics
 from cluster.roles.vrm.alarms.alarm_log import AlarmLog
 from cluster.roles.vrm.alarms.event_follower import EventFollower
 from cluster.roles.vrm.alarms.scan import ThresholdScan
@@ -21,13 +21,7 @@ def build(core: Core) -> ThresholdScan:
             for event in core.events.all():
                 follower.apply(event)
     core.published.serve(AlarmsService(log, thresholds))
-    core.published.gauge("fusion_vrm_alarms", "Active alarms by level", log.totals, "level")
-    core.published.gauge(
-        "fusion_vrm_alarm_raised_seconds",
-        "Begin of each of the most urgent active alarms (emulated seconds since the launch)",
-        log.most_urgent,
-        *("alarm", "level", "object", "vm_name", "host"),
-    )
+    alarm_metrics.publish(core, log)
     quorum_metrics.publish(core, log)
     core.published.show(log)
     return ThresholdScan(core, log, thresholds)
