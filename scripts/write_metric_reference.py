@@ -149,8 +149,8 @@ _SECTIONS = (
 
 #: Additions to help texts, mostly the values of labels.
 NOTES = {
+    "fusion_outage_last_down_seconds": "While the outage lasts, this is the present time",
     "fusion_service_up": "From 0 to 1",
-    "fusion_vrm_alarm_raised_seconds": "At most 50 alarms",
     "fusion_vrm_host_gpus": "`use` is `passthrough` or `shared`",
     "fusion_vrm_balancing_plans_total": "`result` is `recommends`, `balanced`, `no-move-helps`, "
     "or `ignores-loads` where the level demands no balance",

@@ -6,7 +6,13 @@ import json
 from pathlib import Path
 
 from cluster.system.files import read_bytes, write_atomically
-from cluster.telemetry.metrics.outages import AccountLabels, Downtime, LastingOutage, OutageFigures
+from cluster.telemetry.metrics.outages import (
+    AccountLabels,
+    Downtime,
+    LastingOutage,
+    LatestOutage,
+    OutageFigures,
+)
 
 FILE = "outages.json"
 
@@ -18,10 +24,12 @@ def write_figures(run_folder: Path, figures: OutageFigures) -> None:
 def read_figures(run_folder: Path) -> OutageFigures:
     """Return the last figures; there are none before the first outage."""
     try:
-        downtimes, lasting = json.loads(read_bytes(run_folder / FILE))
+        downtimes, lasting, *added = json.loads(read_bytes(run_folder / FILE))
     except FileNotFoundError:
         return OutageFigures()
+    latest = added[0] if added else []  # the file of version 0.5 lacks them
     return OutageFigures(
         [Downtime(AccountLabels(*account), *rest) for account, *rest in downtimes],
         [LastingOutage(AccountLabels(*account), *rest) for account, *rest in lasting],
+        [LatestOutage(AccountLabels(*account), *rest) for account, *rest in latest],
     )

@@ -50,11 +50,24 @@ class LastingOutage(NamedTuple):
     returns_s: float
 
 
+class LatestOutage(NamedTuple):
+    """The latest outage of an account, with the wait that began it."""
+
+    account: AccountLabels
+    cause: str
+    #: That wait in the words of ``status``. Unlike later waits, it names the part that failed.
+    trigger: str
+    began_s: float
+    #: Infinite while it lasts.
+    ended_s: float
+
+
 class OutageFigures(NamedTuple):
     """All accounts since the launch. The figures hold until an account changes."""
 
     downtimes: Sequence[Downtime] = ()
     lasting: Sequence[LastingOutage] = ()
+    latest: Sequence[LatestOutage] = ()
 
 
 class OutageMetrics(Collector):
@@ -90,6 +103,12 @@ class OutageMetrics(Collector):
             "Expected end of such an outage; absent if it needs a repair or an operator",
             labels=(*_OF_ACCOUNT, "cause", "wait"),
         )
+        last_down = GaugeMetricFamily(
+            "fusion_outage_last_down_seconds",
+            "Last instant at which a service or a VM was down (emulated seconds since the launch), "
+            "with the cause and the words of the wait that began that outage",
+            labels=(*_OF_ACCOUNT, "cause", "trigger"),
+        )
         for downtime in figures.downtimes:
             labels = (self._datacenter, *downtime.account, downtime.cause)
             lost.add_metric(labels, downtime.at(now_s))
@@ -98,4 +117,7 @@ class OutageMetrics(Collector):
             began.add_metric(of_wait, outage.began_s)
             if math.isfinite(outage.returns_s):
                 returns.add_metric(of_wait, outage.returns_s)
-        yield from (lost, began, returns)
+        for latest in figures.latest:
+            of_trigger = (self._datacenter, *latest.account, latest.cause, latest.trigger)
+            last_down.add_metric(of_trigger, min(latest.ended_s, now_s))
+        yield from (lost, began, returns, last_down)

@@ -4,8 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from cluster.telemetry.metrics.outages import AccountLabels, Downtime, LastingOutage, OutageFigures
+from cluster.telemetry.metrics.outages import (
+    AccountLabels,
+    Downtime,
+    LastingOutage,
+    LatestOutage,
+    OutageFigures,
+)
 from cluster.telemetry.state_history.source import Row, end_of
+from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.outage_account import AccountKind
 from fusion.spec import Datacenter
 
@@ -20,21 +27,25 @@ class AccountTotals:
         #: Cluster of each VM, by its name.
         self.cluster_of = {vm.spec.name: vm.spec.cluster for vm in datacenter.vms}
         self._settled: _Downtimes = {}
+        self._latest_settled: dict[AccountLabels, LatestOutage] = {}
 
     def add_settled(self, rows: Iterable[Row]) -> None:
         """Count outages whose rows no longer change."""
         for row in rows:
             self._add(row, self._settled)
+            self._keep_if_latest(row, self._latest_settled)
 
     def figures_with(self, unsettled: Iterable[Row]) -> OutageFigures:
         """Return the figures of all outages, given those that have not settled."""
         downtimes = dict(self._settled)
+        latest = dict(self._latest_settled)
         lasting = []
         for row in unsettled:
             self._add(row, downtimes)
+            self._keep_if_latest(row, latest)
             if row["ended"] is None:
                 lasting.append(self._lasting(row))
-        return OutageFigures(list(downtimes.values()), lasting)
+        return OutageFigures(list(downtimes.values()), lasting, list(latest.values()))
 
     def _add(self, row: Row, downtimes: _Downtimes) -> None:
         account = self._labels(row)
@@ -46,6 +57,16 @@ class AccountTotals:
             else:
                 lost_s = phase["weight"] * (phase["ended"] - phase["began"])
                 downtimes[key] = before._replace(lost_s=before.lost_s + lost_s)
+
+    def _keep_if_latest(self, row: Row, latest: dict[AccountLabels, LatestOutage]) -> None:
+        account = self._labels(row)
+        if account in latest and latest[account].began_s > row["began"]:
+            return
+        explained = (phase for phase in row["phases"] if phase["cause"] != Cause.NO_ANSWER)
+        first = next(explained, row["phases"][0])
+        latest[account] = LatestOutage(
+            account, first["cause"], first["text"], row["began"], end_of(row["ended"])
+        )
 
     def _lasting(self, row: Row) -> LastingOutage:
         outlook = row["outlooks"][-1]
