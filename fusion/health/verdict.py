@@ -33,7 +33,7 @@ _OF_HOSTS = {
     "host.watchdog-reset": ("was reset by its watchdog", "were reset by their watchdogs"),
 }
 #: A standby VRM starts when it takes over, and raises both alarms within this time.
-_TAKEOVER_S = 5.0
+TAKEOVER_S = 5.0
 #: Names that a sentence lists; more are counted.
 _NAMED = 2
 
@@ -237,7 +237,7 @@ def _of_alarms(seen: Observations, count_alarms: bool) -> Iterator[Problem]:
 
     def repeats_another(alarm: ActiveAlarm) -> bool:
         if alarm.name == "vrm.restarted":
-            return any(abs(alarm.raised_s - at_s) <= _TAKEOVER_S for at_s in takeovers_s)
+            return any(abs(alarm.raised_s - at_s) <= TAKEOVER_S for at_s in takeovers_s)
         if alarm.name in _OF_SILENCE and alarm.about in silent_hosts:
             return True
         if alarm.name == "host.storage-less":

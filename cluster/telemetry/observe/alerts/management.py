@@ -5,6 +5,7 @@ from __future__ import annotations
 from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, news_period
 from cluster.telemetry.observe.last_known import LastKnown
 from cluster.telemetry.observe.timing import RuleTimes
+from fusion.health.verdict import TAKEOVER_S
 
 
 def vrm_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Alert, ...]:
@@ -16,14 +17,20 @@ def vrm_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Aler
         f'fusion_node_witness_away{{{matcher},pair="vrm"}} == 0'
         f" and on () last_over_time({clock}[{times.window}])"
     )
-    switched_off = f'fusion_vrm_host_state{{{matcher},state=~"powered-off|booting"}}'
+    started = f"fusion_vrm_started_seconds{{{matcher}}}"
+    took_over = f'scalar(max(fusion_node_last_takeover_seconds{{{matcher},pair="vrm"}}))'
+    started_by_takeover = f"abs({started} - {took_over}) <= {TAKEOVER_S:g}"
+    not_in_use = (
+        f'fusion_vrm_host_state{{{matcher},state=~"powered-off|booting"}}'
+        f" or fusion_vrm_host_out_of_service{{{matcher}}} == 1"
+    )
     return (
         Alert(
             "FusionVrmDown",
             AlertSeverity.CRITICAL,
             f"absent({clock}) and on () {past.vrm_is_due} unless on () ({standby_takes_over})",
             "The VRM of {{ $labels.datacenter }} does not respond to scrapes",
-            "VMs keep running, but none is placed, migrated or restarted until the VRM is back.",
+            "No VM is placed, migrated or restarted until the VRM is back.",
             lasting=times.settled,
             gaps=(),  # Prometheus itself observes it
         ),
@@ -32,15 +39,16 @@ def vrm_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Aler
             AlertSeverity.CRITICAL,
             f"max by (datacenter) (fusion_vrm_management_down{{{matcher}}}) == 1",
             "Management of {{ $labels.datacenter }} is down",
-            "VMs keep running, but changes are refused, and DRS and schedules stop. 'fusion alarm "
-            "list' has the reason, and says whether HA waits.",
+            "Changes are refused, and DRS and schedules stop. 'fusion alarm list' "
+            "has the reason, and says whether HA waits.",
             lasting=times.settled,
         ),
         Alert(
             "FusionVrmRestarted",
             AlertSeverity.WARNING,
-            f"fusion_vrm_clock_seconds{{{matcher}}} - fusion_vrm_started_seconds{{{matcher}}}"
-            f" < {news_period(matcher, times)} and fusion_vrm_generation{{{matcher}}} > 1",
+            f"{clock} - {started}"
+            f" < {news_period(matcher, times)} and fusion_vrm_generation{{{matcher}}} > 1"
+            f" unless on () ({started_by_takeover})",
             "The VRM of {{ $labels.datacenter }} has restarted",
             "It resumes operations from its store; its logs have the reason for the restart.",
         ),
@@ -49,7 +57,7 @@ def vrm_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Aler
             AlertSeverity.WARNING,
             # Service discovery drops a host that is switched off only some scrapes later.
             f'up{{job="fusion-{datacenter}"}} == 0 unless on (process)'
-            f' label_replace({switched_off}, "process", "$1", "host", "(.*)")',
+            f' label_replace({not_in_use}, "process", "$1", "host", "(.*)")',
             "{{ $labels.process }} does not respond to scrapes",
             "The process (role {{ $labels.role }}) is dead, hangs, or is cut off from Prometheus.",
             lasting=times.settled,
