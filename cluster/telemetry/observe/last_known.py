@@ -46,6 +46,11 @@ class LastKnown:
         """Gap in which the VRM is down, or has not run for long enough to find silent hosts."""
         return f"unless on () ({self._judges})"
 
+    @property
+    def in_pause(self) -> str:
+        """Gap in which time is paused, so that a window of the wall clock runs empty."""
+        return f"and on () fusion_time_speed{{{self._of}}} == 0"
+
     def without(self, roles: str) -> str:
         """Return the gap in which a process with one of these roles is down."""
         return f'and on () up{{job="fusion-{self._datacenter}",role=~"{roles}"}} == 0'

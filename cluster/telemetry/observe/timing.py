@@ -17,6 +17,9 @@ _WINDOW_S = 12 * SCRAPE_S
 #: Minimum number of scrapes per window: one may fail, and two are left to compare.
 _SCRAPES_PER_WINDOW = 4
 
+#: Windows that a long window covers.
+_WINDOWS_PER_LONG_WINDOW = 5
+
 #: Heartbeats for which an alert of a single event fires.
 _NEWS_BEATS = 60
 
@@ -34,7 +37,7 @@ _MISSED_PLANS = 3
 @dataclass(frozen=True, slots=True)
 class RuleTimes:
     """Times as rules have them: emulated seconds, but for a number of heartbeats, the speed of the
-    file, and ``window``, a duration of Prometheus. The Helm chart computes the same from its file.
+    file, and the two windows, which are Prometheus durations. The Helm chart computes the same.
     """
 
     heartbeat: str
@@ -43,6 +46,7 @@ class RuleTimes:
     news: str
     speed: str
     window: str
+    long_window: str
     settled: str
     ignored: str
 
@@ -127,6 +131,7 @@ class Timing:
             news=f"{self.news_s:.10g}",
             speed=f"{self.speed:.10g}",
             window=f"{self.window_wall_s}s",
+            long_window=f"{_WINDOWS_PER_LONG_WINDOW * self.window_wall_s}s",
             settled=f"{self.settled_s:.10g}",
             ignored=f"{self.ignored_s:.10g}",
         )

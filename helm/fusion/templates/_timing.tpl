@@ -64,6 +64,7 @@ misses: {{ toString $misses | quote }}
 late: {{ printf "%.10g" (mulf 1.5 $beat) | quote }}
 news: {{ printf "%.10g" $news | quote }}
 window: {{ include "fusion.wholeSeconds" $window }}
+long_window: {{ include "fusion.wholeSeconds" (mulf 5 $windowWhole) }}
 speed: {{ printf "%.10g" $speed | quote }}
 settled: {{ printf "%.10g" $settled | quote }}
 ignored: {{ printf "%.10g" $ignored | quote }}
