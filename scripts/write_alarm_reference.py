@@ -7,6 +7,7 @@ import textwrap
 from pathlib import Path
 
 from cluster.telemetry.observe import manual
+from cluster.telemetry.observe.alerts.alarms import alerts_of
 from fusion.availability.alarms import ALARMS, Alarm
 
 ROOT = Path(__file__).parent.parent
@@ -22,8 +23,9 @@ These are all [alarms](../guides/alarms.md) of the VRM, by the first part of the
 
 - An event of severity warning or error raises the alarm of the same name. Alarms about usage are
   raised by [thresholds](../guides/alarms.md#thresholds), which also decide their level.
-- An event in the last column clears the alarm if the event has the severity info. An alarm without
+- An event under "cleared by" clears the alarm if the event has the severity info. An alarm without
   such an event reports a single incident, and is cleared at once.
+- While an alarm lasts, Prometheus fires its [alert](../guides/alerts.md).
 - Numbers have the form of FusionCompute's, of which no full list is public. Those that begin with
   15.19 are the emulator's own, and stay the same in all versions.
 """
@@ -41,8 +43,8 @@ def reference() -> str:
     for subject, alarms in groups.items():
         lines += [
             f"## {subject}\n",
-            "| alarm | meaning | severity | level | number | cleared by |",
-            "|---|---|---|---|---|---|",
+            "| alarm | meaning | severity | level | number | cleared by | alert |",
+            "|---|---|---|---|---|---|---|",
             *(_row(alarm) for alarm in alarms),
             "",
         ]
@@ -53,7 +55,8 @@ def _row(alarm: Alarm) -> str:
     level = "by threshold" if alarm.measured else alarm.level.name.lower()
     cleared_by = ", ".join(f"`{kind}`" for kind in alarm.cleared_by) or "–"
     cells = f"`{alarm.name}`", alarm.meaning, alarm.severity, level, alarm.number, cleared_by
-    return f"| {' | '.join(cells)} |"
+    alerts = " or ".join(f"`{name}`" for name in alerts_of(alarm.name)) if alarm.cleared_by else "–"
+    return f"| {' | '.join(cells)} | {alerts} |"
 
 
 def alerts() -> str:

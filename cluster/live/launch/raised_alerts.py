@@ -13,7 +13,10 @@ from cluster.live.launch.prometheus_api import PrometheusServer
 _ANSWER_S = 10.0
 
 #: Labels that name the subject of an alert, the most specific first.
-_ABOUT = ("experiment", "vm_name", "host", "datastore", "process", "datacenter")
+_ABOUT = (
+    *("experiment", "object", "vm_name", "host", "datastore", "array", "service"),
+    *("process", "datacenter"),
+)
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from cluster.telemetry.observe import manual
 from cluster.telemetry.observe.alerts import Alert, alerts
+from cluster.telemetry.observe.alerts.causes import role_of
 from cluster.telemetry.observe.links import path
 from cluster.telemetry.observe.recordings import Recording
 from cluster.telemetry.observe.timing import LEAST_WALL_S, Timing
@@ -32,6 +33,8 @@ def alert_rules(datacenter: str, timing: Timing, grafana_url: str = "") -> list[
             "annotations": {
                 "summary": alert.summary,
                 "description": alert.description,
+                "role": role_of(alert.name),
+                **({"cause": alert.cause} if alert.cause else {}),
                 **_links(alert, datacenter, grafana_url.rstrip("/")),
             },
         }

@@ -42,7 +42,8 @@ SECTIONS = {
         "host",
         HostDown="A host is silent, cut off or dead. `fusion status` says what its VMs wait for, "
         "and until when. `fusion host on` starts a dead host again. An empty host in maintenance "
-        "mode does not count.",
+        "mode does not count. If all hosts have this alert while their VMs respond, the VRM itself "
+        "is cut off.",
         NoQuorum="A host reaches at most half of the votes of its cluster, and takes no VMs. If it "
         "has VMs with HA, its watchdog resets it. Repair the management network, or switch more "
         "hosts on. If the loss of one host caused this, add a vote: a host, or `quorum.arbiter`.",
@@ -71,7 +72,7 @@ SECTIONS = {
         GuestFaulty="A guest hangs or has crashed, and is not booted again. Reboot the VM, or "
         "change its response with `fusion vm set --on-guest-fault restart`.",
         VmUnprotected=(
-            "A VM with fault tolerance has had no standby for three intervals of balancing. "
+            "A VM with fault tolerance has had no standby for a minute. "
             "`fusion ft list` has the reason; usually no suitable host has room."
         ),
         CheckpointsLate="A protected guest writes memory faster than checkpoints can be sent. "
@@ -93,7 +94,7 @@ SECTIONS = {
         "programs. During a launch, a probe may wait up to five minutes for programs that start.",
         SiteDown="No host, array or VRM of a site responds to scrapes, so all its VMs count as "
         "down. If it has lost its power, fail its groups over to the other site.",
-        VrmDown="The VRM does not respond to scrapes. VMs keep running, but none is placed, "
+        VrmDown="The VRM does not respond to scrapes. No VM is placed, "
         "migrated or restarted until it is back. A standby that reaches the witness has a minute "
         "to take over before this alert fires, and a launch has five minutes to start the VRM.",
         ManagementDown="The VRM refuses changes, and DRS and schedules stop. With "
@@ -103,7 +104,7 @@ SECTIONS = {
         "log has the reason.",
         ProcessDown="A process does not respond to scrapes: it is dead, hangs, or is cut off from "
         "Prometheus. `fusion chaos status` shows whether a fault is the cause. Hosts that the "
-        "VRM has switched off do not count.",
+        "VRM has switched off do not count, nor do empty ones in maintenance mode.",
         NoStandby=(
             "A VRM or an array that is configured with a standby has lost it, so its active node "
             "must not be lost. The other node rejoins automatically once it runs and is reachable."
@@ -176,8 +177,8 @@ SECTIONS = {
         "shows whether a VM is still reached.",
         UplinkFull="An uplink uses more than 95 % of its bandwidth in one direction. `fusion net "
         "top` has the busiest ports; limit them, or migrate VMs.",
-        Dom0Full="Switching and all other work of Dom0 need more cores than it has. Migrate busy "
-        "VMs, or use network cards that need less of it.",
+        Dom0Full="Switching and I/O need more cores than Dom0 has. Compression for migrations "
+        "doesn't count. Migrate busy VMs, or use NICs that need less of Dom0.",
         NetworkOutdated="A host lacks the last changes of the network's configuration. It receives "
         "them once it reaches the VRM again.",
     ),
@@ -186,6 +187,38 @@ SECTIONS = {
         HostLossNotTolerated="HA could not restart all VMs with HA if a certain host of the "
         "cluster died now. Bring hosts back, add one, or stop VMs. "
         "`fusion study FILE --lose host:any` names hosts and VMs.",
+        Alarm="An alarm of the VRM is active, and has no alert of its own. The labels `alarm` and "
+        "`object` name it, and `fusion alarm list` has its message. The alert ends when the VRM "
+        "or an operator clears the alarm.",
+    ),
+    **_on(
+        "availability",
+        ServiceBudgetBurn="In the last five minutes, a service has used its error budget 14.4 "
+        "times as fast as its objective allows, or was down for 5 % of the time and missed its "
+        "objective. The alert ends after a minute without downtime. `fusion service show` lists "
+        "the outages.",
+        ClientsFailing="A VM's clients have lost more than 5 % of their requests in the last "
+        "minute, without a lasting outage. Look for a link that flaps or loses packets.",
+        ClientsSlow="A VM's mean response time in the last minute is above 100 ms. The wait of a "
+        "fault-tolerant VM for its checkpoints doesn't count. Check the host's CPU and memory, the "
+        "storage, and the network.",
+    ),
+    **_on(
+        "host",
+        CpuContention="A VM on this host has lacked half of the CPU time that it demands for 20 s, "
+        "or a fifth over five minutes. Demand above its own limit doesn't count. The host is "
+        "overloaded, or has lost capacity. Migrate VMs to other hosts.",
+        HostStorageLost="A host can't reach an array or a pool that other hosts reach. Check the "
+        "host's storage network. `clusters.storage_fault` decides whether HA restarts its VMs "
+        "elsewhere.",
+    ),
+    **_on(
+        "storage",
+        ArrayUnreachable="No host can reach an array or a pool. If `FusionProcessDown` names it "
+        "too, it has crashed or hangs. Otherwise its network is cut.",
+        StorageSlow="An array or a pool repeatedly takes more than 100 ms to renew leases, because "
+        "its link is slow, loses packets, or flaps. The alert names a host unless all hosts are "
+        "affected.",
     ),
 }
 

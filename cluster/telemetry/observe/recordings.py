@@ -38,10 +38,18 @@ def recordings(datacenter: str, timing: Timing) -> tuple[Recording, ...]:
     is_on = f"fusion_host_up{{{of}}} == 1"
     has_stopped = f"last_over_time(fusion_host_up{{{of}}}[{window}]) unless {is_on}"
     clock = f"fusion_vrm_clock_seconds{{{of}}}"
+    demand = f"fusion_vm_cpu_demand_mhz{{{of}}}"
+    demand_within_limit = f"((fusion_vm_cpu_limit_mhz{{{of}}} < {demand} or {demand}) > 0)"
     return (
         Recording(
             "host:fusion_cpu_utilisation:ratio",
             f"fusion_host_cpu_used_mhz{{{of}}} / fusion_host_cpu_capacity_mhz{{{of}}}",
+        ),
+        Recording(
+            # Share of its demand that the worst VM lacks: CPU ready time, less that of its limit.
+            "host:fusion_cpu_contention:ratio",
+            "max by (datacenter, cluster, host)"
+            f" (1 - fusion_vm_cpu_used_mhz{{{of}}} / {demand_within_limit} or {nothing})",
         ),
         Recording(
             "host:fusion_memory_utilisation:ratio",
@@ -108,6 +116,11 @@ def recordings(datacenter: str, timing: Timing) -> tuple[Recording, ...]:
         Recording(
             "client:fusion_availability:ratio",
             f"{answered_share(by_client, of, window)} and {by_client} ({REQUESTS}{{{of}}})",
+        ),
+        Recording(
+            # One series, whichever node of the VRM is active.
+            "service:fusion_lost:seconds",
+            f"max by (datacenter, service) (fusion_service_lost_seconds_total{{{of}}})",
         ),
         Recording(
             # Emulated seconds per second: 0 in a pause.

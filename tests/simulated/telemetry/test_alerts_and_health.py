@@ -1,4 +1,4 @@
-"""Critical alerts agree with health: each lasting outage has one, and planned work has none."""
+"""Alerts agree with health: each lasting outage has a critical one, and planned work has none."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from fusion.chaos.faults.kinds import FaultKind
 from fusion.spec import Datacenter
 from tests.support.availability.platform_estates import estate
 from tests.support.experiments.one_fault import BY_HAND, datacenter_for, start_fault
-from tests.support.monitoring.scraped_runs import ScrapedRun
+from tests.support.monitoring.scraped_runs import WARNINGS, ScrapedRun
 from tests.support.storage.pools import pool_file
 from tests.support.worlds.simulations import launching, simulate
 
@@ -33,6 +33,9 @@ ALERTS = {
     r"Datastore .*": ("FusionVolumesUnserved",),
 }
 OF_OUTAGES = {alert for alerts in ALERTS.values() for alert in alerts}
+
+#: Warnings that planned work may fire, because they are true.
+LOST_REDUNDANCY = {"FusionHostLossNotTolerated", "FusionVmUnprotected"}
 
 
 def alerts_of(outage: str) -> tuple[str, ...]:
@@ -148,7 +151,7 @@ def test_a_slow_launch_fires_none(tmp_path: Path) -> None:
     source = datacenter_for(FaultKind.VRM_NODE_CRASH)
     source["hosts"][0]["boot"] = source["vms"][0]["boot"] = "20s"
     with launching(described(source, tmp_path)) as dc:
-        run = ScrapedRun(dc)
+        run = ScrapedRun(dc, WARNINGS)
         run.run(11)
         assert dc.services["shop"].state == "up"
 
@@ -160,7 +163,7 @@ def test_planned_work_fires_none(tmp_path: Path) -> None:
     source["vms"].append({"name": "spare", "vcpus": 1, "memory": "1GiB", "boot": "12s"})
     source["hosts"][0]["boot"] = "12s"
     with simulate(described(source, tmp_path)) as dc:
-        run, vm, host = ScrapedRun(dc), dc.vms["spare"], dc.hosts["cna-1"]
+        run, vm, host = ScrapedRun(dc, WARNINGS), dc.vms["spare"], dc.hosts["cna-1"]
         for order in (
             *(vm.pause, vm.resume, vm.hibernate, vm.wake, vm.reboot, vm.stop, vm.start),
             *(dc.vms["web-1"].migrate, host.enter_maintenance, host.off, host.on),
@@ -175,6 +178,35 @@ def test_planned_work_fires_none(tmp_path: Path) -> None:
                 run.run(1)
 
     assert not any(run.each_second)
+    assert set.union(*run.firing(tmp_path)) <= LOST_REDUNDANCY
+
+
+@pytest.mark.nightly
+def test_planned_work_on_the_tour_fires_none(tmp_path: Path) -> None:
+    with simulate(load("tour")) as dc:
+        run, db, host = ScrapedRun(dc, WARNINGS), dc.vms["db"], dc.hosts["cna-01"]
+        for order in (
+            *(db.migrate, db.migrate, db.migrate, dc.vms["pay"].migrate),
+            *(host.enter_maintenance, host.reboot, host.exit_maintenance),
+            lambda wait: dc.vrm.switch(),
+            lambda wait: dc.arrays["san-1"].switch(),
+            *(dc.vms["batch-02"].hibernate, dc.vms["batch-02"].wake),
+        ):
+            order(wait=False)
+            run.run(3)
+            while any(task.status == "running" for task in dc.tasks):
+                run.run(1)
+
+    assert set.union(*run.firing(tmp_path)) <= LOST_REDUNDANCY
+
+
+@pytest.mark.nightly
+@pytest.mark.parametrize("scenario", ["tour", "demo"])
+def test_an_untouched_scenario_fires_none(scenario: str, tmp_path: Path) -> None:
+    with launching(load(scenario)) as dc:
+        run = ScrapedRun(dc, WARNINGS)
+        run.run(15 * 60 // SCRAPE_S)
+
     assert not any(run.firing(tmp_path))
 
 
@@ -183,7 +215,7 @@ def test_power_management_fires_none(tmp_path: Path) -> None:
     source = datacenter_for(FaultKind.HOST_CRASH) | {"clusters": [cluster]}
     source["hosts"][0]["count"] = 3
     with simulate(described(source, tmp_path)) as dc:
-        run = ScrapedRun(dc)
+        run = ScrapedRun(dc, WARNINGS)
         run.run(16)
         assert any(host.standby for host in dc.hosts)
 
@@ -209,5 +241,5 @@ def test_management_and_quorum_have_alerts_while_they_are_lost(
         assert dc.status().health.level == "ok"
 
     firing = run.firing(tmp_path)
-    assert firing[5] - {"FusionHostDown", "FusionVmDown"} == {alert}
+    assert firing[5] - {"FusionHostDown", "FusionHostStorageLost", "FusionVmDown"} == {alert}
     assert not firing[-1]

@@ -33,6 +33,8 @@ TWO_HOSTS = [("host_crash", "h1"), ("host_crash", "h2")]
 #: A datacenter, and the faults that fire the alert in it.
 OUTAGES = {
     "FusionHostDown": (bare(), [("host_crash", "cna-1")]),
+    "FusionArrayUnreachable": (bare(), [("array_crash", "san-1")]),
+    "FusionHostStorageLost": (bare(), [("partition", "cna-1")]),
     "FusionVmDown": (POOL, TWO_HOSTS),
     "FusionNoQuorum": (QUORUM, TWO_HOSTS),
     "FusionServiceDown": (SERVED, [("closed_port", "web-*")]),

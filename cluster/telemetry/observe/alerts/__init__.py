@@ -17,7 +17,7 @@ The functions that define alerts share these parameters:
 - ``times`` has durations as text, which follow from the datacenter's timers. ``settled`` is the
   time to detect a lost host, and hides passing states. ``ignored`` is the far longer time for which
   a matter may wait for an operator. ``late`` is the age of an overdue heartbeat, and ``window`` is
-  the range for rates and averages.
+  the range for rates and averages. ``long_window`` is five times as long.
 - ``past`` builds the expressions for gaps, and for the time of the launch.
 
 In the texts, ``{{ … }}`` is a template that Prometheus fills in.
@@ -28,14 +28,16 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
+from cluster.telemetry.observe.alerts.alarms import alarm_alert
 from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity
 from cluster.telemetry.observe.alerts.balancing import balancing_alerts
+from cluster.telemetry.observe.alerts.degradation import degradation_alerts
 from cluster.telemetry.observe.alerts.hosts import host_alerts
 from cluster.telemetry.observe.alerts.management import pair_alerts, vrm_alerts
 from cluster.telemetry.observe.alerts.network import network_alerts
 from cluster.telemetry.observe.alerts.outages import outage_alerts
 from cluster.telemetry.observe.alerts.sites import site_alerts
-from cluster.telemetry.observe.alerts.storage import storage_alerts
+from cluster.telemetry.observe.alerts.storage import path_alerts, storage_alerts
 from cluster.telemetry.observe.alerts.vms import vm_alerts
 from cluster.telemetry.observe.last_known import LastKnown
 from cluster.telemetry.observe.timing import RuleTimes, Timing
@@ -81,8 +83,11 @@ def _definitions(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Al
         *vm_alerts(matcher, times),
         *outage_alerts(datacenter, times, past),
         *storage_alerts(matcher, times, past),
+        *path_alerts(matcher, times, past),
         *balancing_alerts(matcher, times),
         *network_alerts(matcher, times),
+        *degradation_alerts(matcher, times, past),  # these read the alerts above
+        alarm_alert(matcher, times),
         Alert(
             "FusionExperimentRunning",
             AlertSeverity.INFO,

@@ -5,7 +5,14 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
+from cluster.telemetry.observe.queries import relabelled
 from cluster.telemetry.observe.timing import RuleTimes
+
+#: Response time from which users notice a delay. It is a bound of the clients' histogram.
+SLOW_S = 0.1
+
+#: Wall time that a request between two processes may take on a busy machine.
+_REAL_DELAY_S = 0.025
 
 
 class AlertSeverity(StrEnum):
@@ -36,6 +43,9 @@ class Alert:
     #: selects it during the gap, such as ``unless on () (…)``. None stands for the default: a
     #: critical alert keeps its state while the VRM cannot judge, and others have no gaps.
     gaps: tuple[str, ...] | None = None
+    #: Template that names the cause, for an alert about a symptom. It is an annotation, because a
+    #: label that changes would restart the alert.
+    cause: str = ""
 
 
 def news_period(matcher: str, times: RuleTimes) -> str:
@@ -47,3 +57,17 @@ def news_period(matcher: str, times: RuleTimes) -> str:
     clock = f"fusion_vrm_clock_seconds{{{matcher}}}[{times.window}]"
     passed_in_window = f"max(max_over_time({clock})) - min(min_over_time({clock}))"
     return f"scalar(clamp_min({passed_in_window}, {times.news}))"
+
+
+def with_vm_name(of_clients: str) -> str:
+    """Return series of clients with the label ``vm_name``. Their ``vm`` is a name, not an ID."""
+    return relabelled(of_clients, "vm_name", "${1}", "vm", "(.*)")
+
+
+def slow_limit_s(matcher: str, times: RuleTimes) -> str:
+    """Return an expression for the emulated seconds from which a response is slow.
+
+    At a raised speed, the real delays of a live datacenter take more emulated time.
+    """
+    speed = f"max(max_over_time(fusion_time_speed{{{matcher}}}[{times.window}]))"
+    return f"scalar(clamp_min({_REAL_DELAY_S:g} * ({speed} or vector({times.speed})), {SLOW_S:g}))"

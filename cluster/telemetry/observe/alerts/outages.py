@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity
+from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, with_vm_name
+from cluster.telemetry.observe.alerts.causes import outage_cause
 from cluster.telemetry.observe.last_known import LastKnown
 from cluster.telemetry.observe.timing import RuleTimes
 from fusion.availability.services.client_names import MARK
@@ -47,6 +48,7 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
         f' and on () fusion_program_state{{{matcher},state="starting"}}'
         f" unless on () {past.launch_is_over}"
     )
+    cause_of_vm = outage_cause("vm", "vm_name", matcher, times)
     return (
         Alert(
             "FusionServiceDown",
@@ -58,6 +60,7 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
             "'fusion status' names the VMs that do not answer.",
             lasting=times.settled,
             gaps=(f"unless on () fusion_service_up{{{matcher}}}",),
+            cause=outage_cause("service", "service", matcher, times),
         ),
         Alert(
             "FusionVmDown",
@@ -68,27 +71,32 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
             f"It should run, and does not work.{_outage_sentence('vm', 'vm_name')} "
             "'fusion status' says when it is expected back.",
             lasting=times.settled,
+            cause=cause_of_vm,
         ),
         Alert(
             "FusionClientsUnanswered",
             AlertSeverity.CRITICAL,
-            f"max by (datacenter, vm) ({unanswered}) == 1",
+            with_vm_name(f"max by (datacenter, vm) ({unanswered}) == 1"),
             "Clients of {{ $labels.vm }} get no answer",
             "They had answers before. If the VM runs, check its guest, its storage and its "
             "network: 'fusion net trace client {{ $labels.vm }} --port N'.",
             lasting=times.settled,
             gaps=(past.without("gateway"), gateway_has_just_started),
+            cause=cause_of_vm,
         ),
         Alert(
             "FusionClientsNeverAnswered",
             AlertSeverity.WARNING,
-            "max by (datacenter, vm)"
-            f" ({answer_age} >= {FIRST_ANSWER_S:g}"
-            f" unless {last_answer} unless {unanswered} == 1)",
+            with_vm_name(
+                "max by (datacenter, vm)"
+                f" ({answer_age} >= {FIRST_ANSWER_S:g}"
+                f" unless {last_answer} unless {unanswered} == 1)"
+            ),
             "Clients of {{ $labels.vm }} have never had an answer",
             "They cannot show an outage. Check the way to the VM: "
             "'fusion net trace client {{ $labels.vm }} --port N'.",
             lasting=times.settled,
+            cause=cause_of_vm,
         ),
         Alert(
             "FusionProbeFailing",
@@ -99,6 +107,7 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
             "their states.",
             lasting=times.settled,
             gaps=(),  # probes do not depend on the VRM
+            cause=outage_cause("vm", "probe", matcher, times),
         ),
         Alert(
             "FusionSiteDown",
@@ -106,7 +115,7 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
             f'max(up{{job="fusion-{datacenter}",role=~"vrm|standby|agent|array"}}) == 0'
             f' and on () up{{job="fusion-{datacenter}",role="agent"}}'
             f" and on () {past.vrm_is_due}",
-            "All VMs of {{ $labels.datacenter }} are down",
+            f"All VMs of {datacenter} are down",
             "No host, array or VRM responds to scrapes: the site has no power, or is cut off "
             "from Prometheus.",
             lasting=times.settled,

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity
+from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, slow_limit_s
+from cluster.telemetry.observe.alerts.causes import missing_hosts, outage_cause
 from cluster.telemetry.observe.last_known import LastKnown
+from cluster.telemetry.observe.queries import relabelled
 from cluster.telemetry.observe.timing import RuleTimes
 from fusion.storage.conditions import FULL, NEARLY_FULL, OVERLOADED
 
@@ -27,6 +29,8 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
     pool_is_down = f"{lacks_condition} {past.without('array')}"
     pool_gaps = (past.without_vrm, pool_is_cut_off, pool_is_down)
     still_lacks_a_host = f"and on (datastore) fusion_datastore_missing_host{{{matcher}}}"
+    blocked = f'fusion_vrm_alarm_raised_seconds{{{matcher},alarm="datastore.blocked"}}'
+    has_blocked_alarm = relabelled(f"{blocked} >= bool 0", "datastore", "${1}", "object", "(.*)")
     # A VRM that has restarted takes a guest cluster without active members for one that forms.
     still_inactive = (
         f'and on (guest_cluster) fusion_guest_cluster_members{{{matcher},state="active"}} == 0'
@@ -53,12 +57,14 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
             "FusionVolumesUnserved",
             AlertSeverity.CRITICAL,
             f"max by (datacenter, datastore) (fusion_datastore_unserved_vms{{{matcher}}} > 0"
-            f' or fusion_datastore_condition{{{matcher}, condition="lost"}} == 1)',
+            f' or fusion_datastore_condition{{{matcher}, condition="lost"}} == 1'
+            f" or {has_blocked_alarm})",
             "Datastore {{ $labels.datastore }} has volumes that wait or are lost",
             "Hosts with its disks are missing. 'fusion datastore list' names them, and says "
             "whether a rebuild will help.",
             lasting=times.settled,
             gaps=pool_gaps,
+            cause=missing_hosts(matcher),
         ),
         Alert(
             "FusionPoolDegraded",
@@ -69,6 +75,7 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
             "A further failure can block its VMs. 'fusion datastore list' shows the rebuild.",
             lasting=times.settled,
             gaps=(*pool_gaps, still_lacks_a_host),
+            cause=missing_hosts(matcher),
         ),
         Alert(
             "FusionArrayOverloaded",
@@ -90,6 +97,7 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
             "Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.",
             lasting=times.settled,
             gaps=(past.without_vrm, still_inactive),
+            cause=outage_cause("vm", "guest_cluster", matcher, times),
         ),
         Alert(
             "FusionGuestClusterNoWrites",
@@ -99,6 +107,55 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
             "Guest cluster {{ $labels.guest_cluster }} accepts no writes",
             "Its volume or its datastore is full, or its array does not answer. 'fusion alarm "
             "list' has the reason.",
+            lasting=times.settled,
+            cause=outage_cause("vm", "guest_cluster", matcher, times),
+        ),
+    )
+
+
+def path_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Alert, ...]:
+    """Return the alerts of the paths between hosts and arrays, which need no VRM.
+
+    If the paths of all hosts fail alike, the array is named once. Otherwise each host is named.
+    """
+    hosts = f"scalar(count(fusion_host_up{{{matcher}}} == 1))"
+
+    def of_all_hosts(paths: str) -> str:
+        return f"count by (datacenter, array) ({paths}) >= {hosts}"
+
+    def of_some_hosts(paths: str) -> str:
+        each = f"count by (datacenter, cluster, host, array) ({paths})"
+        return f"{each} unless on (array) ({of_all_hosts(paths)})"
+
+    cut = f"fusion_host_storage_unreachable{{{matcher}}}"
+    slow = f"fusion_host_storage_slow_seconds{{{matcher}}} > {slow_limit_s(matcher, times)}"
+    return (
+        Alert(
+            "FusionArrayUnreachable",
+            AlertSeverity.CRITICAL,
+            f"{of_all_hosts(cut)} and on () {past.vrm_is_due}",
+            "No host can reach storage {{ $labels.array }}",
+            "The array or pool is down, or its network is cut. VMs with disks there are waiting "
+            "for it.",
+            lasting=times.settled,
+            gaps=(f"unless on () fusion_host_up{{{matcher}}} == 1",),
+        ),
+        Alert(
+            "FusionHostStorageLost",
+            AlertSeverity.CRITICAL,
+            f"{of_some_hosts(cut)} and on () {past.vrm_is_due}",
+            "Host {{ $labels.host }} cannot reach storage {{ $labels.array }}",
+            "Its VMs with disks there are waiting for it. Check the host's storage network.",
+            lasting=times.settled,
+            gaps=(),  # hosts report their paths themselves
+        ),
+        Alert(
+            "FusionStorageSlow",
+            AlertSeverity.WARNING,
+            f"{of_all_hosts(slow)} or {of_some_hosts(slow)}",
+            'Storage {{ $labels.array }} is responding slowly to {{ or $labels.host "all hosts" }}',
+            "The link is slow, loses packets, or goes up and down. Disk writes of VMs are delayed "
+            "as well. Check the storage network.",
             lasting=times.settled,
         ),
     )

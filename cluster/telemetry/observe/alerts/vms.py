@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, news_period
+from cluster.telemetry.observe.alerts.causes import outage_cause
 from cluster.telemetry.observe.timing import RuleTimes
 
 #: Multiple of the wanted interval beyond which the checkpoints of a fault-tolerant VM are late.
 _LATE_CHECKPOINTS = 1.5
+
+#: Time in which a fault-tolerant VM usually gets a new standby.
+_NEW_STANDBY_S = "60"
 
 #: Rounds of pages after which a migration should have nearly converged.
 _CONVERGING_ROUNDS = 3
@@ -23,6 +27,7 @@ def vm_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             "{{ $labels.vm_name }} was restarted on {{ $labels.host }}",
             "High availability restarted it after its loss ({{ $labels.cause }}). See "
             "'fusion client list' for the effect on clients.",
+            cause=outage_cause("vm", "vm_name", matcher, times),
         ),
         Alert(
             "FusionGuestFaulty",
@@ -53,7 +58,7 @@ def vm_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             "{{ $labels.vm_name }} has no standby",
             "If its host dies, the VM loses its memory state. No suitable host has room, or the "
             "copy is not complete; 'fusion ft list' has the reason.",
-            lasting=times.ignored,
+            lasting=_NEW_STANDBY_S,
         ),
         Alert(
             "FusionCheckpointsLate",

@@ -17,6 +17,7 @@ groups:
       summary: Host {{ $labels.host }} is dead or cut off
       description: It sends no heartbeats to the VRM, or is cut off. 'fusion status' says what its VMs
         wait for, and until when.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=2'
@@ -38,6 +39,7 @@ groups:
       description: It reaches at most half of the votes of cluster {{ $labels.cluster }}, and takes no
         VMs. If it has VMs with HA, its watchdog resets it. Repair the management network, or switch more
         hosts on.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=3'
@@ -53,6 +55,7 @@ groups:
       summary: Host {{ $labels.host }} was reset by its watchdog
       description: It had no quorum, or hung, and has lost all its VMs. Those with HA restart on hosts
         with the quorum once their leases have ended.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=4'
@@ -74,6 +77,7 @@ groups:
       description: 'The last heartbeat is {{ $value | humanizeDuration }} old on average, with an interval
         of @heartbeat@ s: the host or its management network is overloaded. After @misses@ missed heartbeats,
         the host counts as silent.'
+      role: cause
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=5'
@@ -92,6 +96,7 @@ groups:
       summary: Cluster {{ $labels.cluster }} would not survive the loss of one of its hosts
       description: 'HA could not restart all VMs that have HA: the other hosts lack the room, the quorum
         or their disks, or a rule forbids it.'
+      role: symptom
       dashboard_url: '@grafana@/d/fusion-datacenter@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=47'
       manual: docs/guides/alerts.md#fusionhostlossnottolerated
@@ -110,6 +115,7 @@ groups:
       description: 'The VMs need more memory than the host has, and wait for pages to be swapped in: see
         ''fusion host memory {{ $labels.host }}''. Migrate some VMs, or lower the overcommit ratio of
         the cluster.'
+      role: cause
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=6'
@@ -128,6 +134,7 @@ groups:
       summary: Realtime VMs wait for a CPU on {{ $labels.host }}
       description: A vCPU that wakes waits for {{ $value | humanizeDuration }}. Its VM demands more than
         its share, or the host has fewer CPUs than realtime vCPUs. Migrate some VMs.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=7'
@@ -146,7 +153,8 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: The VRM of {{ $labels.datacenter }} does not respond to scrapes
-      description: VMs keep running, but none is placed, migrated or restarted until the VRM is back.
+      description: No VM is placed, migrated or restarted until the VRM is back.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=19'
       manual: docs/guides/alerts.md#fusionvrmdown
@@ -163,8 +171,9 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Management of {{ $labels.datacenter }} is down
-      description: VMs keep running, but changes are refused, and DRS and schedules stop. 'fusion alarm
-        list' has the reason, and says whether HA waits.
+      description: Changes are refused, and DRS and schedules stop. 'fusion alarm list' has the reason,
+        and says whether HA waits.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=20'
       manual: docs/guides/alerts.md#fusionmanagementdown
@@ -172,19 +181,22 @@ groups:
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
       < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
       - min(min_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])), @news@)) and
-      fusion_vrm_generation{datacenter="@datacenter@"} > 1
+      fusion_vrm_generation{datacenter="@datacenter@"} > 1 unless on () (abs(fusion_vrm_started_seconds{datacenter="@datacenter@"}
+      - scalar(max(fusion_node_last_takeover_seconds{datacenter="@datacenter@",pair="vrm"}))) <= 5)
     labels:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
       summary: The VRM of {{ $labels.datacenter }} has restarted
       description: It resumes operations from its store; its logs have the reason for the restart.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=21'
       manual: docs/guides/alerts.md#fusionvrmrestarted
   - alert: FusionProcessDown
-    expr: (up{job="fusion-@datacenter@"} == 0 unless on (process) label_replace(fusion_vrm_host_state{datacenter="@datacenter@",state=~"powered-off|booting"},
-      "process", "$1", "host", "(.*)")) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"}
+    expr: (up{job="fusion-@datacenter@"} == 0 unless on (process) label_replace(fusion_vrm_host_state{datacenter="@datacenter@",state=~"powered-off|booting"}
+      or fusion_vrm_host_out_of_service{datacenter="@datacenter@"} == 1, "process", "$1", "host", "(.*)"))
+      unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@)) < @settled@)
@@ -195,6 +207,7 @@ groups:
     annotations:
       summary: '{{ $labels.process }} does not respond to scrapes'
       description: The process (role {{ $labels.role }}) is dead, hangs, or is cut off from Prometheus.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=22'
       manual: docs/guides/alerts.md#fusionprocessdown
@@ -212,6 +225,7 @@ groups:
       summary: '{{ $labels.pair }} has no standby'
       description: Only the active node has the current data, so it must not be lost. The other node is
         dead, cut off or too slow; it rejoins automatically when it recovers.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=23'
       manual: docs/guides/alerts.md#fusionnostandby
@@ -229,6 +243,7 @@ groups:
       summary: '{{ $labels.pair }} does not reach the witness'
       description: 'Roles cannot change: the standby cannot take over, and the active node stops if it
         loses the standby. Check the arbiter, and the management network.'
+      role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=24'
       manual: docs/guides/alerts.md#fusionwitnessaway
@@ -246,6 +261,7 @@ groups:
       summary: The standby of {{ $labels.pair }} lags by {{ $value | humanizeDuration }}
       description: Answers wait for the standby. The active node continues alone after half a lease of
         the pair, unless it cannot reach the witness either.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=25'
       manual: docs/guides/alerts.md#fusionstandbylags
@@ -261,6 +277,7 @@ groups:
       summary: The standby of {{ $labels.pair }} has taken over
       description: The previously active node stopped responding. Nothing that it had acknowledged is
         lost.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=26'
       manual: docs/guides/alerts.md#fusiontakeover
@@ -280,6 +297,7 @@ groups:
       summary: '{{ $labels.node }} cannot write to its disk'
       description: It can be neither active nor the standby. Free space on its machine; the node then
         rejoins automatically.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=27'
       manual: docs/guides/alerts.md#fusionnodediskfailed
@@ -296,6 +314,7 @@ groups:
       summary: The last copy of group {{ $labels.group }} is older than its interval
       description: The loss of its site would cost more data than the interval promises. The other site
         does not respond, or the link is too slow for what the VMs write.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=28'
       manual: docs/guides/alerts.md#fusionsitecopylate
@@ -312,6 +331,7 @@ groups:
       summary: The site {{ $labels.site }} does not answer
       description: It is lost, or the link to it is cut. No group fails over until an operator requests
         that.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=29'
       manual: docs/guides/alerts.md#fusionsitesilent
@@ -329,6 +349,7 @@ groups:
       summary: The other site has taken group {{ $labels.group }} over
       description: It took over while this site did not respond, and lacks the data that the VMs wrote
         here after their last copy.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=30'
       manual: docs/guides/alerts.md#fusionsiteovertaken
@@ -343,6 +364,13 @@ groups:
       summary: '{{ $labels.vm_name }} was restarted on {{ $labels.host }}'
       description: High availability restarted it after its loss ({{ $labels.cause }}). See 'fusion client
         list' for the effect on clients.
+      role: symptom
+      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
+        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.vm_name
+        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+        and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
+        $labels.vm_name | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host $it.Labels.datastore
+        $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=9'
@@ -361,6 +389,7 @@ groups:
       summary: The guest of {{ $labels.vm_name }} does not work ({{ $labels.fault }})
       description: '{{ $labels.host }} does not restart it. Reboot the VM. For a hang or a crash, you
         can also change its response: ''fusion vm set {{ $labels.vm_name }} --on-guest-fault restart''.'
+      role: cause
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=10'
@@ -380,6 +409,7 @@ groups:
       summary: The migration of {{ $labels.vm_name }} does not converge
       description: Its guest writes memory as fast as {{ $labels.source }} sends it, although it is slowed
         down as far as its cluster allows. Cancel it, or retry at lower load.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-migrations@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=34'
       manual: docs/guides/alerts.md#fusionmigrationnotconverging
@@ -388,7 +418,7 @@ groups:
       (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVmUnprotected"} + (time()
       + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVmUnprotected"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
-      > 0) or vector(@speed@)) < @ignored@)
+      > 0) or vector(@speed@)) < 60)
     for: 5s
     labels:
       severity: warning
@@ -397,6 +427,7 @@ groups:
       summary: '{{ $labels.vm_name }} has no standby'
       description: If its host dies, the VM loses its memory state. No suitable host has room, or the
         copy is not complete; 'fusion ft list' has the reason.
+      role: symptom
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=11'
@@ -415,6 +446,7 @@ groups:
       summary: Checkpoints of {{ $labels.vm_name }} are taken less often than configured
       description: 'One every {{ $value | humanizeDuration }}: its guest writes memory faster than the
         migration network carries, so its answers are late. Allow a longer interval, or end its protection.'
+      role: cause
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=12'
@@ -432,6 +464,7 @@ groups:
       summary: VMs are overdue to {{ $labels.action }} by their plans
       description: Their hosts or arrays do not respond, or no host has room. The events 'vm.hibernation-plan'
         name a VM and its reason.
+      role: symptom
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=42'
       manual: docs/guides/alerts.md#fusionhibernationplanlate
@@ -454,6 +487,10 @@ groups:
         - fusion_outage_began_seconds{datacenter=%q,kind=''service'',name=%q}" $labels.datacenter $labels.datacenter
         $labels.service | query }} Down for {{ .Value | humanizeDuration }}; now: {{ .Labels.wait }}.{{
         end }} ''fusion status'' names the VMs that do not answer.'
+      role: symptom
+      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="service",name=%q,cause!="no-answer"}
+        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.service
+        | query }}{{ .Labels.trigger }}{{ else }}unknown{{ end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=14'
       manual: docs/guides/alerts.md#fusionservicedown
@@ -476,12 +513,20 @@ groups:
         - fusion_outage_began_seconds{datacenter=%q,kind=''vm'',name=%q}" $labels.datacenter $labels.datacenter
         $labels.vm_name | query }} Down for {{ .Value | humanizeDuration }}; now: {{ .Labels.wait }}.{{
         end }} ''fusion status'' says when it is expected back.'
+      role: symptom
+      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
+        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.vm_name
+        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+        and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
+        $labels.vm_name | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host $it.Labels.datastore
+        $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=8'
       manual: docs/guides/alerts.md#fusionvmdown
   - alert: FusionClientsUnanswered
-    expr: ((max by (datacenter, vm) (fusion_client_unanswered{datacenter="@datacenter@"}) == 1) or ((alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"}
+    expr: ((label_replace(max by (datacenter, vm) (fusion_client_unanswered{datacenter="@datacenter@"})
+      == 1, "vm_name", "${1}", "vm", "(.*)")) or ((alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"}
       and on () up{job="fusion-@datacenter@",role=~"gateway"} == 0 or alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"}
       and on (vm) fusion_client_unanswered{datacenter="@datacenter@"} unless on (vm) fusion_client_last_answer_seconds{datacenter="@datacenter@"})
       > bool 0)) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsUnanswered"}
@@ -496,13 +541,20 @@ groups:
       summary: Clients of {{ $labels.vm }} get no answer
       description: 'They had answers before. If the VM runs, check its guest, its storage and its network:
         ''fusion net trace client {{ $labels.vm }} --port N''.'
+      role: symptom
+      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
+        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.vm_name
+        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+        and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
+        $labels.vm_name | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host $it.Labels.datastore
+        $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=15'
       manual: docs/guides/alerts.md#fusionclientsunanswered
   - alert: FusionClientsNeverAnswered
-    expr: (max by (datacenter, vm) (fusion_client_answer_age_seconds{datacenter="@datacenter@",client!~".*service:.*"}
+    expr: (label_replace(max by (datacenter, vm) (fusion_client_answer_age_seconds{datacenter="@datacenter@",client!~".*service:.*"}
       >= 10 unless fusion_client_last_answer_seconds{datacenter="@datacenter@"} unless fusion_client_unanswered{datacenter="@datacenter@"}
-      == 1)) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsNeverAnswered"}
+      == 1), "vm_name", "${1}", "vm", "(.*)")) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsNeverAnswered"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsNeverAnswered"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@)) < @settled@)
@@ -514,6 +566,13 @@ groups:
       summary: Clients of {{ $labels.vm }} have never had an answer
       description: 'They cannot show an outage. Check the way to the VM: ''fusion net trace client {{
         $labels.vm }} --port N''.'
+      role: symptom
+      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
+        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.vm_name
+        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+        and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
+        $labels.vm_name | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host $it.Labels.datastore
+        $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=16'
       manual: docs/guides/alerts.md#fusionclientsneveranswered
@@ -532,6 +591,13 @@ groups:
       summary: Probe {{ $labels.probe }} fails
       description: The real programs that it calls do not answer as expected. 'fusion status' shows their
         states.
+      role: symptom
+      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
+        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.probe
+        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+        and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
+        $labels.probe | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host $it.Labels.datastore
+        $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=17'
       manual: docs/guides/alerts.md#fusionprobefailing
@@ -547,9 +613,10 @@ groups:
       severity: critical
       datacenter: '@datacenter@'
     annotations:
-      summary: All VMs of {{ $labels.datacenter }} are down
+      summary: All VMs of @datacenter@ are down
       description: 'No host, array or VRM responds to scrapes: the site has no power, or is cut off from
         Prometheus.'
+      role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=18'
       manual: docs/guides/alerts.md#fusionsitedown
@@ -567,6 +634,7 @@ groups:
       summary: Datastore {{ $labels.datastore }} on {{ $labels.array }} is {{ $value | humanizePercentage
         }} full
       description: Thin volumes grow as guests write. Delete volumes, or create new ones elsewhere.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=35'
       manual: docs/guides/alerts.md#fusiondatastorenearlyfull
@@ -584,12 +652,14 @@ groups:
       summary: Datastore {{ $labels.datastore }} on {{ $labels.array }} is {{ $value | humanizePercentage
         }} full
       description: 'Writes of guests are about to fail: thin volumes can no longer grow.'
+      role: cause
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=36'
       manual: docs/guides/alerts.md#fusiondatastorefull
   - alert: FusionVolumesUnserved
     expr: ((max by (datacenter, datastore) (fusion_datastore_unserved_vms{datacenter="@datacenter@"} >
-      0 or fusion_datastore_condition{datacenter="@datacenter@", condition="lost"} == 1)) or ((alert:fusion_volumes_unserved_held:timestamp{datacenter="@datacenter@"}
+      0 or fusion_datastore_condition{datacenter="@datacenter@", condition="lost"} == 1 or label_replace(fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm="datastore.blocked"}
+      >= bool 0, "datastore", "${1}", "object", "(.*)"))) or ((alert:fusion_volumes_unserved_held:timestamp{datacenter="@datacenter@"}
       unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
       > 2 * @settled@ + @heartbeat@) or alert:fusion_volumes_unserved_held:timestamp{datacenter="@datacenter@"}
       unless on (datastore) fusion_datastore_condition{datacenter="@datacenter@"} and on (datastore) fusion_datastore_capacity_bytes{datacenter="@datacenter@"}
@@ -607,6 +677,10 @@ groups:
       summary: Datastore {{ $labels.datastore }} has volumes that wait or are lost
       description: Hosts with its disks are missing. 'fusion datastore list' names them, and says whether
         a rebuild will help.
+      role: symptom
+      cause: '{{ range $place, $it := printf `fusion_datastore_missing_host{datacenter="@datacenter@",datastore=%q}`
+        $labels.datastore | query }}{{ if $place }}, {{ else }}missing host {{ end }}{{ $it.Labels.host
+        }}{{ else }}unknown{{ end }}'
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=37'
       manual: docs/guides/alerts.md#fusionvolumesunserved
@@ -630,6 +704,10 @@ groups:
     annotations:
       summary: Pool {{ $labels.datastore }} lacks the copies of a host
       description: A further failure can block its VMs. 'fusion datastore list' shows the rebuild.
+      role: symptom
+      cause: '{{ range $place, $it := printf `fusion_datastore_missing_host{datacenter="@datacenter@",datastore=%q}`
+        $labels.datastore | query }}{{ if $place }}, {{ else }}missing host {{ end }}{{ $it.Labels.host
+        }}{{ else }}unknown{{ end }}'
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=38'
       manual: docs/guides/alerts.md#fusionpooldegraded
@@ -647,6 +725,7 @@ groups:
       summary: Array {{ $labels.array }} is overloaded
       description: Guests get {{ $value | humanizePercentage }} of the IOPS that they demand, and boot
         and work more slowly. Start fewer VMs at once, limit the busiest volumes, or use another array.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=39'
       manual: docs/guides/alerts.md#fusionarrayoverloaded
@@ -667,6 +746,14 @@ groups:
     annotations:
       summary: Guest cluster {{ $labels.guest_cluster }} has no active member
       description: Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.
+      role: symptom
+      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
+        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.guest_cluster
+        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+        and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
+        $labels.guest_cluster | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host
+        $it.Labels.datastore $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{
+        end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=31'
       manual: docs/guides/alerts.md#fusionguestclusterdown
@@ -686,9 +773,84 @@ groups:
       summary: Guest cluster {{ $labels.guest_cluster }} accepts no writes
       description: Its volume or its datastore is full, or its array does not answer. 'fusion alarm list'
         has the reason.
+      role: symptom
+      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
+        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.guest_cluster
+        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+        and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
+        $labels.guest_cluster | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host
+        $it.Labels.datastore $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{
+        end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=32'
       manual: docs/guides/alerts.md#fusionguestclusternowrites
+  - alert: FusionArrayUnreachable
+    expr: ((count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
+      >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m)) or ((alert:fusion_array_unreachable_held:timestamp{datacenter="@datacenter@"}
+      unless on () fusion_host_up{datacenter="@datacenter@"} == 1) > bool 0)) unless ignoring (rule, datacenter)
+      (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayUnreachable"} + (time()
+      + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayUnreachable"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
+    labels:
+      severity: critical
+      datacenter: '@datacenter@'
+    annotations:
+      summary: No host can reach storage {{ $labels.array }}
+      description: The array or pool is down, or its network is cut. VMs with disks there are waiting
+        for it.
+      role: cause
+      dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=54'
+      manual: docs/guides/alerts.md#fusionarrayunreachable
+  - alert: FusionHostStorageLost
+    expr: (count by (datacenter, cluster, host, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
+      unless on (array) (count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
+      >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1))) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m)) unless ignoring
+      (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostStorageLost"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostStorageLost"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
+    labels:
+      severity: critical
+      datacenter: '@datacenter@'
+    annotations:
+      summary: Host {{ $labels.host }} cannot reach storage {{ $labels.array }}
+      description: Its VMs with disks there are waiting for it. Check the host's storage network.
+      role: cause
+      dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
+        }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=53'
+      manual: docs/guides/alerts.md#fusionhoststoragelost
+  - alert: FusionStorageSlow
+    expr: (count by (datacenter, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"} >
+      scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or vector(@speed@)), 0.1))) >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)) or
+      count by (datacenter, cluster, host, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or vector(@speed@)), 0.1))) unless on (array) (count by (datacenter, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or vector(@speed@)), 0.1))) >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)))) unless
+      ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStorageSlow"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStorageSlow"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
+    labels:
+      severity: warning
+      datacenter: '@datacenter@'
+    annotations:
+      summary: Storage {{ $labels.array }} is responding slowly to {{ or $labels.host "all hosts" }}
+      description: The link is slow, loses packets, or goes up and down. Disk writes of VMs are delayed
+        as well. Check the storage network.
+      role: cause
+      dashboard_url: '@grafana@/d/fusion-storage@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=55'
+      manual: docs/guides/alerts.md#fusionstorageslow
   - alert: FusionClusterUnbalanced
     expr: fusion_vrm_balancing_unbalanced{datacenter="@datacenter@"} == 1
     labels:
@@ -699,6 +861,7 @@ groups:
       description: 'No move has helped for several plans in a row: VMs are too large or not to be moved,
         rules forbid it, or moves would cost more than they gain. ''fusion drs show {{ $labels.cluster
         }}'' has the reason.'
+      role: symptom
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=40'
       manual: docs/guides/alerts.md#fusionclusterunbalanced
@@ -716,6 +879,7 @@ groups:
       summary: Recommendations for cluster {{ $labels.cluster }} wait for an operator
       description: Its automation is manual, for all VMs or some. See 'fusion drs recommendations', and
         apply them with 'fusion drs apply --all'.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=41'
       manual: docs/guides/alerts.md#fusionrecommendationswaiting
@@ -732,6 +896,7 @@ groups:
       summary: Uplink {{ $labels.nic }} of {{ $labels.host }} is down
       description: Its ports use the other uplinks of the host. Without any, its VMs reach only each other.
         'fusion net trace client VM --port N' shows which VMs are affected.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=43'
@@ -750,13 +915,15 @@ groups:
       summary: Uplink {{ $labels.nic }} of {{ $labels.host }} is {{ $value | humanizePercentage }} full
       description: Its ports share the bandwidth, and slow each other down. 'fusion net top' has the busiest
         ones; limit them, or migrate VMs.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=44'
       manual: docs/guides/alerts.md#fusionuplinkfull
   - alert: FusionDom0Full
-    expr: (host:fusion_dom0_utilisation:ratio{datacenter="@datacenter@"} >= 1) unless ignoring (rule,
-      datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDom0Full"}
+    expr: (host:fusion_dom0_utilisation:ratio{datacenter="@datacenter@"} >= 1 unless on (host) (fusion_host_dom0_demand_cores{datacenter="@datacenter@"}
+      - fusion_host_dom0_compression_cores{datacenter="@datacenter@"} < fusion_host_dom0_capacity_cores{datacenter="@datacenter@"}))
+      unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDom0Full"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDom0Full"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@)) < @settled@)
@@ -766,8 +933,9 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: Dom0 of {{ $labels.host }} is full
-      description: Switching, I/O and compression need more cores than it has, so all of them are slow.
-        Migrate busy VMs, or use network cards that need less of it.
+      description: Switching and I/O need more cores than it has, so both are slow. Migrate busy VMs,
+        or use network cards that need less of it.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=45'
@@ -787,6 +955,7 @@ groups:
       summary: '{{ $labels.host }} has an outdated network configuration'
       description: It still forwards and filters by revision {{ $value }}. It receives the changes once
         it reaches the VRM again.
+      role: symptom
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=46'
@@ -801,10 +970,145 @@ groups:
       summary: Security rules block requests to {{ $labels.vm_name }}
       description: '{{ $value | printf "%.0f" }} requests to port {{ $labels.port }} were refused lately.
         If they should pass, ''fusion net trace client {{ $labels.vm_name }} --port N'' names the rule.'
+      role: cause
       dashboard_url: '@grafana@/d/fusion-vm@release@?var-datacenter=@datacenter@&var-vm={{ $labels.vm_name | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=13'
       manual: docs/guides/alerts.md#fusionrequestsblocked
+  - alert: FusionServiceBudgetBurn
+    expr: ((service:fusion_lost:seconds{datacenter="@datacenter@"} - min_over_time(service:fusion_lost:seconds{datacenter="@datacenter@"}[@long_window@]))
+      / scalar(clamp_min(max(max_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))
+      - min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@])), 300)) > clamp_max(14.4
+      * max by (datacenter, service) (1 - fusion_service_objective_ratio{datacenter="@datacenter@"}),
+      0.05) > max by (datacenter, service) (1 - fusion_service_objective_ratio{datacenter="@datacenter@"})
+      and service:fusion_lost:seconds{datacenter="@datacenter@"} > min_over_time(service:fusion_lost:seconds{datacenter="@datacenter@"}[@window@]))
+      or ((alert:fusion_service_budget_burn_held:timestamp{datacenter="@datacenter@"} and on () fusion_time_speed{datacenter="@datacenter@"}
+      == 0) > bool 0)
+    labels:
+      severity: warning
+      datacenter: '@datacenter@'
+    annotations:
+      summary: Service {{ $labels.service }} is using up its error budget
+      description: It has lately been down for more of the time than its objective allows. 'fusion service
+        show {{ $labels.service }}' lists its outages.
+      role: symptom
+      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="service",name=%q,cause!="no-answer"}
+        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.service
+        | query }}{{ .Labels.trigger }}{{ else }}unknown{{ end }}'
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=49'
+      manual: docs/guides/alerts.md#fusionservicebudgetburn
+  - alert: FusionClientsFailing
+    expr: ((label_replace(min by (datacenter, vm) (client:fusion_availability:ratio{datacenter="@datacenter@"})
+      < 0.95 and sum by (datacenter, vm) (increase(fusion_client_requests_total{datacenter="@datacenter@",outcome!="answered"}[@long_window@])
+      and fusion_client_requests_total{datacenter="@datacenter@",outcome!="answered"}) >= 3 and on (vm)
+      fusion_client_last_answer_seconds{datacenter="@datacenter@"}, "vm_name", "${1}", "vm", "(.*)") unless
+      on (vm_name) (max by (vm_name) (max_over_time(ALERTS{datacenter="@datacenter@",alertname=~"FusionClientsUnanswered|FusionVmDown",alertstate="firing"}[@window@]))
+      unless on (vm_name) changes(ALERTS_FOR_STATE{datacenter="@datacenter@",alertname=~"FusionClientsUnanswered|FusionVmDown"}[@window@])
+      > 0)) or ((alert:fusion_clients_failing_held:timestamp{datacenter="@datacenter@"} and on () fusion_time_speed{datacenter="@datacenter@"}
+      == 0) > bool 0)) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsFailing"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsFailing"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
+    labels:
+      severity: warning
+      datacenter: '@datacenter@'
+    annotations:
+      summary: Requests to {{ $labels.vm_name }} have recently failed
+      description: Its clients have lost more than 5% of their requests, to short outages or to a poor
+        link. See 'fusion client list'.
+      role: symptom
+      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
+        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.vm_name
+        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+        and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
+        $labels.vm_name | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host $it.Labels.datastore
+        $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=50'
+      manual: docs/guides/alerts.md#fusionclientsfailing
+  - alert: FusionClientsSlow
+    expr: ((label_replace(sum by (datacenter, vm) (increase(fusion_client_latency_seconds_sum{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_sum{datacenter="@datacenter@"}) / (sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) > 0) > scalar(clamp_min(0.025
+      * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@])) or vector(@speed@)),
+      0.1)) and sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@long_window@])
+      and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) - sum by (datacenter, vm) (increase(fusion_client_latency_seconds_bucket{datacenter="@datacenter@",le="0.1"}[@long_window@])
+      and fusion_client_latency_seconds_bucket{datacenter="@datacenter@",le="0.1"}) >= 3, "vm_name", "${1}",
+      "vm", "(.*)") unless on (vm_name) (label_replace(sum by (datacenter, vm) (increase(fusion_client_latency_seconds_sum{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_sum{datacenter="@datacenter@"}) / (sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) > 0), "vm_name", "${1}", "vm",
+      "(.*)") <= on (vm_name) 2 * max by (datacenter, vm_name) (max_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[@long_window@])
+      or last_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[1d]) unless on ()
+      fusion_vrm_clock_seconds{datacenter="@datacenter@"}) + scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or vector(@speed@)), 0.1)))) or ((alert:fusion_clients_slow_held:timestamp{datacenter="@datacenter@"}
+      and on () fusion_time_speed{datacenter="@datacenter@"} == 0) > bool 0)) unless ignoring (rule, datacenter)
+      (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsSlow"} + (time()
+      + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsSlow"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
+    labels:
+      severity: warning
+      datacenter: '@datacenter@'
+    annotations:
+      summary: '{{ $labels.vm_name }} is responding slowly'
+      description: '''fusion client list'' has the response times. Check its host''s CPU and memory, its
+        storage, and its network.'
+      role: symptom
+      cause: '{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+        and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
+        $labels.vm_name | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host $it.Labels.datastore
+        $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}'
+      dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=51'
+      manual: docs/guides/alerts.md#fusionclientsslow
+  - alert: FusionCpuContention
+    expr: (host:fusion_cpu_contention:ratio{datacenter="@datacenter@"} > 0.5 or ((avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@window@])
+      and host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}) > 0.2 and avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@long_window@])
+      * scalar(clamp_max((max(max_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))
+      - min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))) / 300, 1))
+      > 0.2)) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCpuContention"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCpuContention"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < 20)
+    for: 5s
+    labels:
+      severity: warning
+      datacenter: '@datacenter@'
+    annotations:
+      summary: VMs on {{ $labels.host }} are waiting for CPU time
+      description: The worst one gets {{ $value | humanizePercentage }} less than it demands, and its
+        own limit is not the reason. The host is overloaded, or has lost capacity. Migrate VMs to other
+        hosts.
+      role: cause
+      dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
+        }}'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=52'
+      manual: docs/guides/alerts.md#fusioncpucontention
+  - alert: FusionAlarm
+    expr: (count by (datacenter, cluster, alarm, object, vm_name) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name!=""})
+      or count by (datacenter, cluster, alarm, object, host) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name=""}))
+      unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionAlarm"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionAlarm"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
+    labels:
+      severity: warning
+      datacenter: '@datacenter@'
+    annotations:
+      summary: 'Alarm {{ $labels.alarm }} on {{ or $labels.object $labels.datacenter }}{{ with printf
+        `fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm=%q,object=%q}` $labels.alarm
+        $labels.object | query }}{{ with (first .).Labels.meaning }}: {{ . }}{{ end }}{{ end }}'
+      description: '''fusion alarm list --name {{ $labels.alarm }}'' has the details. The alert ends when
+        the alarm is cleared.'
+      role: '{{ if match "^(service.degraded|guest-cluster.no-standby|cluster.reserve|vm.copy-failed)$"
+        $labels.alarm }}symptom{{ else }}cause{{ end }}'
+      dashboard_url: '@grafana@/d/fusion-datacenter@release@?var-datacenter=@datacenter@'
+      runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=48'
+      manual: docs/guides/alerts.md#fusionalarm
   - alert: FusionExperimentRunning
     expr: fusion_experiment_running{datacenter="@datacenter@"} > 0
     labels:
@@ -813,6 +1117,7 @@ groups:
     annotations:
       summary: Experiment {{ $labels.experiment }} is running in {{ $labels.datacenter }}
       description: It injects faults until it ends; expect alerts about their effects.
+      role: cause
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=33'
       manual: docs/guides/alerts.md#fusionexperimentrunning

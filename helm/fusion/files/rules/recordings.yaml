@@ -3,6 +3,10 @@ groups:
   rules:
   - record: host:fusion_cpu_utilisation:ratio
     expr: fusion_host_cpu_used_mhz{datacenter="@datacenter@"} / fusion_host_cpu_capacity_mhz{datacenter="@datacenter@"}
+  - record: host:fusion_cpu_contention:ratio
+    expr: max by (datacenter, cluster, host) (1 - fusion_vm_cpu_used_mhz{datacenter="@datacenter@"} /
+      ((fusion_vm_cpu_limit_mhz{datacenter="@datacenter@"} < fusion_vm_cpu_demand_mhz{datacenter="@datacenter@"}
+      or fusion_vm_cpu_demand_mhz{datacenter="@datacenter@"}) > 0) or 0 * fusion_host_vms{datacenter="@datacenter@"})
   - record: host:fusion_memory_utilisation:ratio
     expr: fusion_host_memory_used_bytes{datacenter="@datacenter@"} / fusion_host_memory_bytes{datacenter="@datacenter@"}
   - record: cluster:fusion_cpu_utilisation:ratio
@@ -44,6 +48,8 @@ groups:
       / (sum by (datacenter, client, vm) (rate(fusion_client_requests_total{datacenter="@datacenter@"}[@window@])
       or rate(fusion_client_unsent_requests_total{datacenter="@datacenter@"}[@window@])) > 0) and sum
       by (datacenter, client, vm) (fusion_client_requests_total{datacenter="@datacenter@"})
+  - record: service:fusion_lost:seconds
+    expr: max by (datacenter, service) (fusion_service_lost_seconds_total{datacenter="@datacenter@"})
   - record: datacenter:fusion_clock:rate
     expr: max by (datacenter) ((deriv(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]) and
       fusion_vrm_clock_seconds{datacenter="@datacenter@"}))
@@ -93,15 +99,15 @@ groups:
       unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
       > 2 * @settled@ + @heartbeat@))
   - record: alert:fusion_clients_unanswered_held:timestamp
-    expr: time() + 0 * (max by (datacenter, vm) (fusion_client_unanswered{datacenter="@datacenter@"})
-      == 1) or (alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"} and on () up{job="fusion-@datacenter@",role=~"gateway"}
-      == 0 or alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"} and on (vm) fusion_client_unanswered{datacenter="@datacenter@"}
-      unless on (vm) fusion_client_last_answer_seconds{datacenter="@datacenter@"})
+    expr: time() + 0 * (label_replace(max by (datacenter, vm) (fusion_client_unanswered{datacenter="@datacenter@"})
+      == 1, "vm_name", "${1}", "vm", "(.*)")) or (alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"}
+      and on () up{job="fusion-@datacenter@",role=~"gateway"} == 0 or alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"}
+      and on (vm) fusion_client_unanswered{datacenter="@datacenter@"} unless on (vm) fusion_client_last_answer_seconds{datacenter="@datacenter@"})
   - record: alert:fusion_volumes_unserved_held:timestamp
     expr: time() + 0 * (max by (datacenter, datastore) (fusion_datastore_unserved_vms{datacenter="@datacenter@"}
-      > 0 or fusion_datastore_condition{datacenter="@datacenter@", condition="lost"} == 1)) and on ()
-      (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
-      > 2 * @settled@ + @heartbeat@) or (alert:fusion_volumes_unserved_held:timestamp{datacenter="@datacenter@"}
+      > 0 or fusion_datastore_condition{datacenter="@datacenter@", condition="lost"} == 1 or label_replace(fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm="datastore.blocked"}
+      >= bool 0, "datastore", "${1}", "object", "(.*)"))) and on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"}
+      - fusion_vrm_started_seconds{datacenter="@datacenter@"} > 2 * @settled@ + @heartbeat@) or (alert:fusion_volumes_unserved_held:timestamp{datacenter="@datacenter@"}
       unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
       > 2 * @settled@ + @heartbeat@) or alert:fusion_volumes_unserved_held:timestamp{datacenter="@datacenter@"}
       unless on (datastore) fusion_datastore_condition{datacenter="@datacenter@"} and on (datastore) fusion_datastore_capacity_bytes{datacenter="@datacenter@"}
@@ -133,6 +139,45 @@ groups:
       > 2 * @settled@ + @heartbeat@) or (alert:fusion_guest_cluster_no_writes_held:timestamp{datacenter="@datacenter@"}
       unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
       > 2 * @settled@ + @heartbeat@))
+  - record: alert:fusion_array_unreachable_held:timestamp
+    expr: time() + 0 * (count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
+      >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m)) or (alert:fusion_array_unreachable_held:timestamp{datacenter="@datacenter@"}
+      unless on () fusion_host_up{datacenter="@datacenter@"} == 1)
+  - record: alert:fusion_service_budget_burn_held:timestamp
+    expr: time() + 0 * ((service:fusion_lost:seconds{datacenter="@datacenter@"} - min_over_time(service:fusion_lost:seconds{datacenter="@datacenter@"}[@long_window@]))
+      / scalar(clamp_min(max(max_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))
+      - min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@])), 300)) > clamp_max(14.4
+      * max by (datacenter, service) (1 - fusion_service_objective_ratio{datacenter="@datacenter@"}),
+      0.05) > max by (datacenter, service) (1 - fusion_service_objective_ratio{datacenter="@datacenter@"})
+      and service:fusion_lost:seconds{datacenter="@datacenter@"} > min_over_time(service:fusion_lost:seconds{datacenter="@datacenter@"}[@window@]))
+      or (alert:fusion_service_budget_burn_held:timestamp{datacenter="@datacenter@"} and on () fusion_time_speed{datacenter="@datacenter@"}
+      == 0)
+  - record: alert:fusion_clients_failing_held:timestamp
+    expr: time() + 0 * (label_replace(min by (datacenter, vm) (client:fusion_availability:ratio{datacenter="@datacenter@"})
+      < 0.95 and sum by (datacenter, vm) (increase(fusion_client_requests_total{datacenter="@datacenter@",outcome!="answered"}[@long_window@])
+      and fusion_client_requests_total{datacenter="@datacenter@",outcome!="answered"}) >= 3 and on (vm)
+      fusion_client_last_answer_seconds{datacenter="@datacenter@"}, "vm_name", "${1}", "vm", "(.*)") unless
+      on (vm_name) (max by (vm_name) (max_over_time(ALERTS{datacenter="@datacenter@",alertname=~"FusionClientsUnanswered|FusionVmDown",alertstate="firing"}[@window@]))
+      unless on (vm_name) changes(ALERTS_FOR_STATE{datacenter="@datacenter@",alertname=~"FusionClientsUnanswered|FusionVmDown"}[@window@])
+      > 0)) or (alert:fusion_clients_failing_held:timestamp{datacenter="@datacenter@"} and on () fusion_time_speed{datacenter="@datacenter@"}
+      == 0)
+  - record: alert:fusion_clients_slow_held:timestamp
+    expr: time() + 0 * (label_replace(sum by (datacenter, vm) (increase(fusion_client_latency_seconds_sum{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_sum{datacenter="@datacenter@"}) / (sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) > 0) > scalar(clamp_min(0.025
+      * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@])) or vector(@speed@)),
+      0.1)) and sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@long_window@])
+      and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) - sum by (datacenter, vm) (increase(fusion_client_latency_seconds_bucket{datacenter="@datacenter@",le="0.1"}[@long_window@])
+      and fusion_client_latency_seconds_bucket{datacenter="@datacenter@",le="0.1"}) >= 3, "vm_name", "${1}",
+      "vm", "(.*)") unless on (vm_name) (label_replace(sum by (datacenter, vm) (increase(fusion_client_latency_seconds_sum{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_sum{datacenter="@datacenter@"}) / (sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) > 0), "vm_name", "${1}", "vm",
+      "(.*)") <= on (vm_name) 2 * max by (datacenter, vm_name) (max_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[@long_window@])
+      or last_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[1d]) unless on ()
+      fusion_vrm_clock_seconds{datacenter="@datacenter@"}) + scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or vector(@speed@)), 0.1)))) or (alert:fusion_clients_slow_held:timestamp{datacenter="@datacenter@"}
+      and on () fusion_time_speed{datacenter="@datacenter@"} == 0)
   - record: rule:fusion_condition_age:seconds
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostDown"} + (time()
       - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostDown"}))
@@ -237,10 +282,10 @@ groups:
       - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionProcessDown"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@))) and ignoring (rule, datacenter) (up{job="fusion-@datacenter@"} == 0 unless
-      on (process) label_replace(fusion_vrm_host_state{datacenter="@datacenter@",state=~"powered-off|booting"},
-      "process", "$1", "host", "(.*)")) or ignoring (rule, datacenter) 0 * (up{job="fusion-@datacenter@"}
-      == 0 unless on (process) label_replace(fusion_vrm_host_state{datacenter="@datacenter@",state=~"powered-off|booting"},
-      "process", "$1", "host", "(.*)"))
+      on (process) label_replace(fusion_vrm_host_state{datacenter="@datacenter@",state=~"powered-off|booting"}
+      or fusion_vrm_host_out_of_service{datacenter="@datacenter@"} == 1, "process", "$1", "host", "(.*)"))
+      or ignoring (rule, datacenter) 0 * (up{job="fusion-@datacenter@"} == 0 unless on (process) label_replace(fusion_vrm_host_state{datacenter="@datacenter@",state=~"powered-off|booting"}
+      or fusion_vrm_host_out_of_service{datacenter="@datacenter@"} == 1, "process", "$1", "host", "(.*)"))
     labels:
       rule: FusionProcessDown
       datacenter: '@datacenter@'
@@ -405,14 +450,16 @@ groups:
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsUnanswered"}
       + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsUnanswered"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
-      > 0) or vector(@speed@))) and ignoring (rule, datacenter) ((max by (datacenter, vm) (fusion_client_unanswered{datacenter="@datacenter@"})
-      == 1) or ((alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"} and on () up{job="fusion-@datacenter@",role=~"gateway"}
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) ((label_replace(max by (datacenter, vm)
+      (fusion_client_unanswered{datacenter="@datacenter@"}) == 1, "vm_name", "${1}", "vm", "(.*)")) or
+      ((alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"} and on () up{job="fusion-@datacenter@",role=~"gateway"}
       == 0 or alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"} and on (vm) fusion_client_unanswered{datacenter="@datacenter@"}
       unless on (vm) fusion_client_last_answer_seconds{datacenter="@datacenter@"}) > bool 0)) or ignoring
-      (rule, datacenter) 0 * ((max by (datacenter, vm) (fusion_client_unanswered{datacenter="@datacenter@"})
-      == 1) or ((alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"} and on () up{job="fusion-@datacenter@",role=~"gateway"}
-      == 0 or alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"} and on (vm) fusion_client_unanswered{datacenter="@datacenter@"}
-      unless on (vm) fusion_client_last_answer_seconds{datacenter="@datacenter@"}) > bool 0))
+      (rule, datacenter) 0 * ((label_replace(max by (datacenter, vm) (fusion_client_unanswered{datacenter="@datacenter@"})
+      == 1, "vm_name", "${1}", "vm", "(.*)")) or ((alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"}
+      and on () up{job="fusion-@datacenter@",role=~"gateway"} == 0 or alert:fusion_clients_unanswered_held:timestamp{datacenter="@datacenter@"}
+      and on (vm) fusion_client_unanswered{datacenter="@datacenter@"} unless on (vm) fusion_client_last_answer_seconds{datacenter="@datacenter@"})
+      > bool 0))
     labels:
       rule: FusionClientsUnanswered
       datacenter: '@datacenter@'
@@ -420,11 +467,13 @@ groups:
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsNeverAnswered"}
       + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsNeverAnswered"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
-      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (max by (datacenter, vm) (fusion_client_answer_age_seconds{datacenter="@datacenter@",client!~".*service:.*"}
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (label_replace(max by (datacenter, vm)
+      (fusion_client_answer_age_seconds{datacenter="@datacenter@",client!~".*service:.*"} >= 10 unless
+      fusion_client_last_answer_seconds{datacenter="@datacenter@"} unless fusion_client_unanswered{datacenter="@datacenter@"}
+      == 1), "vm_name", "${1}", "vm", "(.*)")) or ignoring (rule, datacenter) 0 * (label_replace(max by
+      (datacenter, vm) (fusion_client_answer_age_seconds{datacenter="@datacenter@",client!~".*service:.*"}
       >= 10 unless fusion_client_last_answer_seconds{datacenter="@datacenter@"} unless fusion_client_unanswered{datacenter="@datacenter@"}
-      == 1)) or ignoring (rule, datacenter) 0 * (max by (datacenter, vm) (fusion_client_answer_age_seconds{datacenter="@datacenter@",client!~".*service:.*"}
-      >= 10 unless fusion_client_last_answer_seconds{datacenter="@datacenter@"} unless fusion_client_unanswered{datacenter="@datacenter@"}
-      == 1))
+      == 1), "vm_name", "${1}", "vm", "(.*)"))
     labels:
       rule: FusionClientsNeverAnswered
       datacenter: '@datacenter@'
@@ -481,14 +530,16 @@ groups:
       (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionVolumesUnserved"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@))) and ignoring (rule, datacenter) ((max by (datacenter, datastore) (fusion_datastore_unserved_vms{datacenter="@datacenter@"}
-      > 0 or fusion_datastore_condition{datacenter="@datacenter@", condition="lost"} == 1)) or ((alert:fusion_volumes_unserved_held:timestamp{datacenter="@datacenter@"}
+      > 0 or fusion_datastore_condition{datacenter="@datacenter@", condition="lost"} == 1 or label_replace(fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm="datastore.blocked"}
+      >= bool 0, "datastore", "${1}", "object", "(.*)"))) or ((alert:fusion_volumes_unserved_held:timestamp{datacenter="@datacenter@"}
       unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
       > 2 * @settled@ + @heartbeat@) or alert:fusion_volumes_unserved_held:timestamp{datacenter="@datacenter@"}
       unless on (datastore) fusion_datastore_condition{datacenter="@datacenter@"} and on (datastore) fusion_datastore_capacity_bytes{datacenter="@datacenter@"}
       or alert:fusion_volumes_unserved_held:timestamp{datacenter="@datacenter@"} unless on (datastore)
       fusion_datastore_condition{datacenter="@datacenter@"} and on () up{job="fusion-@datacenter@",role=~"array"}
       == 0) > bool 0)) or ignoring (rule, datacenter) 0 * ((max by (datacenter, datastore) (fusion_datastore_unserved_vms{datacenter="@datacenter@"}
-      > 0 or fusion_datastore_condition{datacenter="@datacenter@", condition="lost"} == 1)) or ((alert:fusion_volumes_unserved_held:timestamp{datacenter="@datacenter@"}
+      > 0 or fusion_datastore_condition{datacenter="@datacenter@", condition="lost"} == 1 or label_replace(fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm="datastore.blocked"}
+      >= bool 0, "datastore", "${1}", "object", "(.*)"))) or ((alert:fusion_volumes_unserved_held:timestamp{datacenter="@datacenter@"}
       unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
       > 2 * @settled@ + @heartbeat@) or alert:fusion_volumes_unserved_held:timestamp{datacenter="@datacenter@"}
       unless on (datastore) fusion_datastore_condition{datacenter="@datacenter@"} and on (datastore) fusion_datastore_capacity_bytes{datacenter="@datacenter@"}
@@ -564,6 +615,59 @@ groups:
       rule: FusionGuestClusterNoWrites
       datacenter: '@datacenter@'
   - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayUnreachable"}
+      + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayUnreachable"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) ((count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
+      >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m)) or ((alert:fusion_array_unreachable_held:timestamp{datacenter="@datacenter@"}
+      unless on () fusion_host_up{datacenter="@datacenter@"} == 1) > bool 0)) or ignoring (rule, datacenter)
+      0 * ((count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
+      >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m)) or ((alert:fusion_array_unreachable_held:timestamp{datacenter="@datacenter@"}
+      unless on () fusion_host_up{datacenter="@datacenter@"} == 1) > bool 0))
+    labels:
+      rule: FusionArrayUnreachable
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostStorageLost"} +
+      (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostStorageLost"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (count by (datacenter, cluster, host,
+      array) (fusion_host_storage_unreachable{datacenter="@datacenter@"}) unless on (array) (count by
+      (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"}) >= scalar(count(fusion_host_up{datacenter="@datacenter@"}
+      == 1))) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"} or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"}
+      offset 5m)) or ignoring (rule, datacenter) 0 * (count by (datacenter, cluster, host, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
+      unless on (array) (count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
+      >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1))) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m))
+    labels:
+      rule: FusionHostStorageLost
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStorageSlow"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStorageSlow"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (count by (datacenter, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or vector(@speed@)), 0.1))) >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)) or
+      count by (datacenter, cluster, host, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or vector(@speed@)), 0.1))) unless on (array) (count by (datacenter, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or vector(@speed@)), 0.1))) >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)))) or
+      ignoring (rule, datacenter) 0 * (count by (datacenter, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or vector(@speed@)), 0.1))) >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)) or
+      count by (datacenter, cluster, host, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or vector(@speed@)), 0.1))) unless on (array) (count by (datacenter, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or vector(@speed@)), 0.1))) >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1))))
+    labels:
+      rule: FusionStorageSlow
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRecommendationsWaiting"}
       + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionRecommendationsWaiting"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
@@ -597,8 +701,10 @@ groups:
       - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionDom0Full"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@))) and ignoring (rule, datacenter) (host:fusion_dom0_utilisation:ratio{datacenter="@datacenter@"}
-      >= 1) or ignoring (rule, datacenter) 0 * (host:fusion_dom0_utilisation:ratio{datacenter="@datacenter@"}
-      >= 1)
+      >= 1 unless on (host) (fusion_host_dom0_demand_cores{datacenter="@datacenter@"} - fusion_host_dom0_compression_cores{datacenter="@datacenter@"}
+      < fusion_host_dom0_capacity_cores{datacenter="@datacenter@"})) or ignoring (rule, datacenter) 0
+      * (host:fusion_dom0_utilisation:ratio{datacenter="@datacenter@"} >= 1 unless on (host) (fusion_host_dom0_demand_cores{datacenter="@datacenter@"}
+      - fusion_host_dom0_compression_cores{datacenter="@datacenter@"} < fusion_host_dom0_capacity_cores{datacenter="@datacenter@"}))
     labels:
       rule: FusionDom0Full
       datacenter: '@datacenter@'
@@ -612,4 +718,95 @@ groups:
       < on (datacenter) group_left () max by (datacenter) (fusion_host_network_latest_revision{datacenter="@datacenter@"}))
     labels:
       rule: FusionNetworkOutdated
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsFailing"} +
+      (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsFailing"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) ((label_replace(min by (datacenter, vm)
+      (client:fusion_availability:ratio{datacenter="@datacenter@"}) < 0.95 and sum by (datacenter, vm)
+      (increase(fusion_client_requests_total{datacenter="@datacenter@",outcome!="answered"}[@long_window@])
+      and fusion_client_requests_total{datacenter="@datacenter@",outcome!="answered"}) >= 3 and on (vm)
+      fusion_client_last_answer_seconds{datacenter="@datacenter@"}, "vm_name", "${1}", "vm", "(.*)") unless
+      on (vm_name) (max by (vm_name) (max_over_time(ALERTS{datacenter="@datacenter@",alertname=~"FusionClientsUnanswered|FusionVmDown",alertstate="firing"}[@window@]))
+      unless on (vm_name) changes(ALERTS_FOR_STATE{datacenter="@datacenter@",alertname=~"FusionClientsUnanswered|FusionVmDown"}[@window@])
+      > 0)) or ((alert:fusion_clients_failing_held:timestamp{datacenter="@datacenter@"} and on () fusion_time_speed{datacenter="@datacenter@"}
+      == 0) > bool 0)) or ignoring (rule, datacenter) 0 * ((label_replace(min by (datacenter, vm) (client:fusion_availability:ratio{datacenter="@datacenter@"})
+      < 0.95 and sum by (datacenter, vm) (increase(fusion_client_requests_total{datacenter="@datacenter@",outcome!="answered"}[@long_window@])
+      and fusion_client_requests_total{datacenter="@datacenter@",outcome!="answered"}) >= 3 and on (vm)
+      fusion_client_last_answer_seconds{datacenter="@datacenter@"}, "vm_name", "${1}", "vm", "(.*)") unless
+      on (vm_name) (max by (vm_name) (max_over_time(ALERTS{datacenter="@datacenter@",alertname=~"FusionClientsUnanswered|FusionVmDown",alertstate="firing"}[@window@]))
+      unless on (vm_name) changes(ALERTS_FOR_STATE{datacenter="@datacenter@",alertname=~"FusionClientsUnanswered|FusionVmDown"}[@window@])
+      > 0)) or ((alert:fusion_clients_failing_held:timestamp{datacenter="@datacenter@"} and on () fusion_time_speed{datacenter="@datacenter@"}
+      == 0) > bool 0))
+    labels:
+      rule: FusionClientsFailing
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsSlow"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsSlow"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) ((label_replace(sum by (datacenter, vm)
+      (increase(fusion_client_latency_seconds_sum{datacenter="@datacenter@"}[@window@]) and fusion_client_latency_seconds_sum{datacenter="@datacenter@"})
+      / (sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) > 0) > scalar(clamp_min(0.025
+      * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@])) or vector(@speed@)),
+      0.1)) and sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@long_window@])
+      and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) - sum by (datacenter, vm) (increase(fusion_client_latency_seconds_bucket{datacenter="@datacenter@",le="0.1"}[@long_window@])
+      and fusion_client_latency_seconds_bucket{datacenter="@datacenter@",le="0.1"}) >= 3, "vm_name", "${1}",
+      "vm", "(.*)") unless on (vm_name) (label_replace(sum by (datacenter, vm) (increase(fusion_client_latency_seconds_sum{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_sum{datacenter="@datacenter@"}) / (sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) > 0), "vm_name", "${1}", "vm",
+      "(.*)") <= on (vm_name) 2 * max by (datacenter, vm_name) (max_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[@long_window@])
+      or last_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[1d]) unless on ()
+      fusion_vrm_clock_seconds{datacenter="@datacenter@"}) + scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or vector(@speed@)), 0.1)))) or ((alert:fusion_clients_slow_held:timestamp{datacenter="@datacenter@"}
+      and on () fusion_time_speed{datacenter="@datacenter@"} == 0) > bool 0)) or ignoring (rule, datacenter)
+      0 * ((label_replace(sum by (datacenter, vm) (increase(fusion_client_latency_seconds_sum{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_sum{datacenter="@datacenter@"}) / (sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) > 0) > scalar(clamp_min(0.025
+      * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@])) or vector(@speed@)),
+      0.1)) and sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@long_window@])
+      and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) - sum by (datacenter, vm) (increase(fusion_client_latency_seconds_bucket{datacenter="@datacenter@",le="0.1"}[@long_window@])
+      and fusion_client_latency_seconds_bucket{datacenter="@datacenter@",le="0.1"}) >= 3, "vm_name", "${1}",
+      "vm", "(.*)") unless on (vm_name) (label_replace(sum by (datacenter, vm) (increase(fusion_client_latency_seconds_sum{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_sum{datacenter="@datacenter@"}) / (sum by (datacenter, vm) (increase(fusion_client_latency_seconds_count{datacenter="@datacenter@"}[@window@])
+      and fusion_client_latency_seconds_count{datacenter="@datacenter@"}) > 0), "vm_name", "${1}", "vm",
+      "(.*)") <= on (vm_name) 2 * max by (datacenter, vm_name) (max_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[@long_window@])
+      or last_over_time(fusion_vrm_pair_interval_seconds{datacenter="@datacenter@"}[1d]) unless on ()
+      fusion_vrm_clock_seconds{datacenter="@datacenter@"}) + scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or vector(@speed@)), 0.1)))) or ((alert:fusion_clients_slow_held:timestamp{datacenter="@datacenter@"}
+      and on () fusion_time_speed{datacenter="@datacenter@"} == 0) > bool 0))
+    labels:
+      rule: FusionClientsSlow
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCpuContention"} + (time()
+      - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCpuContention"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}
+      > 0.5 or ((avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@window@])
+      and host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}) > 0.2 and avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@long_window@])
+      * scalar(clamp_max((max(max_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))
+      - min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))) / 300, 1))
+      > 0.2)) or ignoring (rule, datacenter) 0 * (host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}
+      > 0.5 or ((avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@window@])
+      and host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}) > 0.2 and avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@long_window@])
+      * scalar(clamp_max((max(max_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))
+      - min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))) / 300, 1))
+      > 0.2))
+    labels:
+      rule: FusionCpuContention
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionAlarm"} + (time() -
+      timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionAlarm"})) * scalar(max(fusion_time_speed{datacenter="@datacenter@"})
+      or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (count by (datacenter, cluster, alarm,
+      object, vm_name) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name!=""})
+      or count by (datacenter, cluster, alarm, object, host) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name=""}))
+      or ignoring (rule, datacenter) 0 * (count by (datacenter, cluster, alarm, object, vm_name) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name!=""})
+      or count by (datacenter, cluster, alarm, object, host) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name=""}))
+    labels:
+      rule: FusionAlarm
       datacenter: '@datacenter@'

@@ -229,7 +229,8 @@ def test_observe_write_takes_rates_over_four_scrapes(
 ) -> None:
     assert fusion("observe", "write", str(tmp_path), *options).code == 0
     for file in (tmp_path / "rules").iterdir():
-        assert set(re.findall(r"\[(\w+)\]", file.read_text())) == {window}
+        long_window, last_known = f"{5 * int(window[:-1])}s", "1d"
+        assert set(re.findall(r"\[(\w+)\]", file.read_text())) == {window, long_window, last_known}
     (source,) = (tmp_path / "grafana" / "provisioning" / "datasources").iterdir()
     assert f"timeInterval: {step}" in source.read_text()
     for file in (tmp_path / "dashboards").iterdir():
