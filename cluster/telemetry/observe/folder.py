@@ -2,6 +2,7 @@
 
 prometheus.yml                              scrapes the datacenter, where it runs
 rules/alerts.yaml, rules/recordings.yaml    rule files of Prometheus
+alertmanager-example.yml                    groups these alerts, for a user's own Alertmanager
 dashboards/*.json                           dashboards, for Grafana or its sidecar
 grafana/provisioning/                       data source and dashboards, for the start of Grafana
 grafana/grafana.ini                         replaces the Grafana settings of the machine
@@ -12,6 +13,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from cluster.telemetry.metrics.discovery import SCRAPE_S
+from cluster.telemetry.observe.alertmanager import ALERTMANAGER_EXAMPLE
 from cluster.telemetry.observe.dashboards import ALL
 from cluster.telemetry.observe.grafana import (
     CONFIGURATION,
@@ -20,6 +22,7 @@ from cluster.telemetry.observe.grafana import (
     datasource_yaml,
 )
 from cluster.telemetry.observe.places import (
+    ALERTMANAGER_YML,
     DASHBOARDS,
     GRAFANA_INI,
     PROMETHEUS_YML,
@@ -57,6 +60,7 @@ def write(
         f"{PROVISIONING}/datasources/fusion.yaml": datasource_yaml(prometheus_url, timing),
         f"{PROVISIONING}/dashboards/fusion.yaml": dashboards_yaml(dashboards),
         GRAFANA_INI: CONFIGURATION,
+        ALERTMANAGER_YML: ALERTMANAGER_EXAMPLE,
     }
     for dashboard in ALL:
         contents[f"{DASHBOARDS}/{dashboard.name}.json"] = dashboard_json(

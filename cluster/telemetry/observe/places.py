@@ -4,6 +4,9 @@
 PROMETHEUS_YML = "prometheus.yml"
 RULES = "rules"
 
+#: It is not called alertmanager.yml, which may be a user's real configuration.
+ALERTMANAGER_YML = "alertmanager-example.yml"
+
 #: Dashboards, for Grafana or its sidecar, and files that Grafana reads at its start.
 DASHBOARDS = "dashboards"
 PROVISIONING = "grafana/provisioning"
