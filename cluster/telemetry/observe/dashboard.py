@@ -57,18 +57,22 @@ class Variable:
 
 @dataclass(frozen=True, slots=True)
 class Annotation:
-    """A mark across all panels wherever ``expression`` has a series."""
+    """A mark across all panels wherever ``expression`` has a series.
+
+    Each has a switch at the top of the dashboard. Most begin off, since many marks bury the lines.
+    """
 
     name: str
     expression: str
     colour: Colour
     text: str
+    is_on: bool = False
 
     def document(self) -> dict[str, Any]:
         return {
             "name": self.name,
             "datasource": DATASOURCE,
-            "enable": True,
+            "enable": self.is_on,
             "iconColor": self.colour.value,
             "expr": self.expression,
             "titleFormat": self.name,

@@ -55,6 +55,7 @@ FAULTS = (
         f'label_join({_FAULTS}, "targets", " ", "target", "peers")',
         Colour.BUSY,
         "{{kind}} of {{targets}}",
+        is_on=True,
     ),
     Annotation(
         "Host failure",

@@ -190,6 +190,14 @@ def test_availability_is_marked_with_faults() -> None:
     ]
 
 
+@each_dashboard
+def test_only_faults_are_marked_at_first_and_all_marks_have_a_switch(dashboard: Dashboard) -> None:
+    marks = dashboard.document()["annotations"]["list"]
+    enabled = [each["name"] for each in marks if each["enable"]]
+    assert enabled == ([] if dashboard.name == "alerts" else ["Fault"])
+    assert not any(each.get("hide") for each in marks)
+
+
 def test_the_folder_is_one_that_grafana_starts_on(tmp_path: Path) -> None:
     write(tmp_path, load("demo"), "http://127.0.0.1:1234")
     provisioning = tmp_path / "grafana" / "provisioning"
