@@ -103,7 +103,6 @@ OF_PROGRAMS = re.compile(r"fusion_(program|probe)_")
 #: Panels that are empty at the end of the story, as they should be.
 CALM = {
     "Alerts",
-    "Alarms of the VRM",
     "Moves of volumes",
     "Down now",
     "Ages of copies",

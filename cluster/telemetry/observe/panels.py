@@ -261,6 +261,18 @@ class Lines(Panel):
 
 
 @dataclass(frozen=True, slots=True)
+class Shares(Lines):
+    """Shares that should be 100 %. The axis ends at the lowest one, so that a small dip shows."""
+
+    most: float | None = 1.0
+
+    def _field_defaults(self) -> dict[str, Any]:
+        defaults = Lines._field_defaults(self)
+        defaults["custom"] |= {"axisSoftMin": 0.99, "lineWidth": 2}
+        return defaults
+
+
+@dataclass(frozen=True, slots=True)
 class _Bands(Panel):
     """Row for every series, as many as have room for their names."""
 

@@ -104,6 +104,11 @@ def counted(series: str, by: str = "") -> str:
     return f"round(sum by ({by}) (increase({series}[$__range])))"
 
 
+def last_known(expression: str) -> str:
+    """Return the last values of ``expression``, going back as far as the time range is long."""
+    return f"last_over_time(({expression})[$__range:$__interval])"
+
+
 def of_selected_hosts(series: str, label: str) -> str:
     """Return the ``series`` of the VRM, without those whose ``label`` names an unselected host.
 

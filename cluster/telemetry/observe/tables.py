@@ -73,6 +73,7 @@ class Table(Panel):
     order: tuple[str, ...] = ()
     links: Mapping[str, dict[str, str]] = field(default_factory=dict)
     widths: Mapping[str, int] = field(default_factory=dict)  # pixels
+    wrapped: tuple[str, ...] = ()  # labels whose long values take several lines
     titles: Mapping[str, str] = field(default_factory=dict)  # of labels, where the name misleads
     instant = True
     kind = "table"
@@ -97,7 +98,10 @@ class Table(Panel):
             own = details_link(label, "${__value.raw}") if label in DETAILS else None
             link = self.links.get(label, own)
             columns[label] = {**text, "custom.filterable": True, "links": [link] if link else []}
-        # Grafana 12.2 has renamed the setting.
+        # Grafana 12.2 has renamed both settings.
+        wraps = {"custom.cellOptions": {"type": "auto", "wrapText": True}, "custom.wrapText": True}
+        for label in self.wrapped:
+            columns[label] |= wraps
         unseen = {**text, "custom.hidden": True, "custom.hideFrom.viz": True}
         columns |= dict.fromkeys(self.hidden, unseen)
         columns |= {column.legend: column.properties() for column in self.queries}

@@ -63,6 +63,17 @@ class OpenDashboard:
             return self.prometheus.result(query, start=self.to_s, end=self.to_s, step=1)
         return self._over_the_range(query, step_s)
 
+    def lines(self, title: str) -> dict[str, dict[float, float]]:
+        """Return the series of a graph by their legends: values by seconds since ``from_s``."""
+        panel = self.panel(title)
+        return {
+            target["legendFormat"].format().format_map(series["metric"]): {
+                at_s - self.from_s: float(text) for at_s, text in series["values"]
+            }
+            for target in panel["targets"]
+            for series in self.series(panel, target)
+        }
+
     def rows(self, title: str) -> list[dict[str, Any]]:
         """Return the rows of a table, by the headings of its columns."""
         panel = self.panel(title)

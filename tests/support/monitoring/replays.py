@@ -8,6 +8,11 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+from cluster.files.datacenter import load
+from cluster.simulated.runs import provenance
+from cluster.simulated.runs.changes import AddedFault
+from cluster.simulated.runs.record import record
+from cluster.simulated.runs.run import RunRequest
 from tests.support.monitoring.grafana_queries import OpenDashboard
 from tests.support.monitoring.observe_command import observing, path_with_grafana
 from tests.support.monitoring.prometheus_api import PrometheusApi
@@ -38,6 +43,14 @@ class Replay:
         return OpenDashboard(
             self.prometheus, json.loads(file.read_bytes()), self.zero_s, to_s, chosen
         )
+
+
+def recorded(folder, content, for_s, *faults, orders=(), **options):
+    """Simulate the datacenter file ``content``, and record the run in the subfolder ``run``."""
+    (folder / "dc.yaml").write_text(json.dumps(content))
+    request = RunRequest(load(str(folder / "dc.yaml")), for_s, **options)
+    changes = [*map(AddedFault, faults), *orders]
+    return record(request.with_changes(changes), folder / "run", provenance.current_origin())
 
 
 @contextmanager

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from cluster.telemetry.observe import features, variables
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
+from cluster.telemetry.observe.dashboards.availability_graph import AVAILABILITY_GRAPH
 from cluster.telemetry.observe.dashboards.outages import (
     OF_VMS,
     SERVICE_CAUSES,
@@ -54,9 +55,10 @@ _RAISED = "fusion_vrm_alarm_raised_seconds"
 _NOTICES = f"increase(fusion_agent_notices_total{{{HERE}}}[$__range])"
 _RESTARTING = f'fusion_vrm_vm_down{{{IN_CLUSTERS}, reason="restarting"}}'
 
-_NUMBERS = PanelRow(
-    "Now",
+_OVERVIEW = PanelRow(
+    "Overview",
     (
+        AVAILABILITY_GRAPH,
         Stat(
             "Experiments running",
             "Chaos experiments in progress, which cause failures on purpose.",
@@ -158,20 +160,10 @@ _SERVICES = PanelRow(
     (
         OBJECTIVES,
         Lines(
-            "Service availability",
-            "Share of the users of each service who get answers. In gaps, it is not measured.",
-            (Query(f"fusion_service_up{{{HERE}}}", "{{service}}"),),
-            Unit.RATIO,
-            width=7,
-            most=1.0,
-            lowest=True,
-        ),
-        Lines(
             "Service downtime",
             "Downtime, weighted by the share of users affected, since the launch (emulated).",
             (Query(f"fusion_service_lost_seconds_total{{{HERE}}}", "{{service}}"),),
             Unit.DURATION,
-            width=7,
         ),
         SERVICE_CAUSES,
     ),
@@ -443,7 +435,7 @@ AVAILABILITY = Dashboard(
     "Failures, recovery, and the effect on clients.",
     (variables.DATACENTER, variables.CLUSTERS),
     (
-        *(_SERVICES, _NUMBERS, _PLATFORM, _SITES, _PAIRS, _CLIENTS, _PROTECTED, _GUEST_CLUSTERS),
+        *(_OVERVIEW, _SERVICES, _PLATFORM, _SITES, _PAIRS, _CLIENTS, _PROTECTED, _GUEST_CLUSTERS),
         REAL_PROGRAMS,
     ),
     (*FAULTS, restarts(HERE)),

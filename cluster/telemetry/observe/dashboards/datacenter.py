@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from cluster.telemetry.observe import variables
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
+from cluster.telemetry.observe.dashboards.availability_graph import AVAILABILITY_GRAPH
 from cluster.telemetry.observe.dashboards.clusters import CLUSTER_HISTORY, CLUSTERS_NOW
 from cluster.telemetry.observe.dashboards.copies import COPIES
 from cluster.telemetry.observe.dashboards.outages import down_now
 from cluster.telemetry.observe.dashboards.trouble import (
-    ALARMS_NOW,
     ALERTS_NOW,
     FAULTS_NOW,
     LEVELS,
@@ -53,9 +55,11 @@ _RUNNING_TIME = relabelled(_SPEED, "time", "normal")
 
 _FIRING = f'ALERTS{{{IN_CLUSTERS_OR_NONE}, alertstate="firing"}}'
 
-_FLEET = PanelRow(
-    "Now",
+#: The first screen. Its tables have room for five rows.
+_OVERVIEW = PanelRow(
+    "Overview",
     (
+        AVAILABILITY_GRAPH,
         Stat(
             "Hosts in use",
             "Hosts that accept VMs: powered on, connected, and not in maintenance.",
@@ -149,12 +153,17 @@ _FLEET = PanelRow(
             absent=NO_VRM,
             colours=(("normal", Colour.PLAIN), ("slow", Colour.WARN), ("paused", Colour.WARN)),
         ),
-        down_now(IN_CLUSTERS_OR_NONE),
-        FAULTS_NOW,
-        ALERTS_NOW,
-        CLUSTERS_NOW,
+        replace(ALERTS_NOW, width=14, height=7),
+        replace(down_now(IN_CLUSTERS_OR_NONE), width=10, height=7),
+    ),
+)
+
+_FLEET = PanelRow(
+    "Faults, clusters and hosts",
+    (
         host_states(width=12),
-        ALARMS_NOW,
+        replace(FAULTS_NOW, height=8),
+        CLUSTERS_NOW,
         HOSTS_NOW,
     ),
 )
@@ -390,8 +399,8 @@ _EMULATOR = PanelRow(
 DATACENTER = Dashboard(
     "datacenter",
     "Datacenter",
-    "What is wrong now; hosts and VMs, capacity, hot spots, the VRM and the emulator.",
+    "Availability, what is wrong now, hosts and VMs, capacity, the VRM and the emulator.",
     (variables.DATACENTER, variables.CLUSTERS),
-    (SERVICES_NOW, _FLEET, COPIES, _STATES, _CAPACITY, _HEAT, _CONTROL, _EMULATOR),
+    (_OVERVIEW, SERVICES_NOW, _FLEET, COPIES, _STATES, _CAPACITY, _HEAT, _CONTROL, _EMULATOR),
     FAULTS,
 )

@@ -7,7 +7,8 @@ from cluster.telemetry.observe.queries import HERE, IN_CLUSTERS_OR_NONE, NOW, Qu
 from cluster.telemetry.observe.row_links import TO_CAUSE, WAY, led_to, without_selection
 from cluster.telemetry.observe.tables import Column, Table
 
-#: Selector of the accounts of VMs.
+#: Selectors of the accounts of services and of VMs.
+OF_SERVICES = f'{HERE}, kind="service"'
 OF_VMS = f'{IN_CLUSTERS_OR_NONE}, kind="vm"'
 
 _NO_DOWNTIME = "No downtime"
@@ -38,7 +39,8 @@ def down_now(selector: str) -> Table:
         hidden=WAY,
         order=("kind", "-down for"),
         links={"name": TO_CAUSE},
-        widths={"kind": 90, "down for": 110, "back in": 110},
+        widths={"kind": 75, "name": 120, "down for": 85, "back in": 80},
+        wrapped=("wait",),
         titles={"wait": "waits for"},
     )
 
@@ -60,9 +62,7 @@ def downtime_by_cause(
     )
 
 
-SERVICE_CAUSES = downtime_by_cause(
-    "Downtime of services by cause", f'{HERE}, kind="service"', ("name", "cause"), width=10
-)
+SERVICE_CAUSES = downtime_by_cause("Downtime of services by cause", OF_SERVICES, ("name", "cause"))
 
 _WAITING = f"fusion_outage_began_seconds{{{OF_VMS}}}"
 

@@ -29,6 +29,9 @@ ROOT = Path(__file__).parents[4]
 TIMING = Timing(heartbeat_s=1.0, misses=3, speed=1.0)
 Json = dict[str, Any]
 
+#: Grid rows of 38 pixels in a window of 900, below 200 for Grafana's header, menus and links.
+FIRST_SCREEN_ROWS = 18
+
 
 @cache
 def written(scenario: str = "") -> dict[str, Json]:
@@ -44,6 +47,16 @@ def panels(kind: str = "") -> list[Json]:
 
 def titled(dashboard: str, title: str) -> Json:
     return next(it for it in all_panels(written()[dashboard]) if it["title"] == title)
+
+
+def first_screen(document: Json) -> dict[str, Json]:
+    """Return the panels that are whole without scrolling, by their titles."""
+    return {
+        panel["title"]: panel
+        for panel in document["panels"]
+        if panel["type"] != "row"
+        and panel["gridPos"]["y"] + panel["gridPos"]["h"] <= FIRST_SCREEN_ROWS
+    }
 
 
 def settings(panel: Json, name: str) -> Json:
@@ -68,7 +81,7 @@ def test_legends_have_the_present_and_room_for_eight_hosts() -> None:
     for panel in panels("timeseries"):
         legend = panel["options"]["legend"]
         assert (legend["calcs"], legend["placement"]) == (["last"], "right"), panel["title"]
-        assert panel["gridPos"]["h"] >= 8, panel["title"]
+        assert panel["gridPos"]["h"] >= 8 or panel["title"] == "Availability", panel["title"]
     assert titled("datacenter", "States of hosts")["options"]["perPage"] >= 8
 
 
@@ -140,10 +153,27 @@ def test_details_are_about_one_thing_below_a_table_of_all(name: str) -> None:
     assert document["panels"][1]["type"] == "table"
 
 
-def test_services_come_first_where_the_file_has_them() -> None:
+@pytest.mark.parametrize("scenario", ["tour", "demo", ""])
+def test_availability_comes_first_in_full_width_for_any_datacenter(scenario: str) -> None:
+    graph, same = (written(scenario)[it]["panels"][1] for it in ("datacenter", "availability"))
+    assert graph == same
+    assert (graph["title"], graph["type"]) == ("Availability", "timeseries")
+    assert graph["gridPos"]["w"] == 24
+
+
+@pytest.mark.parametrize("scenario", ["tour", "demo", ""])
+def test_the_first_screen_has_numbers_alerts_and_outages(scenario: str) -> None:
+    shown = first_screen(written(scenario)["datacenter"])
+    assert {"Availability", "Host failures", "Alerts", "Down now"} <= shown.keys()
+    alerts_place = shown["Alerts"]["gridPos"]
+    assert alerts_place["w"] > 12
+    assert alerts_place["h"] >= 7  # five rows
+
+
+def test_services_come_second_where_the_file_has_them() -> None:
     for name in ("datacenter", "availability"):
-        assert written("tour")[name]["panels"][1]["title"] == "Services and their objectives"
-        assert written("demo")[name]["panels"][1]["type"] == "stat"
+        _, second, *_ = (it for it in written("tour")[name]["panels"] if it["type"] == "row")
+        assert (second["title"], second["collapsed"]) == ("Services (all clusters)", False)
 
 
 def test_rows_of_missing_features_are_collapsed_and_name_their_keys() -> None:

@@ -1,22 +1,17 @@
 """Replayed dashboards tell outages as their accounts do, and tell clusters apart."""
 
-import json
 import shutil
 
 import pytest
 
-from cluster.files.datacenter import load
 from cluster.rpc.v1 import vrm_pb2
-from cluster.simulated.runs import provenance
-from cluster.simulated.runs.changes import AddedFault, SentRequest
-from cluster.simulated.runs.record import record
-from cluster.simulated.runs.run import RunRequest
+from cluster.simulated.runs.changes import SentRequest
 from cluster.telemetry.metrics.discovery import SCRAPE_S
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from tests.support.availability.cold_starts import HOSTS, estate, vm, write_experiment
 from tests.support.monitoring.outage_stories import OVER_S, STORIES, within
-from tests.support.monitoring.replays import replayed
+from tests.support.monitoring.replays import recorded, replayed
 from tests.support.plugins.seeded_tests import rest_at_night
 
 pytestmark = pytest.mark.skipif(shutil.which("prometheus") is None, reason="needs Prometheus")
@@ -54,13 +49,6 @@ def test_panels_and_alerts_have_the_causes_and_seconds_of_the_account(story, tmp
     assert (service["name"], guest["name"]) == ("shop", "app")
     assert service["waits for"] == guest["waits for"] == "boot of app (vms.boot)"
     assert service["down for"] + service["back in"] == pytest.approx(account["lost_s"], abs=2)
-
-
-def recorded(folder, content, for_s, *faults, orders=(), **options):
-    (folder / "dc.yaml").write_text(json.dumps(content))
-    request = RunRequest(load(str(folder / "dc.yaml")), for_s, **options)
-    changes = [*map(AddedFault, faults), *orders]
-    return record(request.with_changes(changes), folder / "run", provenance.current_origin())
 
 
 def test_a_simulated_day_has_a_mark_for_each_restart(tmp_path):

@@ -53,15 +53,8 @@ class Panels:
 
     def courses(self, dashboard: str, title: str) -> dict[str, list[float]]:
         """Return the values through which each series goes, by its legend."""
-        shown = self.replay.dashboard(dashboard, END_S)
-        panel = shown.panel(title)
-        return {
-            target["legendFormat"].format().format_map(series["metric"]): [
-                value for value, _ in groupby(float(text) for _, text in series["values"])
-            ]
-            for target in panel["targets"]
-            for series in shown.series(panel, target)
-        }
+        lines = self.replay.dashboard(dashboard, END_S).lines(title)
+        return {name: [it for it, _ in groupby(line.values())] for name, line in lines.items()}
 
     def rows(self, dashboard: str, title: str, at_s: int) -> list[dict[str, Any]]:
         return self.replay.dashboard(dashboard, at_s).rows(title)

@@ -1,0 +1,69 @@
+"""Graph of the availability of services, clients and VMs, with which two dashboards begin.
+
+Its lines come from sums of downtime, so an outage between two steps is not lost. The launcher
+serves these sums, so they go on during a power cut.
+"""
+
+from __future__ import annotations
+
+from cluster.telemetry.observe.dashboards.outages import OF_SERVICES, OF_VMS
+from cluster.telemetry.observe.panels import Shares, Unit
+from cluster.telemetry.observe.queries import HERE, IN_CLUSTERS, Query, last_known, relabelled
+from cluster.telemetry.observe.request_shares import answered_share
+
+_TIME = f"fusion_time_seconds{{{HERE}}}"
+
+#: Emulated seconds since the last step; nothing while time is paused.
+_ELAPSED = f"(max({_TIME}) - max({_TIME} offset $__interval) > 0)"
+
+#: Sums of floats can differ by less than this without any new downtime.
+_ROUNDING_S = 0.001
+
+
+def _lost_share(accounts: str) -> str:
+    """Return the share of the last step that each account has lost, if it has lost any.
+
+    These sums are no counters: a series begins with its first outage, and seconds can move to
+    another cause. An outage that is noticed late adds more than one step at once.
+    """
+    lost = f"fusion_outage_lost_seconds{{{accounts}}}"
+    now, before = f"sum by (name) ({lost})", f"sum by (name) ({lost} offset $__interval)"
+    added = f"(({now} - {before} or {now}) > {_ROUNDING_S})"
+    return f"clamp_max({added} / on () group_left () {_ELAPSED}, 1)"
+
+
+def _services() -> str:
+    with_outage = relabelled(f"1 - {_lost_share(OF_SERVICES)}", "service", "${1}", "name", "(.+)")
+    return f"{with_outage} or on (service) fusion_service_up{{{HERE}}}"
+
+
+def _vms() -> str:
+    switched_on = f'sum(fusion_vrm_vms{{{IN_CLUSTERS}, state!~"stopped|hibernated"}})'
+    left_off = f'count(fusion_vrm_vm_down{{{IN_CLUSTERS}, reason="off"}})'
+    should_run = f"({switched_on} + {left_off} or {switched_on})"
+    down = f"count(fusion_outage_began_seconds{{{OF_VMS}}})"
+    without_power = f'count(fusion_outage_began_seconds{{{OF_VMS}, cause="site-down"}})'
+    # A power cut can outlast the VRM's last known count.
+    total = f"({last_known(should_run)} or {without_power})"
+    with_outage = f"clamp_min(1 - sum({_lost_share(OF_VMS)}) / {total}, 0)"
+    in_a_pause = f"clamp_min(1 - {down} / {total}, 0)"
+    all_work = f"1 + 0 * {switched_on}"
+    return f"{with_outage} or {in_a_pause} or {all_work}"
+
+
+AVAILABILITY_GRAPH = Shares(
+    "Availability",
+    "Share of each service's users who get answers, of client requests that are answered, and of "
+    "the VMs that should run and do. Each point is an average since the one before, so short "
+    "outages show too. Gaps were not measured. Services and clients cover all clusters.",
+    (
+        Query(_services(), "service {{service}}"),
+        Query(answered_share("sum", HERE, "$__rate_interval"), "client requests"),
+        Query(_vms(), "VMs"),
+    ),
+    Unit.RATIO,
+    width=24,
+    height=7,
+    absent="Nothing was measured in this time range",
+    lowest=True,
+)

@@ -1,0 +1,68 @@
+"""First screens of replayed runs show past outages, also short ones and power cuts."""
+
+import shutil
+from dataclasses import replace
+
+import pytest
+
+from cluster.rpc.v1 import vrm_pb2
+from cluster.simulated.runs.changes import SentRequest
+from fusion.chaos.faults.kinds import FaultKind
+from fusion.chaos.faults.schedule import Fault
+from tests.support.availability.cold_starts import HOSTS, estate, vm
+from tests.support.monitoring.replays import recorded, replayed
+
+pytestmark = pytest.mark.skipif(shutil.which("prometheus") is None, reason="needs Prometheus")
+
+VMS = (vm("app", 5), vm("other", 5, "h2"), vm("spare", 5, "h3"))
+STOP_SPARE = SentRequest(
+    10.0, "/fusion.v1.Vrm/StopVm", vrm_pb2.VmOrder(request_id="stop", vm="spare")
+)
+WITH_SERVICE = estate("none", *VMS, hosts=[HOSTS | {"boot": "5s"}])
+
+#: It begins and ends between two scrapes.
+SHORT_HANG = Fault(FaultKind.HOST_HANG, 30.6, 3.0, ("h1",))
+POWER_CUT = Fault(FaultKind.SITE_LOSS, 60.0, 60.0, ("lab",))
+HEALTHY_S, IN_THE_CUT_S, END_S = 25, 110, 200
+
+
+@pytest.fixture(scope="module")
+def replay(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("first-screens")
+    recorded(folder, WITH_SERVICE, END_S + 1.0, SHORT_HANG, POWER_CUT, orders=[STOP_SPARE])
+    with replayed(folder, "run") as shown:
+        yield shown
+
+
+def test_a_power_cut_takes_every_line_to_zero_and_back(replay):
+    lines = replay.dashboard("datacenter", END_S).lines("Availability")
+    assert lines.keys() == {"service shop", "client requests", "VMs"}
+    for name, line in lines.items():
+        course = [line[at_s] for at_s in (HEALTHY_S, IN_THE_CUT_S, END_S)]
+        assert course == pytest.approx([1, 0, 1]), name
+
+
+def test_a_power_cut_is_shown_in_a_range_that_has_no_metrics_of_the_vrm(replay):
+    whole = replay.dashboard("datacenter", IN_THE_CUT_S, datacenter=["lab"])
+    lines = replace(whole, from_s=whole.to_s - 10).lines("Availability")
+    assert [lines[name][10] for name in ("service shop", "VMs")] == pytest.approx([0, 0])
+
+
+def test_an_outage_between_two_scrapes_is_a_dip_with_the_area_of_its_downtime(replay):
+    shown = replay.dashboard("datacenter", 55)
+    over = {"start": shown.from_s, "end": shown.to_s, "step": 5}
+    assert replay.prometheus.numbers("fusion_service_up < 1", **over) == 0
+    (shop,) = shown.rows("Services and their objectives")
+    area_s = sum(5 * (1 - share) for share in shown.lines("Availability")["service shop"].values())
+    assert area_s == pytest.approx(shop["downtime"], abs=0.1)
+    assert area_s > 2
+
+
+def test_without_services_and_clients_it_has_the_share_of_the_vms_that_should_run(tmp_path):
+    content = estate("vsphere", *VMS) | {"services": []}
+    crash = Fault(FaultKind.HOST_CRASH, 20.0, 900.0, ("h1",))
+    recorded(tmp_path, content, 61.0, crash, orders=[STOP_SPARE])
+    with replayed(tmp_path, "run") as replay:
+        lines = replay.dashboard("datacenter", 60).lines("Availability")
+    assert lines.keys() == {"VMs"}
+    assert (lines["VMs"][15], min(lines["VMs"].values())) == pytest.approx((1, 0.5))
