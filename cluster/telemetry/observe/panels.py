@@ -250,11 +250,9 @@ class Lines(Panel):
         return {
             "legend": {
                 "showLegend": True,
-                "displayMode": "table",
-                "placement": "right",
+                "displayMode": "list",  # below a graph, a table has room for only two series
+                "placement": "bottom",
                 "calcs": ["last"],  # none for a series that has ended
-                "sortBy": "Last",
-                "sortDesc": not self.lowest,
             },
             "tooltip": {"mode": "multi", "sort": "desc"},
         }

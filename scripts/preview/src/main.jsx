@@ -11,7 +11,6 @@ import { PANELS, valuesOf } from './panels.jsx';
 import { Source } from './queries.js';
 
 const theme = createTheme({ colors: { mode: 'dark' } });
-const READABLE = 8; // rows of a legend that have to be visible without scrolling
 const SLOW_S = 2;
 const MOST_LINES = 20;
 const LINKED = 20; // rows of a table whose links are reported
@@ -91,10 +90,10 @@ function reportOf({ panel, box, frames, error, seconds }) {
   } else if (panel.type === 'timeseries') {
     const legend = element.querySelector('[data-testid*="legend" i]');
     const bottom = legend?.getBoundingClientRect().bottom;
-    const rows = [...(legend?.querySelectorAll('tbody tr, li') ?? [])];
+    const rows = [...(legend?.querySelectorAll('tbody tr, li:not(li li)') ?? [])];
     report.legend = { rows: rows.length, visible: rows.filter((it) => it.getBoundingClientRect().bottom <= bottom + 4).length };
     if (frames.length > MOST_LINES) problem('too many lines');
-    if (report.legend.visible < Math.min(rows.length, READABLE)) problem('legend is cut off');
+    if (report.legend.visible < rows.length) problem('legend is cut off');
     const end = Math.max(...frames.map(({ fields: [time] }) => time.values.at(-1)));
     const ended = ({ fields: [time, value] }) => time.values.at(-1) < end && value.values.at(-1) !== 0;
     report.ended = report.names.filter((_, place) => ended(frames[place]));

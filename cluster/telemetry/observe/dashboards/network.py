@@ -110,12 +110,15 @@ _UPLINKS = PanelRow(
                 for what in ("sent", "received")
             ),
             Unit.BITS_PER_SECOND,
+            width=24,
+            height=10,  # for the legend
         ),
         Lines(
             "Capacity of uplinks",
             "Bandwidth of each uplink in one direction: 0 while it is down.",
             (Query(f"8 * fusion_uplink_capacity_bytes_per_second{{{ON_HOSTS}}}", _UPLINK),),
             Unit.BITS_PER_SECOND,
+            width=24,
             lowest=True,
         ),
         Lines(

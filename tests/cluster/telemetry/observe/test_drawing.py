@@ -77,11 +77,14 @@ def test_heat_maps_have_fewer_points_than_half_their_width_in_a_narrow_window() 
         assert panel["maxDataPoints"] < 1000 * panel["gridPos"]["w"] / 24 / 2 / 2, panel["title"]
 
 
-def test_legends_have_the_present_and_room_for_eight_hosts() -> None:
+def test_legends_are_below_and_have_the_present_and_room_for_eight_hosts() -> None:
     for panel in panels("timeseries"):
-        legend = panel["options"]["legend"]
-        assert (legend["calcs"], legend["placement"]) == (["last"], "right"), panel["title"]
-        assert panel["gridPos"]["h"] >= 8 or panel["title"] == "Availability", panel["title"]
+        legend, place = panel["options"]["legend"], panel["gridPos"]
+        assert (legend["placement"], legend["displayMode"]) == ("bottom", "list"), panel["title"]
+        assert legend["calcs"] == ["last"], panel["title"]
+        has_few_series = not any("{{" in it["legendFormat"] for it in panel["targets"])
+        if not has_few_series:
+            assert place["w"] * place["h"] >= 12 * 8, panel["title"]
     assert titled("datacenter", "States of hosts")["options"]["perPage"] >= 8
 
 
