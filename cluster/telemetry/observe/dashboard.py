@@ -144,17 +144,14 @@ class Dashboard:
             rows.sort(key=lambda each: not each[0].is_open(datacenter))
         y = 0
         for row, number in rows:
+            explained = [_explained(it, it.needs or row.needs, datacenter) for it in row.panels]
             if row.needs is None or row.is_open(datacenter):
-                panels, end = _placed(row.panels, number + 1, y + 1)
+                panels, end = _placed(explained, number + 1, y + 1)
                 yield from (_heading(row.title, number, y, []), *panels)
                 y = end
                 continue
-            hint = row.needs.hint
-            hinted = [
-                replace(panel, absent=_hinted(panel, hint, datacenter)) for panel in row.panels
-            ]
             title = f"{row.title} (needs {row.needs.keys})" if datacenter else row.title
-            yield _heading(title, number, y, _placed(hinted, number + 1, y + 1)[0])
+            yield _heading(title, number, y, _placed(explained, number + 1, y + 1)[0])
             y += 1
 
 
@@ -171,9 +168,13 @@ def _with_scope(row: PanelRow) -> PanelRow:
     return replace(row, panels=panels)
 
 
-def _hinted(panel: Panel, hint: str, datacenter: Datacenter | None) -> str:
-    """Return why ``panel`` is empty; an unknown datacenter may have the feature after all."""
-    return f"{panel.absent}. {hint}" if panel.absent and datacenter is None else hint
+def _explained(panel: Panel, needs: Feature | None, datacenter: Datacenter | None) -> Panel:
+    """Return ``panel`` with the reason why it is empty, if the datacenter lacks what it needs."""
+    if needs is None or (datacenter is not None and needs.is_in(datacenter)):
+        return panel
+    may_have_it = datacenter is None
+    reason = f"{panel.absent}. {needs.hint}" if panel.absent and may_have_it else needs.hint
+    return replace(panel, absent=reason)
 
 
 def _placed(panels: Sequence[Panel], first: int, y: int) -> tuple[list[dict[str, Any]], int]:

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Any
 
+from cluster.telemetry.observe.features import Feature
 from cluster.telemetry.observe.links import DETAILS, details_link
 from cluster.telemetry.observe.queries import Query
 
@@ -104,6 +105,8 @@ class Panel:
     most: float | None = None
     #: Reason for which it can be empty, in place of "No data".
     absent: str = ""
+    #: Optional part of a datacenter without which it is empty, if its row needs none.
+    needs: Feature | None = None
     #: Series whose colour has a meaning.
     colours: Palette = ()
     #: Whether the lowest series are kept where there are too many, and not the highest.

@@ -1,14 +1,21 @@
-"""Graph of the availability of services, clients and VMs, with which two dashboards begin.
+"""Graphs of the availability of services, clients and VMs.
 
-Its lines come from sums of downtime, so an outage between two steps is not lost. The launcher
+Their lines come from sums of downtime, so an outage between two steps is not lost. The launcher
 serves these sums, so they go on during a power cut.
 """
 
 from __future__ import annotations
 
-from cluster.telemetry.observe.dashboards.outages import OF_SERVICES, OF_VMS
+from cluster.telemetry.observe.dashboards.outages import OF_SERVICES, OF_THIS_VM, OF_VMS
 from cluster.telemetry.observe.panels import Shares, Unit
-from cluster.telemetry.observe.queries import HERE, IN_CLUSTERS, Query, last_known, relabelled
+from cluster.telemetry.observe.queries import (
+    HERE,
+    IN_CLUSTERS,
+    OF_VM,
+    Query,
+    last_known,
+    relabelled,
+)
 from cluster.telemetry.observe.request_shares import answered_share
 
 _TIME = f"fusion_time_seconds{{{HERE}}}"
@@ -51,6 +58,11 @@ def _vms() -> str:
     return f"{with_outage} or {in_a_pause} or {all_work}"
 
 
+def _this_vm() -> str:
+    is_reported = f"1 + 0 * max(fusion_vm_state{{{OF_VM}}})"
+    return f"1 - {_lost_share(OF_THIS_VM)} or on () {is_reported}"
+
+
 AVAILABILITY_GRAPH = Shares(
     "Availability",
     "Share of each service's users who get answers, of client requests that are answered, and of "
@@ -66,4 +78,14 @@ AVAILABILITY_GRAPH = Shares(
     height=7,
     absent="Nothing was measured in this time range",
     lowest=True,
+)
+
+VM_AVAILABILITY_GRAPH = Shares(
+    "Availability",
+    "Share of the time since the point before in which the VM had no outage. A stop by an "
+    "operator is no outage.",
+    (Query(_this_vm(), "without an outage"),),
+    Unit.RATIO,
+    height=5,
+    absent="Nothing was measured in this time range",
 )

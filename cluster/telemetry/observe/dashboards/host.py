@@ -1,4 +1,4 @@
-"""Dashboard of one host: state, capacity, and its use by VMs."""
+"""Dashboard of one host: resources, state, and its VMs."""
 
 from __future__ import annotations
 
@@ -25,15 +25,66 @@ from cluster.telemetry.observe.queries import (
 from cluster.telemetry.observe.tables import Column, Table
 from cluster.telemetry.observe.vm_states import vms_now
 
-_ALL = PanelRow("All hosts", (HOSTS_NOW,))
-
 _OFF = "The host is off, or does not respond"
 _NOT_HERE = "Not on this host"
 _NO_VM = "No VM has run on the host in this time"
 
-_STATE = PanelRow(
+
+def _disk_operations(what: str) -> Query:
+    """Return the IOPS of the host's VMs; 0 while those with a disk load are elsewhere."""
+    of_vms = f"fusion_vm_disk_{what}_iops{{{OF_HOST}}}"
+    has_had_any = f"last_over_time({of_vms}[$__range] @ end())"
+    idle = f"0 * max(fusion_host_up{{{OF_HOST}}} == 1) and on () {has_had_any}"
+    return Query(f"sum({of_vms}) or {idle}", what)
+
+
+#: It begins with the first screen.
+_OVERVIEW = PanelRow(
     "Host $host",
     (
+        Lines(
+            "CPU",
+            "Capacity of the host for VMs, the demand of its guests before limits, and their use.",
+            tuple(
+                Query(f"fusion_host_cpu_{what}_mhz{{{OF_HOST}}} * 1e6", what)
+                for what in ("capacity", "demand", "used")
+            ),
+            Unit.HERTZ,
+            height=6,
+            absent=_OFF,
+        ),
+        Lines(
+            "Memory",
+            "Memory of the host for VMs, and memory that they hold.",
+            (
+                Query(f"fusion_host_memory_bytes{{{OF_HOST}}}", "capacity"),
+                Query(f"fusion_host_memory_used_bytes{{{OF_HOST}}}", "held"),
+            ),
+            Unit.BYTES,
+            height=6,
+            absent=_OFF,
+        ),
+        Lines(
+            "Network",
+            "Data that the host sends and receives over all its uplinks, per emulated second.",
+            tuple(
+                Query(f"8 * sum(fusion_uplink_{what}_bytes_per_second{{{OF_HOST}}})", what)
+                for what in ("sent", "received")
+            ),
+            Unit.BITS_PER_SECOND,
+            height=6,
+            absent="The host has reported no uplink in this time",
+            needs=features.NETWORKS,
+        ),
+        Lines(
+            "Disk",
+            "Reads and writes a second that the host's guests demand and get.",
+            (_disk_operations("wanted"), _disk_operations("served")),
+            Unit.PER_SECOND,
+            height=6,
+            absent="No VM with a disk load has run on the host in this time",
+            needs=features.DISK_LOAD,
+        ),
         States(
             "State",
             "State of the host in the VRM's records, also while it does not respond.",
@@ -77,8 +128,8 @@ _STATE = PanelRow(
     ),
 )
 
-_PROCESSORS = PanelRow(
-    "CPU",
+_UTILISATION = PanelRow(
+    "Utilisation",
     (
         Lines(
             "CPU utilisation",
@@ -89,13 +140,11 @@ _PROCESSORS = PanelRow(
             absent=_OFF,
         ),
         Lines(
-            "Demand and use",
-            "Demand of the guests on the host, before limits, and their use.",
-            (
-                Query(f"fusion_host_cpu_demand_mhz{{{OF_HOST}}} * 1e6", "demand"),
-                Query(f"fusion_host_cpu_used_mhz{{{OF_HOST}}} * 1e6", "used"),
-            ),
-            Unit.HERTZ,
+            "Memory utilisation",
+            "Share of the host's memory that its VMs hold.",
+            (Query(f"host:fusion_memory_utilisation:ratio{{{OF_HOST}}}", "{{host}}"),),
+            Unit.RATIO,
+            most=1.0,
             absent=_OFF,
         ),
         Heat(
@@ -122,30 +171,6 @@ _PROCESSORS = PanelRow(
             ),
             Unit.RATIO,
             absent=_NO_VM,
-        ),
-    ),
-)
-
-_MEMORY = PanelRow(
-    "Memory",
-    (
-        Lines(
-            "Memory utilisation",
-            "Share of the host's memory that its VMs hold.",
-            (Query(f"host:fusion_memory_utilisation:ratio{{{OF_HOST}}}", "{{host}}"),),
-            Unit.RATIO,
-            most=1.0,
-            absent=_OFF,
-        ),
-        Lines(
-            "Memory",
-            "Memory of the host for VMs, and memory that they hold.",
-            (
-                Query(f"fusion_host_memory_bytes{{{OF_HOST}}}", "capacity"),
-                Query(f"fusion_host_memory_used_bytes{{{OF_HOST}}}", "held"),
-            ),
-            Unit.BYTES,
-            absent=_OFF,
         ),
     ),
 )
@@ -247,11 +272,13 @@ _GPUS = PanelRow(
     features.GPUS,
 )
 
+_ALL = PanelRow("All hosts", (HOSTS_NOW,))
+
 HOST = Dashboard(
     "host",
     "Host",
-    "One host: state, VMs, CPU and memory.",
+    "One host: CPU, memory, network, disk, state and VMs.",
     (variables.DATACENTER, variables.CLUSTERS, variables.HOST),
-    (_ALL, _STATE, _PROCESSORS, _MEMORY, _OVERCOMMIT, _NUMA, _GPUS),
+    (_OVERVIEW, _UTILISATION, _OVERCOMMIT, _NUMA, _GPUS, _ALL),
     (*FAULTS, migrations(f'{HERE}, source="$host"', f'{HERE}, destination="$host"')),
 )

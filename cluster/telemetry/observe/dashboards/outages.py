@@ -10,6 +10,7 @@ from cluster.telemetry.observe.tables import Column, Table
 #: Selectors of the accounts of services and of VMs.
 OF_SERVICES = f'{HERE}, kind="service"'
 OF_VMS = f'{IN_CLUSTERS_OR_NONE}, kind="vm"'
+OF_THIS_VM = f'{HERE}, kind="vm", name="$vm"'
 
 _NO_DOWNTIME = "No downtime"
 

@@ -1,4 +1,4 @@
-"""Dashboard of one VM: hosts, resources, and the view of its clients."""
+"""Dashboard of one VM: resources, hosts, and the view of its clients."""
 
 from __future__ import annotations
 
@@ -6,7 +6,8 @@ from dataclasses import replace
 
 from cluster.telemetry.observe import features, variables
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
-from cluster.telemetry.observe.dashboards.outages import down_now, downtime_by_cause
+from cluster.telemetry.observe.dashboards.availability_graph import VM_AVAILABILITY_GRAPH
+from cluster.telemetry.observe.dashboards.outages import OF_THIS_VM, down_now, downtime_by_cause
 from cluster.telemetry.observe.marks import FAULTS, migrations, restarts
 from cluster.telemetry.observe.panels import (
     Lines,
@@ -29,30 +30,19 @@ from cluster.telemetry.observe.vm_states import (
     vms_now,
 )
 
-_ALL = PanelRow("All VMs", (vms_now("VMs", IN_CLUSTERS, "No host reports a VM"),))
+_NOT_RUNNING = "No host has reported this VM in this time"
+_NO_DISK_LOAD = "This VM has had no 'disk' load in this time"
+_NO_TRAFFIC = "No port of this VM has had traffic"
 
-_ACCOUNT = f'{HERE}, kind="vm", name="$vm"'
 
-_WHERE = PanelRow(
+def _traffic(direction: str, by: str = "") -> str:
+    """Return the bits per emulated second that the VM has ``sent`` or ``received``."""
+    return "8 * " + emulated_rate(f"fusion_port_{direction}_bytes_total{{{OF_VM}}}", by)
+
+
+#: It begins with the first screen.
+_OVERVIEW = PanelRow(
     "VM $vm",
-    (
-        States(
-            "State on each host",
-            "State of the VM as its hosts report it. It continues on another host after a "
-            "migration or a restart; in gaps it has none.",
-            (Query(vm_states(OF_VM), "{{host}}"),),
-            Unit.STATE,
-            height=6,
-            states=SHOWN_VM_STATES,
-        ),
-        replace(restarted_vms(OF_VM), height=6),
-        replace(down_now(_ACCOUNT), height=3, absent="It is not down"),
-        replace(downtime_by_cause("Downtime by cause", _ACCOUNT, width=24), height=5),
-    ),
-)
-
-_PROCESSORS = PanelRow(
-    "CPU and memory",
     (
         Lines(
             "CPU",
@@ -62,7 +52,62 @@ _PROCESSORS = PanelRow(
                 Query(f"fusion_vm_cpu_used_mhz{{{OF_VM}}} * 1e6", "used"),
             ),
             Unit.HERTZ,
+            height=6,
+            absent=_NOT_RUNNING,
         ),
+        Lines(
+            "Memory",
+            "Memory of the VM, whether its guest uses it or not, and the part that an "
+            "overcommitted host has reclaimed by ballooning and swapping.",
+            (
+                Query(f"fusion_vm_memory_bytes{{{OF_VM}}}", "size"),
+                Query(f"fusion_vm_memory_reclaimed_bytes{{{OF_VM}}}", "reclaimed"),
+            ),
+            Unit.BYTES,
+            height=6,
+            absent=_NOT_RUNNING,
+        ),
+        Lines(
+            "Network",
+            "Data that the VM sends and receives at all its ports, per emulated second.",
+            tuple(Query(_traffic(what), what) for what in ("sent", "received")),
+            Unit.BITS_PER_SECOND,
+            height=6,
+            absent=_NO_TRAFFIC,
+            needs=features.NETWORKS,
+        ),
+        Lines(
+            "Disk",
+            "Reads and writes a second that the guest demands and gets, on all its volumes.",
+            tuple(
+                Query(f"fusion_vm_disk_{what}_iops{{{OF_VM}}}", what)
+                for what in ("wanted", "served")
+            ),
+            Unit.PER_SECOND,
+            height=6,
+            absent=_NO_DISK_LOAD,
+            needs=features.DISK_LOAD,
+        ),
+        States(
+            "State on each host",
+            "State of the VM as its hosts report it. It continues on another host after a "
+            "migration or a restart; in gaps it has none.",
+            (Query(vm_states(OF_VM), "{{host}}"),),
+            Unit.STATE,
+            height=5,
+            absent=_NOT_RUNNING,
+            states=SHOWN_VM_STATES,
+        ),
+        VM_AVAILABILITY_GRAPH,
+        replace(down_now(OF_THIS_VM), height=3, absent="It is not down"),
+        replace(restarted_vms(OF_VM), height=5),
+        replace(downtime_by_cause("Downtime by cause", OF_THIS_VM), height=5),
+    ),
+)
+
+_PROCESSORS = PanelRow(
+    "CPU",
+    (
         Lines(
             "CPU ready",
             "Share of time that the VM's vCPUs wait for capacity.",
@@ -80,12 +125,6 @@ _PROCESSORS = PanelRow(
             "Number of vCPUs, which changes by command or with the load.",
             (Query(f"max by (vm_name) (fusion_vm_vcpus{{{OF_VM}}})", "{{vm_name}}"),),
             Unit.NUMBER,
-        ),
-        Lines(
-            "Memory size",
-            "Memory of the VM, whether its guest uses it or not.",
-            (Query(f"max by (vm_name) (fusion_vm_memory_bytes{{{OF_VM}}})", "{{vm_name}}"),),
-            Unit.BYTES,
         ),
         Lines(
             "Quality of service",
@@ -171,26 +210,15 @@ _SCHEDULING = PanelRow(
     features.SCHEDULING,
 )
 
-_NO_DISK_LOAD = "This VM has no 'disk' load"
-
 _DISK = PanelRow(
     "Disk",
     (
-        Lines(
-            "Disk operations",
-            "Reads and writes a second that the guest demands and gets, on all its volumes.",
-            tuple(
-                Query(f"fusion_vm_disk_{what}_iops{{{OF_VM}}}", what)
-                for what in ("wanted", "served")
-            ),
-            Unit.PER_SECOND,
-            absent=_NO_DISK_LOAD,
-        ),
         Lines(
             "IOPS by volume",
             "Reads and writes a second that the guest gets of each volume.",
             (Query(f"fusion_vm_volume_served_iops{{{OF_VM}}}", "volume {{volume}}"),),
             Unit.PER_SECOND,
+            width=24,
             absent=_NO_DISK_LOAD,
         ),
     ),
@@ -204,14 +232,11 @@ _NETWORK = PanelRow(
             "Traffic of ports",
             "Data that the VM sends and receives at each of its ports, per emulated second.",
             tuple(
-                Query(
-                    "8 * " + emulated_rate(f"fusion_port_{what}_bytes_total{{{OF_VM}}}", "port"),
-                    f"{{{{port}}}} {what}",
-                )
+                Query(_traffic(what, "port"), f"{{{{port}}}} {what}")
                 for what in ("sent", "received")
             ),
             Unit.BITS_PER_SECOND,
-            absent="No port of this VM has had traffic",
+            absent=_NO_TRAFFIC,
         ),
         Lines(
             "Refused requests",
@@ -229,11 +254,13 @@ _NETWORK = PanelRow(
     features.NETWORKS,
 )
 
+_ALL = PanelRow("All VMs", (vms_now("VMs", IN_CLUSTERS, "No host reports a VM"),))
+
 VM = Dashboard(
     "vm",
     "VM",
-    "One VM: state, hosts, clients, CPU, memory, disk and network.",
+    "One VM: CPU, memory, network, disk, state, hosts and clients.",
     (variables.DATACENTER, variables.CLUSTERS, variables.VM),
-    (_ALL, _WHERE, _CLIENTS, _PROCESSORS, _DISK, _NETWORK, _SCHEDULING),
+    (_OVERVIEW, _CLIENTS, _PROCESSORS, _DISK, _NETWORK, _SCHEDULING, _ALL),
     (*FAULTS, restarts(OF_VM), migrations(OF_VM)),
 )

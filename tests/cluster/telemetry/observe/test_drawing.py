@@ -142,18 +142,34 @@ def test_a_selection_is_offered_only_where_every_panel_follows_it() -> None:
     for name, document in written().items():
         own = {each["name"] for each in document["templating"]["list"]} & {"host", "vm"}
         shown = [panel for panel in all_panels(document) if panel["type"] != "row"]
-        for panel in shown[name in ("host", "vm") :]:  # below the table of all
+        for panel in shown[:-1] if name in ("host", "vm") else shown:  # but the table of all
             for variable in own:
                 assert all(f"${variable}" in it["expr"] for it in panel["targets"]), panel["title"]
 
 
 @pytest.mark.parametrize("name", ["host", "vm"])
-def test_details_are_about_one_thing_below_a_table_of_all(name: str) -> None:
-    document = written("tour")[name]
+@pytest.mark.parametrize("scenario", ["tour", "demo", ""])
+def test_details_begin_with_their_resources_and_end_with_a_table_of_all(
+    name: str, scenario: str
+) -> None:
+    document = written(scenario)[name]
     (variable,) = [each for each in document["templating"]["list"] if each["name"] == name]
     assert not variable["multi"]
     assert not variable["includeAll"]
-    assert document["panels"][1]["type"] == "table"
+    graphs = [(it["title"], it["type"]) for it in first_screen(document).values()][:4]
+    assert graphs == [(title, "timeseries") for title in ("CPU", "Memory", "Network", "Disk")]
+    *_, last = (it for it in document["panels"] if it["type"] != "row")
+    assert (last["title"], last["type"]) == ({"host": "Hosts", "vm": "VMs"}[name], "table")
+
+
+@pytest.mark.parametrize("name", ["host", "vm"])
+@pytest.mark.parametrize(("title", "key"), [("Network", "'networks'"), ("Disk", "'disk'")])
+def test_a_graph_of_a_missing_feature_names_its_key(name: str, title: str, key: str) -> None:
+    def reason(scenario: str) -> str:
+        return first_screen(written(scenario)[name])[title]["fieldConfig"]["defaults"]["noValue"]
+
+    assert reason("migration").startswith(f"Needs {key}")
+    assert reason("") == f"{reason('tour')}. {reason('migration')}"
 
 
 @pytest.mark.parametrize("scenario", ["tour", "demo", ""])

@@ -58,6 +58,15 @@ def test_an_outage_between_two_scrapes_is_a_dip_with_the_area_of_its_downtime(re
     assert area_s > 2
 
 
+def test_a_vm_shows_only_its_own_outages(replay):
+    def lowest(name, until_s):
+        (line,) = replay.dashboard("vm", until_s, vm=[name]).lines("Availability").values()
+        return min(line.values())
+
+    assert lowest("app", 55) < lowest("other", 55) == 1
+    assert lowest("other", END_S) == pytest.approx(0)
+
+
 def test_without_services_and_clients_it_has_the_share_of_the_vms_that_should_run(tmp_path):
     content = estate("vsphere", *VMS) | {"services": []}
     crash = Fault(FaultKind.HOST_CRASH, 20.0, 900.0, ("h1",))
