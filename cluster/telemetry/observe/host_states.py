@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from cluster.telemetry.observe.panels import FULLNESS, Colour, Palette, States, Unit
-from cluster.telemetry.observe.queries import IN_CLUSTERS, Query, relabelled
+from cluster.telemetry.observe.queries import IN_CLUSTERS, OF_HOST, Query, relabelled
 from cluster.telemetry.observe.tables import Column, Table
+from cluster.telemetry.observe.vrm_gaps import UNKNOWN, VRM_IS_SILENT
 from fusion.health.troubles import HostTrouble
 from fusion.hosts.states import HostState
 
-#: Text of panels that have no data without the VRM.
-NO_VRM = "No VRM"
+_NO_RECORDS = "The VRM has not responded in this time"
 
 #: Pattern of the states of hosts that are silent, cut off or dead.
 FAILED_STATES = "disconnected|isolated|faulty"
@@ -37,6 +37,9 @@ WORD_COLOURS: Palette = tuple((_WORDS.get(state, state), colour) for state, colo
 #: As in ``fusion status``, the lack of a quorum is shown in place of the state that it causes.
 SHOWN_STATES: Palette = (*WORD_COLOURS, ("no quorum", Colour.BAD))
 
+#: Without the VRM, a timeline can only tell whether a host responds to scrapes.
+TIMELINE_STATES: Palette = (*SHOWN_STATES, UNKNOWN, ("no metrics", Colour.BAD))
+
 
 def with_words(expression: str) -> str:
     """Return ``expression`` with the words of ``WORD_COLOURS`` in its label ``state``."""
@@ -58,6 +61,13 @@ def state_numbers(selector: str) -> str:
     return "\nor ".join(f"{series} * {number}" for number, series in numbered)
 
 
+def _without_vrm(hosts: str, selector: str) -> str:
+    """Return places in ``TIMELINE_STATES`` for ``hosts`` while the VRM does not respond."""
+    unknown, no_metrics = len(SHOWN_STATES), len(SHOWN_STATES) + 1
+    responding = f"{unknown} + 0 * {hosts} and on (host) fusion_host_up{{{selector}}}"
+    return f"({responding} or {no_metrics} + 0 * {hosts}) and on () {VRM_IS_SILENT}"
+
+
 class _WorstHosts(Query):
     """States of hosts, limited in a way that computes nothing for each normal host at each step."""
 
@@ -66,9 +76,11 @@ class _WorstHosts(Query):
         ranks = " or ".join(
             f"max_over_time({each}[$__range] @ end()) * {number}" for number, each in enumerate(of)
         )
-        chosen = f"and on (host) topk({series}, max by (host) ({ranks}))"
+        worst = f"topk({series}, max by (host) ({ranks}))"
+        chosen = f"and on (host) {worst}"
         others = " or ".join(f"{each} * {number}" for number, each in enumerate(of) if number)
-        return f"max by (host) (0 * ({of[0]} {chosen})\nor ({others}) {chosen})"
+        recorded = f"max by (host) (0 * ({of[0]} {chosen})\nor ({others}) {chosen})"
+        return f"{recorded}\nor {_without_vrm(worst, IN_CLUSTERS)}"
 
 
 def host_states(width: int, height: int = 8) -> States:
@@ -81,9 +93,27 @@ def host_states(width: int, height: int = 8) -> States:
         Unit.STATE,
         width=width,
         height=height,
-        states=SHOWN_STATES,
+        absent=_NO_RECORDS,
+        states=TIMELINE_STATES,
     )
 
+
+def _state_of_this_host() -> Query:
+    recorded = Query(state_numbers(OF_HOST), "{{host}}")
+    host = f"max by (host) (last_over_time(fusion_vrm_host_state{{{OF_HOST}}}[$__range] @ end()))"
+    expression = f"{recorded.by_legend}\nor {_without_vrm(host, OF_HOST)}"
+    return Query(expression, recorded.legend, ranked_by=recorded.expression)
+
+
+HOST_STATE = States(
+    "State",
+    "State of the host in the VRM's records, also while it does not respond.",
+    (_state_of_this_host(),),
+    Unit.STATE,
+    height=4,
+    absent=_NO_RECORDS,
+    states=TIMELINE_STATES,
+)
 
 HOSTS_NOW = Table(
     "Hosts",
@@ -105,6 +135,7 @@ HOSTS_NOW = Table(
     ),
     width=24,
     height=7,
+    absent="Neither the VRM nor any host responds",
     labels=("host", "cluster"),
     order=("-state",),
 )

@@ -211,6 +211,12 @@ class Stat(Panel):
     instant = True
     kind = "stat"
 
+    def _field_defaults(self) -> dict[str, Any]:
+        # The reason for a missing value would have the colour of the lowest threshold: green.
+        grey = {"text": self.absent or "No data", "color": Colour.IDLE.value, "index": 0}
+        missing = {"type": "special", "options": {"match": "null", "result": grey}}
+        return {**Panel._field_defaults(self), "mappings": [missing]}
+
     def _options(self) -> dict[str, Any]:
         return {
             "reduceOptions": _LAST,

@@ -40,10 +40,12 @@ function Panel({ panel, box, frames, error, title, ...shared }) {
   if (panel.type === 'row') return <h5 style={{ position: 'absolute', ...box, paddingTop: 5 }}>{panel.collapsed ? '›' : '⌄'} {title}</h5>;
   const Drawn = PANELS[panel.type];
   const note = error ?? (Drawn ? panel.fieldConfig?.defaults?.noValue ?? 'No data' : `no preview of ${panel.type}`);
+  // A stat draws its own note, in the colour of a missing value.
+  const isBlank = !frames.length && (error || panel.type !== 'stat');
   return (
     <div id={`panel-${panel.id}`} style={{ position: 'absolute', ...box }}>
       <PanelChrome title={title} width={box.width} height={box.height} padding={['table', 'stat'].includes(panel.type) ? 'none' : 'md'}>
-        {(width, height) => panel.type === 'text' ? <div className="text" dangerouslySetInnerHTML={{ __html: renderMarkdown(panel.options.content) }} /> : !Drawn || !frames.length ? <p className="note">{note}</p> : (
+        {(width, height) => panel.type === 'text' ? <div className="text" dangerouslySetInnerHTML={{ __html: renderMarkdown(panel.options.content) }} /> : !Drawn || isBlank ? <p className="note">{note}</p> : (
           <ErrorBoundary>
             {(caught) => caught.error ? <p className="note failed">{caught.error.message}</p> : <Drawn {...{ panel, frames, width, height }} {...shared} />}
           </ErrorBoundary>

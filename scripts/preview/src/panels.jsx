@@ -26,7 +26,7 @@ function Repeated({ panel, frames, width, height, draw, ...more }) {
 function Stat(props) {
   const { colorMode, graphMode, justifyMode } = props.panel.options;
   // As in the real panel, a single value has no name unless the panel asks for it.
-  const { textMode: asked } = props.panel.options, textMode = asked === 'auto' && props.frames.length === 1 ? 'value' : asked;
+  const { textMode: asked } = props.panel.options, textMode = asked === 'auto' && props.frames.length <= 1 ? 'value' : asked;
   const draw = (value, place) => (
     <BigValue value={value.display} sparkline={value.sparkline} {...place} {...{ colorMode, graphMode, justifyMode, textMode }} />
   );

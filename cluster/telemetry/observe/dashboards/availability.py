@@ -19,7 +19,6 @@ from cluster.telemetry.observe.dashboards.trouble import (
     firing,
 )
 from cluster.telemetry.observe.host_states import (
-    NO_VRM,
     host_states,
 )
 from cluster.telemetry.observe.marks import FAULTS, restarts
@@ -48,6 +47,7 @@ from cluster.telemetry.observe.vm_states import (
     OUTCOMES,
     restarted_vms,
 )
+from cluster.telemetry.observe.vrm_gaps import NO_VRM, VRM_IS_SILENT, with_unknown_state
 from fusion.policy.sites import SiteRole
 
 _RAISED = "fusion_vrm_alarm_raised_seconds"
@@ -213,7 +213,7 @@ _PLATFORM = PanelRow(
         States(
             "Management and quorum",
             "Times at which management was down, a host had no quorum, or a host had yet to return "
-            "from a reset by its watchdog.",
+            "from a reset by its watchdog. While the VRM is not responding, quorum is unknown.",
             (
                 Query(f"fusion_vrm_host_no_quorum{{{IN_CLUSTERS}}}", "{{host}} has no quorum"),
                 Query(
@@ -221,6 +221,7 @@ _PLATFORM = PanelRow(
                     "{{host}} was reset",
                 ),
                 Query(f"max(fusion_vrm_management_down{{{HERE}}}) == 1", "management is down"),
+                Query(VRM_IS_SILENT, "the VRM is not responding"),
             ),
             Unit.STATE,
             width=24,
@@ -339,12 +340,14 @@ _PAIRS = PanelRow(
 _PROTECTED = PanelRow(
     "Protected VMs",
     (
-        States(
-            "Protection",
-            "Whether each VM with fault tolerance has a complete standby.",
-            (Query(f"1 - fusion_vrm_vm_protected{{{HERE}}}", "{{vm_name}}"),),
-            Unit.STATE,
-            states=(("protected", Colour.GOOD), ("unprotected", Colour.WARN)),
+        with_unknown_state(
+            States(
+                "Protection",
+                "Whether each VM with fault tolerance has a complete standby.",
+                (Query(f"1 - fusion_vrm_vm_protected{{{HERE}}}", "{{vm_name}}"),),
+                Unit.STATE,
+                states=(("protected", Colour.GOOD), ("unprotected", Colour.WARN)),
+            )
         ),
         Lines(
             "Delay by checkpoints",

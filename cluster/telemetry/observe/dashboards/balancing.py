@@ -4,9 +4,6 @@ from __future__ import annotations
 
 from cluster.telemetry.observe import features, variables
 from cluster.telemetry.observe.dashboard import Annotation, Dashboard, PanelRow
-from cluster.telemetry.observe.host_states import (
-    NO_VRM,
-)
 from cluster.telemetry.observe.marks import FAULTS
 from cluster.telemetry.observe.panels import (
     ANY_IS_WORTH_A_LOOK,
@@ -23,6 +20,7 @@ from cluster.telemetry.observe.queries import (
     counted,
 )
 from cluster.telemetry.observe.tables import Bars
+from cluster.telemetry.observe.vrm_gaps import NO_VRM
 
 _READY = "fusion_vm_cpu_ready_seconds_total"
 
@@ -34,12 +32,14 @@ _NUMBERS = PanelRow(
             "Clusters that are unbalanced although no move has helped for several plans.",
             (
                 Query(
-                    f"sum(fusion_vrm_balancing_unbalanced{{{IN_CLUSTERS}}}) or vector(0)",
+                    f"sum(fusion_vrm_balancing_unbalanced{{{IN_CLUSTERS}}})"
+                    f" or 0 * max(fusion_vrm_generation{{{HERE}}})",
                     "clusters",
                 ),
             ),
             Unit.NUMBER,
             thresholds=ANY_IS_WORTH_A_LOOK,
+            absent=NO_VRM,
         ),
         Stat(
             "Largest imbalance",

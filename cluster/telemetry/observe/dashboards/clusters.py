@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cluster.telemetry.observe.host_states import FAILED_STATES, NO_VRM
+from cluster.telemetry.observe.host_states import FAILED_STATES
 from cluster.telemetry.observe.panels import (
     ANY_IS_BAD,
     FULLNESS,
@@ -14,6 +14,7 @@ from cluster.telemetry.observe.panels import (
 )
 from cluster.telemetry.observe.queries import IN_CLUSTERS, Query
 from cluster.telemetry.observe.tables import Column, Table
+from cluster.telemetry.observe.vrm_gaps import NO_VRM, with_unknown_state
 
 _CPU_USE = f"cluster:fusion_cpu_utilisation:ratio{{{IN_CLUSTERS}}}"
 _VCPUS_PER_CORE = f"cluster:fusion_vcpus_per_core:ratio{{{IN_CLUSTERS}}}"
@@ -69,12 +70,14 @@ CLUSTER_HISTORY = (
         ),
         Unit.RATIO,
     ),
-    States(
-        "Survives the loss of a host",
-        "Whether HA could restart all VMs with HA of a cluster after the loss of any one host.",
-        (Query(_TOLERANCE, "{{cluster}}"),),
-        Unit.STATE,
-        absent="No cluster has VMs with HA, or the VRM does not respond",
-        states=_ANSWERS,
+    with_unknown_state(
+        States(
+            "Survives the loss of a host",
+            "Whether HA could restart all VMs with HA of a cluster after the loss of any one host.",
+            (Query(_TOLERANCE, "{{cluster}}"),),
+            Unit.STATE,
+            absent="No cluster has VMs with HA, or the VRM does not respond",
+            states=_ANSWERS,
+        )
     ),
 )

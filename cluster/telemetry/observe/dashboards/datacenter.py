@@ -19,7 +19,6 @@ from cluster.telemetry.observe.dashboards.trouble import (
 from cluster.telemetry.observe.host_states import (
     FAILED_STATES,
     HOSTS_NOW,
-    NO_VRM,
     WORD_COLOURS,
     host_states,
     with_words,
@@ -45,6 +44,7 @@ from cluster.telemetry.observe.queries import (
 )
 from cluster.telemetry.observe.tables import Bars
 from cluster.telemetry.observe.vm_states import VM_COLOURS
+from cluster.telemetry.observe.vrm_gaps import NO_VRM
 
 _REQUESTS = f"fusion_agent_orders_total{{{HERE}}}"
 _REQUEST_RATES = f"sum by (kind, outcome) (rate({_REQUESTS}[$__rate_interval]))"

@@ -4,16 +4,11 @@ from __future__ import annotations
 
 from cluster.telemetry.observe import features, variables
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
-from cluster.telemetry.observe.host_states import (
-    HOSTS_NOW,
-    SHOWN_STATES,
-    state_numbers,
-)
+from cluster.telemetry.observe.host_states import HOST_STATE, HOSTS_NOW
 from cluster.telemetry.observe.marks import FAULTS, migrations
 from cluster.telemetry.observe.panels import (
     Heat,
     Lines,
-    States,
     Unit,
 )
 from cluster.telemetry.observe.queries import (
@@ -85,14 +80,7 @@ _OVERVIEW = PanelRow(
             absent="No VM with a disk load has run on the host in this time",
             needs=features.DISK_LOAD,
         ),
-        States(
-            "State",
-            "State of the host in the VRM's records, also while it does not respond.",
-            (Query(state_numbers(OF_HOST), "{{host}}"),),
-            Unit.STATE,
-            height=4,
-            states=SHOWN_STATES,
-        ),
+        HOST_STATE,
         Table(
             "Hardware",
             "Constant properties of the host.",

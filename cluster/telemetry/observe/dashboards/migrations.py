@@ -5,9 +5,6 @@ from __future__ import annotations
 from cluster.telemetry.metrics.vrm_entities import LATEST_MIGRATIONS
 from cluster.telemetry.observe import variables
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
-from cluster.telemetry.observe.host_states import (
-    NO_VRM,
-)
 from cluster.telemetry.observe.links import TO_HOST
 from cluster.telemetry.observe.marks import FAULTS, migrations
 from cluster.telemetry.observe.panels import (
@@ -27,6 +24,7 @@ from cluster.telemetry.observe.queries import (
     per_emulated_second,
 )
 from cluster.telemetry.observe.tables import Column, Table
+from cluster.telemetry.observe.vrm_gaps import NO_VRM
 
 
 def _quantiles(metric: str) -> tuple[Query, ...]:

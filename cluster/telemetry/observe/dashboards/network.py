@@ -40,10 +40,11 @@ _NUMBERS = PanelRow(
         Stat(
             "Failed uplinks",
             "Uplinks of the selected hosts that do not work.",
-            (Query(f"count(fusion_uplink_up{{{ON_HOSTS}}} == 0) or vector(0)", "uplinks"),),
+            (Query(f"sum(1 - fusion_uplink_up{{{ON_HOSTS}}})", "uplinks"),),
             Unit.NUMBER,
             width=6,
             thresholds=ANY_IS_BAD,
+            absent="No host",
         ),
         Stat(
             "Busiest uplink",
@@ -59,14 +60,15 @@ _NUMBERS = PanelRow(
             "Hosts that lack the last changes of the network's configuration.",
             (
                 Query(
-                    f"count(fusion_host_network_revision{{{ON_HOSTS}}} < on () group_left ()"
-                    f" max(fusion_host_network_latest_revision{{{HERE}}})) or vector(0)",
+                    f"sum(fusion_host_network_revision{{{ON_HOSTS}}} < bool on () group_left ()"
+                    f" max(fusion_host_network_latest_revision{{{HERE}}}))",
                     "hosts",
                 ),
             ),
             Unit.NUMBER,
             width=6,
             thresholds=ANY_IS_WORTH_A_LOOK,
+            absent="No host",
         ),
         Stat(
             "Revision",

@@ -21,6 +21,7 @@ from cluster.telemetry.observe.queries import (
     relabelled,
 )
 from cluster.telemetry.observe.tables import Bars
+from cluster.telemetry.observe.vrm_gaps import with_unknown_state
 from fusion.storage.conditions import FULL, NEARLY_FULL
 from fusion.storage.pool_spec import Condition
 
@@ -74,15 +75,17 @@ _COLOURS = {Condition.HEALTHY: Colour.GOOD, Condition.DEGRADED: Colour.WARN}
 _POOLS = PanelRow(
     "Disks on hosts",
     (
-        States(
-            "Condition",
-            "Condition of each pool and local datastore: that of its worst volume. Stalled and "
-            "blocked volumes wait.",
-            (Query(_CONDITION, "{{datastore}}"),),
-            Unit.STATE,
-            width=24,
-            height=6,
-            states=tuple((str(each), _COLOURS.get(each, Colour.BAD)) for each in Condition),
+        with_unknown_state(
+            States(
+                "Condition",
+                "Condition of each pool and local datastore: that of its worst volume. Stalled and "
+                "blocked volumes wait.",
+                (Query(_CONDITION, "{{datastore}}"),),
+                Unit.STATE,
+                width=24,
+                height=6,
+                states=tuple((str(each), _COLOURS.get(each, Colour.BAD)) for each in Condition),
+            )
         ),
         States(
             "Missing hosts",
@@ -100,14 +103,16 @@ _POOLS = PanelRow(
             most=1.0,
             absent="None was reported",
         ),
-        States(
-            "Witness",
-            "Whether a vSAN with two hosts reaches its witness. Without it, the loss of a host "
-            "blocks all volumes.",
-            (Query(f"fusion_datastore_witness_up{{{HERE}}}", "{{datastore}}"),),
-            Unit.STATE,
-            absent="No pool has a witness",
-            states=(("missing", Colour.BAD), ("up", Colour.GOOD)),
+        with_unknown_state(
+            States(
+                "Witness",
+                "Whether a vSAN with two hosts reaches its witness. Without it, the loss of a host "
+                "blocks all volumes.",
+                (Query(f"fusion_datastore_witness_up{{{HERE}}}", "{{datastore}}"),),
+                Unit.STATE,
+                absent="No pool has a witness",
+                states=(("missing", Colour.BAD), ("up", Colour.GOOD)),
+            )
         ),
         Lines(
             "Age of copies",

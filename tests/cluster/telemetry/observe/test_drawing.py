@@ -117,6 +117,13 @@ def test_a_number_without_a_threshold_is_not_green() -> None:
         assert (first["color"] == "green") == bool(others), panel["title"]
 
 
+def test_a_missing_number_is_grey() -> None:
+    for panel in panels("stat"):
+        (mapping,) = panel["fieldConfig"]["defaults"]["mappings"]
+        missing = mapping["options"]
+        assert (missing["match"], missing["result"]["color"]) == ("null", "#808080"), panel["title"]
+
+
 def test_lines_of_hosts_vms_ports_and_clients_are_at_most_twenty() -> None:
     for panel in panels("timeseries"):
         limits = [

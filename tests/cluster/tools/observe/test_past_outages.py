@@ -1,4 +1,4 @@
-"""First screens of replayed runs show past outages, also short ones and power cuts."""
+"""Dashboards of replayed runs show past outages, also short ones and power cuts."""
 
 import shutil
 from dataclasses import replace
@@ -18,7 +18,8 @@ VMS = (vm("app", 5), vm("other", 5, "h2"), vm("spare", 5, "h3"))
 STOP_SPARE = SentRequest(
     10.0, "/fusion.v1.Vrm/StopVm", vrm_pb2.VmOrder(request_id="stop", vm="spare")
 )
-WITH_SERVICE = estate("none", *VMS, hosts=[HOSTS | {"boot": "5s"}])
+NETWORKS = {"port_groups": [{"name": "office", "vlan": 10}]}
+WITH_SERVICE = estate("none", *VMS, hosts=[HOSTS | {"boot": "5s"}], networks=NETWORKS)
 
 #: It begins and ends between two scrapes.
 SHORT_HANG = Fault(FaultKind.HOST_HANG, 30.6, 3.0, ("h1",))
@@ -65,6 +66,61 @@ def test_a_vm_shows_only_its_own_outages(replay):
 
     assert lowest("app", 55) < lowest("other", 55) == 1
     assert lowest("other", END_S) == pytest.approx(0)
+
+
+def states_at(shown, title, at_s):
+    """Return the state of each row of a timeline that has one at ``at_s``."""
+    (mapping,) = shown.panel(title)["fieldConfig"]["defaults"]["mappings"]
+    return {
+        name: mapping["options"][f"{line[at_s]:.0f}"]["text"]
+        for name, line in shown.lines(title).items()
+        if at_s in line
+    }
+
+
+@pytest.mark.parametrize(
+    ("dashboard", "title", "healthy", "in_the_cut"),
+    [
+        ("availability", "Management and quorum", {}, {"the VRM is not responding": "yes"}),
+        ("host", "State", {"h1": "normal"}, {"h1": "no metrics"}),
+        (
+            "datacenter",
+            "States of hosts",
+            dict.fromkeys(("h1", "h2", "h3"), "normal"),
+            dict.fromkeys(("h1", "h2", "h3"), "no metrics"),
+        ),
+    ],
+)
+def test_timelines_show_a_power_cut(replay, dashboard, title, healthy, in_the_cut):
+    shown = replay.dashboard(dashboard, END_S)
+    course = [states_at(shown, title, at_s) for at_s in (HEALTHY_S, IN_THE_CUT_S, END_S)]
+    assert course == [healthy, in_the_cut, healthy]
+
+
+@pytest.mark.parametrize(
+    ("dashboard", "title"),
+    [
+        ("balancing", "Unbalanced clusters"),
+        ("network", "Failed uplinks"),
+        ("network", "Outdated hosts"),
+    ],
+)
+def test_counts_of_problems_have_no_value_without_evidence(replay, dashboard, title):
+    def values(at_s):
+        lines = replay.dashboard(dashboard, at_s).lines(title)
+        return [value for line in lines.values() for value in line.values()]
+
+    assert (values(HEALTHY_S), values(IN_THE_CUT_S)) == ([0], [])
+
+
+def test_states_are_unknown_and_not_healthy_while_only_the_vrm_is_down(tmp_path):
+    recorded(tmp_path, estate("none", *VMS), 61.0, Fault(FaultKind.VRM_CRASH, 40.0, 90.0, ("vrm",)))
+    with replayed(tmp_path, "run") as replay:
+        shown = replay.dashboard("datacenter", 60)
+        for title in ("States of hosts", "Survives the loss of a host"):
+            assert set(states_at(shown, title, 60).values()) == {"unknown (no VRM)"}, title
+        lines = shown.lines("Availability")
+    assert {name for name, line in lines.items() if 60 in line} == {"client requests"}
 
 
 def test_without_services_and_clients_it_has_the_share_of_the_vms_that_should_run(tmp_path):
