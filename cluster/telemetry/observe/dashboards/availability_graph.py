@@ -1,7 +1,7 @@
 """Graphs of the availability of services, clients and VMs.
 
 Their lines come from sums of downtime, so an outage between two steps is not lost. The launcher
-serves these sums, so they go on during a power cut.
+serves those of the accounts, which go on during a power cut.
 """
 
 from __future__ import annotations
@@ -18,30 +18,44 @@ from cluster.telemetry.observe.queries import (
 )
 from cluster.telemetry.observe.request_shares import answered_share
 
-_TIME = f"fusion_time_seconds{{{HERE}}}"
-
-#: Emulated seconds since the last step; nothing while time is paused.
-_ELAPSED = f"(max({_TIME}) - max({_TIME} offset $__interval) > 0)"
-
 #: Sums of floats can differ by less than this without any new downtime.
 _ROUNDING_S = 0.001
+
+
+def _growth(metric: str, by: str = "") -> str:
+    """Return the growth of ``metric`` since the last step, whichever node has served it."""
+    series = f"{metric}{{{HERE}}}"
+    return f"(max by ({by}) ({series}) - max by ({by}) ({series} offset $__interval))"
+
+
+def _share_of_step(lost: str, clock: str) -> str:
+    """Return ``lost`` seconds as a share of the last step; nothing while time is paused.
+
+    An outage that is noticed late adds more than one step at once.
+    """
+    return f"clamp({lost} / on () group_left () ({_growth(clock)} > 0), 0, 1)"
 
 
 def _lost_share(accounts: str) -> str:
     """Return the share of the last step that each account has lost, if it has lost any.
 
     These sums are no counters: a series begins with its first outage, and seconds can move to
-    another cause. An outage that is noticed late adds more than one step at once.
+    another cause.
     """
     lost = f"fusion_outage_lost_seconds{{{accounts}}}"
     now, before = f"sum by (name) ({lost})", f"sum by (name) ({lost} offset $__interval)"
     added = f"(({now} - {before} or {now}) > {_ROUNDING_S})"
-    return f"clamp_max({added} / on () group_left () {_ELAPSED}, 1)"
+    return _share_of_step(added, "fusion_time_seconds")
 
 
 def _services() -> str:
-    with_outage = relabelled(f"1 - {_lost_share(OF_SERVICES)}", "service", "${1}", "name", "(.+)")
-    return f"{with_outage} or on (service) fusion_service_up{{{HERE}}}"
+    """Return the VRM's measurement, or else the accounts, which lag behind it by some seconds."""
+    at_present = f"fusion_service_up{{{HERE}}}"
+    lost = _growth("fusion_service_lost_seconds_total", "service")
+    share = _share_of_step(lost, "fusion_vrm_clock_seconds")
+    measured = f"1 - {share} and on (service) {at_present}"
+    accounted = relabelled(f"1 - {_lost_share(OF_SERVICES)}", "service", "${1}", "name", "(.+)")
+    return f"{measured} or on (service) {accounted} or on (service) {at_present}"
 
 
 def _vms() -> str:

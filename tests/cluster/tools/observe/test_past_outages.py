@@ -7,6 +7,7 @@ import pytest
 
 from cluster.rpc.v1 import vrm_pb2
 from cluster.simulated.runs.changes import SentRequest
+from cluster.telemetry.metrics.discovery import SCRAPE_S
 from fusion.chaos.faults.kinds import FaultKind
 from fusion.chaos.faults.schedule import Fault
 from tests.support.availability.cold_starts import HOSTS, estate, vm
@@ -49,14 +50,29 @@ def test_a_power_cut_is_shown_in_a_range_that_has_no_metrics_of_the_vrm(replay):
     assert [lines[name][10] for name in ("service shop", "VMs")] == pytest.approx([0, 0])
 
 
+def area_and_downtime_s(shown):
+    """Return the area above the line of the service, and its downtime in the table."""
+    (shop,) = shown.rows("Services and their objectives")
+    shares = shown.lines("Availability")["service shop"].values()
+    return sum(SCRAPE_S * (1 - share) for share in shares), shop["downtime"]
+
+
 def test_an_outage_between_two_scrapes_is_a_dip_with_the_area_of_its_downtime(replay):
     shown = replay.dashboard("datacenter", 55)
-    over = {"start": shown.from_s, "end": shown.to_s, "step": 5}
+    over = {"start": shown.from_s, "end": shown.to_s, "step": SCRAPE_S}
     assert replay.prometheus.numbers("fusion_service_up < 1", **over) == 0
-    (shop,) = shown.rows("Services and their objectives")
-    area_s = sum(5 * (1 - share) for share in shown.lines("Availability")["service shop"].values())
-    assert area_s == pytest.approx(shop["downtime"], abs=0.1)
+    area_s, downtime_s = area_and_downtime_s(shown)
+    assert area_s == pytest.approx(downtime_s, abs=0.1)
     assert area_s > 2
+
+
+def test_flapping_is_shown_with_the_area_of_its_downtime(tmp_path):
+    hangs = [replace(SHORT_HANG, at_s=at_s) for at_s in (23.0, 33.0, 43.0)]  # across scrapes
+    recorded(tmp_path, WITH_SERVICE, 61.0, *hangs)
+    with replayed(tmp_path, "run") as replay:
+        area_s, downtime_s = area_and_downtime_s(replay.dashboard("datacenter", 60))
+    assert area_s == pytest.approx(downtime_s, abs=0.5)
+    assert area_s > 6
 
 
 def test_a_vm_shows_only_its_own_outages(replay):
