@@ -28,33 +28,38 @@ def _growth(metric: str, by: str = "") -> str:
     return f"(max by ({by}) ({series}) - max by ({by}) ({series} offset $__interval))"
 
 
-def _share_of_step(lost: str, clock: str) -> str:
-    """Return ``lost`` seconds as a share of the last step; nothing while time is paused.
-
-    An outage that is noticed late adds more than one step at once.
-    """
-    return f"clamp({lost} / on () group_left () ({_growth(clock)} > 0), 0, 1)"
+def _per_second(lost: str, clock: str) -> str:
+    """Return ``lost`` seconds per emulated second of the last step; nothing in a pause."""
+    return f"({lost} / on () group_left () ({_growth(clock)} > 0))"
 
 
-def _lost_share(accounts: str) -> str:
-    """Return the share of the last step that each account has lost, if it has lost any.
+def _accounted_loss(accounts: str, by: str = "") -> str:
+    """Return the downtime per second that accounts have added in the last step, if they have any.
 
-    These sums are no counters: a series begins with its first outage, and seconds can move to
+    Their sums are no counters: a series begins with its first outage, and seconds can move to
     another cause.
     """
     lost = f"fusion_outage_lost_seconds{{{accounts}}}"
-    now, before = f"sum by (name) ({lost})", f"sum by (name) ({lost} offset $__interval)"
-    added = f"(({now} - {before} or {now}) > {_ROUNDING_S})"
-    return _share_of_step(added, "fusion_time_seconds")
+    now, before = f"sum by ({by}) ({lost})", f"sum by ({by}) ({lost} offset $__interval)"
+    # After a power cut, each reading of all VMs' accounts takes long.
+    at_first = f"0 * {now}" if by else "vector(0)"
+    added = f"({now} - ({before} or {at_first}) > {_ROUNDING_S})"
+    return _per_second(added, "fusion_time_seconds")
+
+
+def _rest(lost_share: str) -> str:
+    """Return the available share. An outage that is noticed late loses several steps at once."""
+    return f"clamp(1 - {lost_share}, 0, 1)"
 
 
 def _services() -> str:
     """Return the VRM's measurement, or else the accounts, which lag behind it by some seconds."""
     at_present = f"fusion_service_up{{{HERE}}}"
     lost = _growth("fusion_service_lost_seconds_total", "service")
-    share = _share_of_step(lost, "fusion_vrm_clock_seconds")
-    measured = f"1 - {share} and on (service) {at_present}"
-    accounted = relabelled(f"1 - {_lost_share(OF_SERVICES)}", "service", "${1}", "name", "(.+)")
+    share = _rest(_per_second(lost, "fusion_vrm_clock_seconds"))
+    measured = f"{share} and on (service) {at_present}"
+    by_name = _rest(_accounted_loss(OF_SERVICES, "name"))
+    accounted = relabelled(by_name, "service", "${1}", "name", "(.+)")
     return f"{measured} or on (service) {accounted} or on (service) {at_present}"
 
 
@@ -66,15 +71,15 @@ def _vms() -> str:
     without_power = f'count(fusion_outage_began_seconds{{{OF_VMS}, cause="site-down"}})'
     # A power cut can outlast the VRM's last known count.
     total = f"({last_known(should_run)} or {without_power})"
-    with_outage = f"clamp_min(1 - sum({_lost_share(OF_VMS)}) / {total}, 0)"
-    in_a_pause = f"clamp_min(1 - {down} / {total}, 0)"
+    with_outage = _rest(f"{_accounted_loss(OF_VMS)} / {total}")
+    in_a_pause = _rest(f"{down} / {total}")
     all_work = f"1 + 0 * {switched_on}"
     return f"{with_outage} or {in_a_pause} or {all_work}"
 
 
 def _this_vm() -> str:
     is_reported = f"1 + 0 * max(fusion_vm_state{{{OF_VM}}})"
-    return f"1 - {_lost_share(OF_THIS_VM)} or on () {is_reported}"
+    return f"{_rest(_accounted_loss(OF_THIS_VM))} or {is_reported}"
 
 
 AVAILABILITY_GRAPH = Shares(
