@@ -1,6 +1,7 @@
 """Replayed dashboards tell outages as their accounts do, and tell clusters apart."""
 
 import shutil
+from itertools import groupby
 
 import pytest
 
@@ -57,7 +58,11 @@ def test_a_simulated_day_has_a_mark_for_each_restart(tmp_path):
     recorded(tmp_path, content, 86400.0, *cuts, skips_quiet=True)
     with replayed(tmp_path, "run") as replay:
         marks = replay.dashboard("availability").marks("VM restarted")
+        lines = replay.dashboard("datacenter").lines("Availability")
     assert sum(len(each["values"]) for each in marks) == len(cuts)
+    for name in ("service shop", "VMs"):
+        dips = [is_dip for is_dip, _ in groupby(share < 0.9 for share in lines[name].values())]
+        assert sum(dips) == len(cuts), name
 
 
 def test_a_run_that_ends_with_a_skip_is_shown_to_its_end(tmp_path):
