@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from cluster.telemetry.observe.alerts import last_states
+from cluster.telemetry.observe.alerts.causes import RECENT_TRIGGER
 from cluster.telemetry.observe.request_shares import REQUESTS, answered_share
 from cluster.telemetry.observe.timing import Timing, over_window
 
@@ -121,6 +122,11 @@ def recordings(datacenter: str, timing: Timing) -> tuple[Recording, ...]:
             # One series, whichever node of the VRM is active.
             "service:fusion_lost:seconds",
             f"max by (datacenter, service) (fusion_service_lost_seconds_total{{{of}}})",
+        ),
+        Recording(
+            RECENT_TRIGGER,
+            f'fusion_outage_last_down_seconds{{{of},cause!="no-answer"}}'
+            f" >= scalar(min(min_over_time(fusion_time_seconds{{{of}}}[{window}])))",
         ),
         Recording(
             # Emulated seconds per second: 0 in a pause.

@@ -25,6 +25,9 @@ _TITLES = {"vm_name": "VM", "alertname": "alert", "core_mhz": "MHz", "cpu_genera
 #: Pixels of a column. In a narrow window, a table then scrolls sideways and cuts no digits off.
 _LEAST_WIDTH = 120
 
+#: Title and pixels of the column that counts the members of a group.
+_COUNT, _COUNT_WIDTH = "count", 65
+
 
 @dataclass(frozen=True, slots=True)
 class Column(Query):
@@ -134,7 +137,50 @@ class Table(Panel):
         return [
             {"id": "merge", "options": {}},
             {"id": "organize", "options": organized},
+            *self._groupings(),
             *({"id": "sortBy", "options": {"sort": [each]}} for each in sorts),
+        ]
+
+    def _groupings(self) -> list[dict[str, Any]]:
+        return []
+
+
+@dataclass(frozen=True, slots=True)
+class GroupedTable(Table):
+    """Table with one row for each value of its first label. PromQL cannot join texts; Grafana can.
+
+    A row lists all values of the labels in ``listed``, and counts those of the first one. It has
+    the highest value of each query, and the first of each other label.
+    """
+
+    listed: tuple[str, ...] = ()
+
+    def _overrides(self) -> list[dict[str, Any]]:
+        narrow = {"custom.width": _COUNT_WIDTH, "custom.minWidth": _COUNT_WIDTH}
+        return [*Table._overrides(self), override(_COUNT, narrow)]
+
+    def _groupings(self) -> list[dict[str, Any]]:
+        key, *others = map(self._title, self.labels)
+        listed = [self._title(label) for label in self.listed]
+        reducers = {title: ["uniqueValues" if title in listed else "first"] for title in others}
+        reducers[listed[0]].insert(0, "distinctCount")
+        reducers |= {column.legend: ["max"] for column in self.queries}
+        reducers |= {label: ["first"] for label in self.hidden}
+        fields = {
+            key: {"operation": "groupby", "aggregations": []},
+            **{it: {"operation": "aggregate", "aggregations": own} for it, own in reducers.items()},
+        }
+        # Grafana appends the name of the reducer to that of a column.
+        titles = {f"{title} ({own[-1]})": title for title, own in reducers.items()}
+        titles[f"{listed[0]} (distinctCount)"] = _COUNT
+        as_text = [
+            {"targetField": it, "destinationType": "string", "joinWith": ", "} for it in listed
+        ]
+        return [
+            {"id": "sortBy", "options": {"sort": [{"field": listed[0], "desc": False}]}},
+            {"id": "groupBy", "options": {"fields": fields}},
+            {"id": "organize", "options": {"renameByName": titles}},
+            {"id": "convertFieldType", "options": {"conversions": as_text}},
         ]
 
 

@@ -12,7 +12,7 @@ from tests.cluster.telemetry.observe.test_rules import needs_promtool
 from tests.simulated.telemetry.test_alerts_and_health import bare, described
 from tests.support.experiments.one_fault import BY_HAND, datacenter_for, start_fault
 from tests.support.monitoring.scraped_runs import WARNINGS, ScrapedRun
-from tests.support.plugins.seeded_tests import at_night
+from tests.support.plugins.seeded_tests import at_night, rest_at_night
 from tests.support.storage.pools import pool_file
 from tests.support.worlds.simulations import simulate
 
@@ -150,17 +150,18 @@ def test_a_symptom_keeps_its_first_cause_and_its_labels_while_its_wait_changes(t
 
 @pytest.mark.parametrize(
     ("source", "faults", "alarms"),
-    [
-        (
-            pool_file(stall="0s"),
-            [("host_crash", "h1"), ("host_crash", "h2")],
-            {"datastore.blocked", "datastore.degraded", "host.dead"},
-        ),
-        (bare(ha=False), [("reboot", "cna-1")], {"vm.halted"}),
-        (bare(on_guest_fault="leave"), [("guest_crash", "web-1")], {"vm.guest-fault"}),
-    ],
+    rest_at_night(
+        [
+            (
+                pool_file(stall="0s"),
+                [("host_crash", "h1"), ("host_crash", "h2")],
+                {"datastore.blocked", "datastore.degraded", "host.dead"},
+            ),
+            (bare(ha=False), [("reboot", "cna-1")], {"vm.halted"}),
+            (bare(on_guest_fault="leave"), [("guest_crash", "web-1")], {"vm.guest-fault"}),
+        ]
+    ),
 )
-@pytest.mark.nightly
 def test_further_alarms_have_one_alert_each(source, faults, alarms, tmp_path):
     run, firing = under(source, tmp_path, lambda dc: [dc.fault(*it) for it in faults])
 
@@ -168,14 +169,14 @@ def test_further_alarms_have_one_alert_each(source, faults, alarms, tmp_path):
     assert check_alarms(run, firing) >= alarms
 
 
-@pytest.mark.nightly
-def test_no_alarm_of_many_is_left_out(tmp_path):
+@pytest.mark.parametrize("hosts", [2, *at_night(60)])
+def test_no_alarm_of_many_is_left_out(hosts, tmp_path):
     source = bare() | {"hosts_per_process": 10}
-    source["hosts"][0]["count"] = 60
+    source["hosts"][0]["count"] = hosts
     run, firing = under(source, tmp_path, lambda dc: dc.fault("clock_offset", "*", offset="1m"), 5)
 
     assert check_alarms(run, firing) == {"host.clock"}
-    assert len(firing[-1]) == 60
+    assert len(firing[-1]) == hosts
 
 
 @pytest.mark.parametrize(("limit", "percent", "fires"), [(None, 90, True), ("500MHz", 50, False)])

@@ -17,6 +17,7 @@ from fusion.spec import Datacenter
 from tests.support.availability.platform_estates import estate
 from tests.support.experiments.one_fault import BY_HAND, datacenter_for, start_fault
 from tests.support.monitoring.scraped_runs import WARNINGS, ScrapedRun
+from tests.support.plugins.seeded_tests import at_night
 from tests.support.storage.pools import pool_file
 from tests.support.worlds.simulations import launching, simulate
 
@@ -181,7 +182,6 @@ def test_planned_work_fires_none(tmp_path: Path) -> None:
     assert set.union(*run.firing(tmp_path)) <= LOST_REDUNDANCY
 
 
-@pytest.mark.nightly
 def test_planned_work_on_the_tour_fires_none(tmp_path: Path) -> None:
     with simulate(load("tour")) as dc:
         run, db, host = ScrapedRun(dc, WARNINGS), dc.vms["db"], dc.hosts["cna-01"]
@@ -200,12 +200,13 @@ def test_planned_work_on_the_tour_fires_none(tmp_path: Path) -> None:
     assert set.union(*run.firing(tmp_path)) <= LOST_REDUNDANCY
 
 
-@pytest.mark.nightly
-@pytest.mark.parametrize("scenario", ["tour", "demo"])
-def test_an_untouched_scenario_fires_none(scenario: str, tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    ("scenario", "minutes"), [("tour", 1), *at_night(("tour", 15), ("demo", 15))]
+)
+def test_an_untouched_scenario_fires_none(scenario: str, minutes: int, tmp_path: Path) -> None:
     with launching(load(scenario)) as dc:
         run = ScrapedRun(dc, WARNINGS)
-        run.run(15 * 60 // SCRAPE_S)
+        run.run(minutes * 60 // SCRAPE_S)
 
     assert not any(run.firing(tmp_path))
 

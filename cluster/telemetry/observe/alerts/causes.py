@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from cluster.telemetry.observe.timing import RuleTimes
-
 #: Alert of all alarms that have no rule of their own.
 GENERIC_ALERT = "FusionAlarm"
 
@@ -29,6 +27,9 @@ _DISTURBING = (
     *("FusionUplinkFull", "FusionUplinkDown", "FusionDom0Full", "FusionHeartbeatLate"),
 )
 
+#: Recorded series with the ``trigger`` of each service or VM that was down in the last window.
+RECENT_TRIGGER = "outage:fusion_recent_trigger:seconds"
+
 _UNKNOWN = "unknown"
 
 
@@ -49,17 +50,13 @@ def queried(query: str, *labels: str) -> str:
     return f"printf `{query}`{values} | query"
 
 
-def outage_cause(kind: str, label: str, matcher: str, times: RuleTimes) -> str:
+def outage_cause(kind: str, label: str, matcher: str) -> str:
     """Return a template for the wait that began the recent outage of a service or a VM.
 
     ``kind`` is "service" or "vm", and the alert's ``label`` has its name.
     """
     otherwise = possible_causes(label, matcher) if kind == "vm" else _UNKNOWN
-    window_began = f"scalar(min(min_over_time(fusion_time_seconds{{{matcher}}}[{times.window}])))"
-    last_down = (
-        f'fusion_outage_last_down_seconds{{{matcher},kind="{kind}",name=%q,cause!="no-answer"}}'
-    )
-    recent = queried(f"{last_down} >= {window_began}", label)
+    recent = queried(f'{RECENT_TRIGGER}{{{matcher},kind="{kind}",name=%q}}', label)
     return "{{ range " + recent + " }}{{ .Labels.trigger }}{{ else }}" + otherwise + "{{ end }}"
 
 

@@ -40,7 +40,7 @@ def degradation_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple
             "It has lately been down for more of the time than its objective allows. 'fusion "
             "service show {{ $labels.service }}' lists its outages.",
             gaps=(past.in_pause,),
-            cause=outage_cause("service", "service", matcher, times),
+            cause=outage_cause("service", "service", matcher),
         ),
         Alert(
             "FusionClientsFailing",
@@ -51,7 +51,7 @@ def degradation_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple
             "short outages or to a poor link. See 'fusion client list'.",
             lasting=times.settled,
             gaps=(past.in_pause,),
-            cause=outage_cause("vm", "vm_name", matcher, times),
+            cause=outage_cause("vm", "vm_name", matcher),
         ),
         Alert(
             "FusionClientsSlow",

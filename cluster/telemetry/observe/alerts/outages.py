@@ -48,7 +48,7 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
         f' and on () fusion_program_state{{{matcher},state="starting"}}'
         f" unless on () {past.launch_is_over}"
     )
-    cause_of_vm = outage_cause("vm", "vm_name", matcher, times)
+    cause_of_vm = outage_cause("vm", "vm_name", matcher)
     return (
         Alert(
             "FusionServiceDown",
@@ -60,7 +60,7 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
             "'fusion status' names the VMs that do not answer.",
             lasting=times.settled,
             gaps=(f"unless on () fusion_service_up{{{matcher}}}",),
-            cause=outage_cause("service", "service", matcher, times),
+            cause=outage_cause("service", "service", matcher),
         ),
         Alert(
             "FusionVmDown",
@@ -107,7 +107,7 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
             "their states.",
             lasting=times.settled,
             gaps=(),  # probes do not depend on the VRM
-            cause=outage_cause("vm", "probe", matcher, times),
+            cause=outage_cause("vm", "probe", matcher),
         ),
         Alert(
             "FusionSiteDown",

@@ -97,7 +97,7 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
             "Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.",
             lasting=times.settled,
             gaps=(past.without_vrm, still_inactive),
-            cause=outage_cause("vm", "guest_cluster", matcher, times),
+            cause=outage_cause("vm", "guest_cluster", matcher),
         ),
         Alert(
             "FusionGuestClusterNoWrites",
@@ -108,7 +108,7 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
             "Its volume or its datastore is full, or its array does not answer. 'fusion alarm "
             "list' has the reason.",
             lasting=times.settled,
-            cause=outage_cause("vm", "guest_cluster", matcher, times),
+            cause=outage_cause("vm", "guest_cluster", matcher),
         ),
     )
 

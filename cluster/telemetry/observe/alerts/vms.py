@@ -27,7 +27,7 @@ def vm_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             "{{ $labels.vm_name }} was restarted on {{ $labels.host }}",
             "High availability restarted it after its loss ({{ $labels.cause }}). See "
             "'fusion client list' for the effect on clients.",
-            cause=outage_cause("vm", "vm_name", matcher, times),
+            cause=outage_cause("vm", "vm_name", matcher),
         ),
         Alert(
             "FusionGuestFaulty",

@@ -5,6 +5,7 @@ from __future__ import annotations
 from cluster.telemetry.observe import features, variables
 from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
 from cluster.telemetry.observe.dashboards.availability_graph import AVAILABILITY_GRAPH
+from cluster.telemetry.observe.dashboards.firing import SEVERITIES, firing
 from cluster.telemetry.observe.dashboards.outages import (
     OF_VMS,
     SERVICE_CAUSES,
@@ -15,8 +16,6 @@ from cluster.telemetry.observe.dashboards.outages import (
 from cluster.telemetry.observe.dashboards.real_programs import REAL_PROGRAMS
 from cluster.telemetry.observe.dashboards.trouble import (
     OBJECTIVES,
-    SEVERITIES,
-    firing,
 )
 from cluster.telemetry.observe.host_states import (
     host_states,
@@ -232,7 +231,7 @@ _PLATFORM = PanelRow(
         States(
             "Alerts",
             "Firing alerts over time, with their subjects; the most urgent count as highest.",
-            (Query(firing(), "{{alertname}} {{about}}"),),
+            (Query(firing(), "{{name}} {{about}}"),),
             Unit.STATE,
             width=24,
             height=12,

@@ -9,11 +9,10 @@ from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
 from cluster.telemetry.observe.dashboards.availability_graph import AVAILABILITY_GRAPH
 from cluster.telemetry.observe.dashboards.clusters import CLUSTER_HISTORY, CLUSTERS_NOW
 from cluster.telemetry.observe.dashboards.copies import COPIES
+from cluster.telemetry.observe.dashboards.firing import ALERTS_NOW
 from cluster.telemetry.observe.dashboards.outages import down_now
 from cluster.telemetry.observe.dashboards.trouble import (
-    ALERTS_NOW,
     FAULTS_NOW,
-    LEVELS,
     SERVICES_NOW,
 )
 from cluster.telemetry.observe.host_states import (
@@ -153,8 +152,8 @@ _OVERVIEW = PanelRow(
             absent=NO_VRM,
             colours=(("normal", Colour.PLAIN), ("slow", Colour.WARN), ("paused", Colour.WARN)),
         ),
-        replace(ALERTS_NOW, width=14, height=7),
-        replace(down_now(IN_CLUSTERS_OR_NONE), width=10, height=7),
+        ALERTS_NOW,
+        down_now(IN_CLUSTERS_OR_NONE),
     ),
 )
 
@@ -276,6 +275,13 @@ _HEAT = PanelRow(
     ),
 )
 
+_ALARM_LEVELS = (
+    ("warning", Colour.WARN),
+    ("minor", Colour.WARN),
+    ("major", Colour.BAD),
+    ("critical", Colour.BAD),
+)
+
 _CONTROL = PanelRow(
     "Control",
     (
@@ -318,7 +324,7 @@ _CONTROL = PanelRow(
             "Number of the VRM's active alarms, by level ('fusion alarm list').",
             (Query(f"fusion_vrm_alarms{{{HERE}}}", "{{level}}"),),
             Unit.NUMBER,
-            colours=LEVELS,
+            colours=_ALARM_LEVELS,
             stacked=True,
         ),
         Lines(

@@ -1,15 +1,12 @@
-"""Tables of the first screen that name what is wrong, and lead to its dashboard."""
+"""Tables of injected faults and of services, whose rows lead to their dashboards."""
 
 from __future__ import annotations
 
-from collections import defaultdict
-
-from cluster.telemetry.observe import manual
 from cluster.telemetry.observe.dashboard import PanelRow
 from cluster.telemetry.observe.features import SERVICES
 from cluster.telemetry.observe.links import data_link
-from cluster.telemetry.observe.panels import Colour, Palette, Threshold, Unit
-from cluster.telemetry.observe.queries import HERE, IN_CLUSTERS_OR_NONE, NOW, numbered, relabelled
+from cluster.telemetry.observe.panels import Colour, Threshold, Unit
+from cluster.telemetry.observe.queries import HERE, NOW, relabelled
 from cluster.telemetry.observe.row_links import TO_CAUSE, WAY, led_to, without_selection
 from cluster.telemetry.observe.tables import Column, Table
 
@@ -66,109 +63,6 @@ FAULTS_NOW = Table(
     order=("-state", "ago"),
     links={"target": TO_CAUSE},
     widths={"state": 80, "ago": 90},
-)
-
-# Alerts
-
-SEVERITIES: Palette = (("info", Colour.BUSY), ("warning", Colour.WARN), ("critical", Colour.BAD))
-
-#: Labels that can name the subject of an alert. Of those that it has, the last one counts.
-_SUBJECTS = (
-    *("datacenter", "process", "experiment", "cluster", "pair", "node", "site", "group"),
-    *("service", "guest_cluster", "array", "datastore", "host", "uplink"),
-    *("probe", "vm", "vm_name", "port"),
-)
-_ONE_HOST = "[^.]+(?:[.][^.]+)*"
-
-
-def firing() -> str:
-    """Return firing alerts with the label ``about``; values are places in ``SEVERITIES``."""
-    levels = [name for name, _ in SEVERITIES]
-    found = numbered("ALERTS", f'{IN_CLUSTERS_OR_NONE}, alertstate="firing"', "severity", levels)
-    found = f'label_join({found}, "uplink", ".", "host", "nic")'
-    for label in _SUBJECTS:
-        found = relabelled(found, "about", "${1}", label, "(.*[^.])")
-    return found
-
-
-def _firing_with_ways() -> str:
-    found = without_selection(firing(), "availability")
-    by_dashboard = defaultdict(list)
-    for name, section in manual.SECTIONS.items():
-        by_dashboard[section.shown_on].append(name)
-        found = relabelled(found, "section", str(manual.panel_of(name)), "alertname", name)
-    for dashboard, names in by_dashboard.items():
-        found = led_to(found, dashboard, "alertname", "|".join(names))
-    # The process of a single host has its name; that of several has two dots between names.
-    found = f'label_join({found}, "silent", " ", "alertname", "role", "process")'
-    found = led_to(found, "storage", "silent", "FusionProcessDown array .*")
-    found = relabelled(found, "host", "${1}", "silent", f"FusionProcessDown agent ({_ONE_HOST})")
-    found = led_to(found, "host", "silent", f"FusionProcessDown agent {_ONE_HOST}")
-    for label in ("host", "vm_name"):
-        found = relabelled(found, "selected", "${1}", label, "(.+)")
-    return found
-
-
-ALERTS_NOW = Table(
-    "Alerts",
-    "Alerts that fire, the most urgent first. An alert leads to its section of the manual, and its "
-    "subject to the dashboard with the cause.",
-    (Column(_firing_with_ways(), "severity", states=SEVERITIES),),
-    height=6,
-    absent="No alert fires",
-    labels=("alertname", "about"),
-    hidden=(*WAY, "section"),
-    order=("-severity",),
-    links={
-        "alertname": data_link("Show the manual", "alerts", "viewPanel=${__data.fields.section}"),
-        "about": TO_CAUSE,
-    },
-    widths={"alertname": 240, "severity": 90},
-)
-
-# Alarms
-
-LEVELS: Palette = (
-    ("warning", Colour.WARN),
-    ("minor", Colour.WARN),
-    ("major", Colour.BAD),
-    ("critical", Colour.BAD),
-)
-
-
-def _alarms(expression: str) -> str:
-    found = without_selection(expression, "availability")
-    found = relabelled(found, "dashboard", "storage", "alarm", "(array|datastore|volume)[.].*")
-    for dashboard, label in (("host", "host"), ("vm", "vm_name")):
-        found = relabelled(led_to(found, dashboard, label, ".+"), "selected", "${1}", label, "(.+)")
-    return found
-
-
-_RAISED = "fusion_vrm_alarm_raised_seconds"
-
-ALARMS_NOW = Table(
-    "Alarms of the VRM",
-    "The most urgent active alarms, with the time since they were raised (emulated). 'fusion alarm "
-    "list' has their messages.",
-    (
-        Column(
-            _alarms(
-                " or ".join(
-                    f'0 * {_RAISED}{{{HERE}, level="{level}"}} + {number}'
-                    for number, (level, _) in enumerate(LEVELS)
-                )
-            ),
-            "level",
-            states=LEVELS,
-        ),
-        Column(_alarms(f"{NOW} - {_RAISED}{{{HERE}}}"), "ago", Unit.DURATION),
-    ),
-    absent="No alarm is active, or the VRM does not respond",
-    labels=("alarm", "object"),
-    hidden=WAY,
-    order=("-level", "ago"),
-    links={"object": TO_CAUSE},
-    widths={"alarm": 200, "level": 80, "ago": 90},
 )
 
 # Services

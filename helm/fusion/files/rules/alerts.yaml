@@ -365,9 +365,8 @@ groups:
       description: High availability restarted it after its loss ({{ $labels.cause }}). See 'fusion client
         list' for the effect on clients.
       role: symptom
-      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
-        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.vm_name
-        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+      cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
+        $labels.vm_name | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
         and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
         $labels.vm_name | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host $it.Labels.datastore
         $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
@@ -488,9 +487,8 @@ groups:
         $labels.service | query }} Down for {{ .Value | humanizeDuration }}; now: {{ .Labels.wait }}.{{
         end }} ''fusion status'' names the VMs that do not answer.'
       role: symptom
-      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="service",name=%q,cause!="no-answer"}
-        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.service
-        | query }}{{ .Labels.trigger }}{{ else }}unknown{{ end }}'
+      cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="service",name=%q}`
+        $labels.service | query }}{{ .Labels.trigger }}{{ else }}unknown{{ end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=14'
       manual: docs/guides/alerts.md#fusionservicedown
@@ -514,9 +512,8 @@ groups:
         $labels.vm_name | query }} Down for {{ .Value | humanizeDuration }}; now: {{ .Labels.wait }}.{{
         end }} ''fusion status'' says when it is expected back.'
       role: symptom
-      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
-        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.vm_name
-        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+      cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
+        $labels.vm_name | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
         and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
         $labels.vm_name | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host $it.Labels.datastore
         $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
@@ -542,9 +539,8 @@ groups:
       description: 'They had answers before. If the VM runs, check its guest, its storage and its network:
         ''fusion net trace client {{ $labels.vm }} --port N''.'
       role: symptom
-      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
-        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.vm_name
-        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+      cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
+        $labels.vm_name | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
         and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
         $labels.vm_name | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host $it.Labels.datastore
         $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
@@ -567,9 +563,8 @@ groups:
       description: 'They cannot show an outage. Check the way to the VM: ''fusion net trace client {{
         $labels.vm }} --port N''.'
       role: symptom
-      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
-        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.vm_name
-        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+      cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
+        $labels.vm_name | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
         and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
         $labels.vm_name | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host $it.Labels.datastore
         $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
@@ -592,9 +587,8 @@ groups:
       description: The real programs that it calls do not answer as expected. 'fusion status' shows their
         states.
       role: symptom
-      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
-        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.probe
-        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+      cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
+        $labels.probe | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
         and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
         $labels.probe | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host $it.Labels.datastore
         $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'
@@ -747,9 +741,9 @@ groups:
       summary: Guest cluster {{ $labels.guest_cluster }} has no active member
       description: Its clients get no answers. 'fusion guest-cluster list' has the roles of its members.
       role: symptom
-      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
-        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.guest_cluster
-        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+      cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
+        $labels.guest_cluster | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf
+        `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
         and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
         $labels.guest_cluster | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host
         $it.Labels.datastore $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{
@@ -774,9 +768,9 @@ groups:
       description: Its volume or its datastore is full, or its array does not answer. 'fusion alarm list'
         has the reason.
       role: symptom
-      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
-        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.guest_cluster
-        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+      cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
+        $labels.guest_cluster | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf
+        `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
         and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
         $labels.guest_cluster | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host
         $it.Labels.datastore $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{
@@ -992,9 +986,8 @@ groups:
       description: It has lately been down for more of the time than its objective allows. 'fusion service
         show {{ $labels.service }}' lists its outages.
       role: symptom
-      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="service",name=%q,cause!="no-answer"}
-        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.service
-        | query }}{{ .Labels.trigger }}{{ else }}unknown{{ end }}'
+      cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="service",name=%q}`
+        $labels.service | query }}{{ .Labels.trigger }}{{ else }}unknown{{ end }}'
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=49'
       manual: docs/guides/alerts.md#fusionservicebudgetburn
@@ -1019,9 +1012,8 @@ groups:
       description: Its clients have lost more than 5% of their requests, to short outages or to a poor
         link. See 'fusion client list'.
       role: symptom
-      cause: '{{ range printf `fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="vm",name=%q,cause!="no-answer"}
-        >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))` $labels.vm_name
-        | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
+      cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="vm",name=%q}`
+        $labels.vm_name | query }}{{ .Labels.trigger }}{{ else }}{{ range $place, $it := printf `ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate"}
         and on (host) fusion_vm_state{datacenter="@datacenter@",vm_name=%q} or ALERTS{datacenter="@datacenter@",alertstate="firing",alertname=~"FusionArrayUnreachable|FusionHostStorageLost|FusionDatastoreFull|FusionStorageSlow|FusionArrayOverloaded|FusionCpuContention|FusionHostSwapping|FusionUplinkFull|FusionUplinkDown|FusionDom0Full|FusionHeartbeatLate",host=""}`
         $labels.vm_name | query }}{{ if $place }}, {{ else }}possibly {{ end }}{{ or $it.Labels.host $it.Labels.datastore
         $it.Labels.array }} ({{ $it.Labels.alertname }}){{ else }}unknown{{ end }}{{ end }}'

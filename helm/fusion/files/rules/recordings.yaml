@@ -50,6 +50,8 @@ groups:
       by (datacenter, client, vm) (fusion_client_requests_total{datacenter="@datacenter@"})
   - record: service:fusion_lost:seconds
     expr: max by (datacenter, service) (fusion_service_lost_seconds_total{datacenter="@datacenter@"})
+  - record: outage:fusion_recent_trigger:seconds
+    expr: fusion_outage_last_down_seconds{datacenter="@datacenter@",cause!="no-answer"} >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))
   - record: datacenter:fusion_clock:rate
     expr: max by (datacenter) ((deriv(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]) and
       fusion_vrm_clock_seconds{datacenter="@datacenter@"}))

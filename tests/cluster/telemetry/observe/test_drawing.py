@@ -188,9 +188,9 @@ def test_availability_comes_first_in_full_width_for_any_datacenter(scenario: str
 
 
 @pytest.mark.parametrize("scenario", ["tour", "demo", ""])
-def test_the_first_screen_has_numbers_alerts_and_outages(scenario: str) -> None:
+def test_the_first_screen_has_numbers_and_alerts(scenario: str) -> None:
     shown = first_screen(written(scenario)["datacenter"])
-    assert {"Availability", "Host failures", "Alerts", "Down now"} <= shown.keys()
+    assert {"Availability", "Host failures", "Alerts"} <= shown.keys()
     alerts_place = shown["Alerts"]["gridPos"]
     assert alerts_place["w"] > 12
     assert alerts_place["h"] >= 7  # five rows

@@ -209,6 +209,7 @@ TROUBLE = {
     'fusion_host_network_revision{%s,cluster="c",host="cna-01"}': "1x60",
     'fusion_host_network_latest_revision{%s,cluster="c",host="cna-02"}': "2x60",
     "fusion_time_seconds{%s}": "0+5x60",
+    'fusion_outage_last_down_seconds{%s,kind="vm",name="web",cause="fencing"}': "0+5x60",
     'fusion_service_lost_seconds_total{%s,service="shop"}': "0+5x60",
     'fusion_service_objective_ratio{%s,service="shop"}': "0.999x60",
     'fusion_client_requests_total{%s,client="c-3",vm="app",outcome="answered"}': "0+5x60",
