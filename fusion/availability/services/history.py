@@ -5,7 +5,8 @@ from __future__ import annotations
 import math
 from bisect import bisect_left
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from itertools import pairwise
 
 from fusion.availability.services.states import ServiceState
 from fusion.availability.services.tracker import Changes
@@ -99,3 +100,18 @@ def continued_by(
     if not later:
         return list(earlier)
     return [*(state for state in earlier if state.at_s < later[0].at_s), *later]
+
+
+def with_outage_starts(reported: Sequence[ServiceState]) -> list[ServiceState]:
+    """Return the ``reported`` states of one service, with each outage from its true beginning.
+
+    A report has only the last of several changes, such as that by a second VM without answers.
+    """
+    states = list(reported[:1])
+    for before, state in pairwise(reported):
+        lacks_start = state.state.is_outage and before.at_s < state.since_s < state.at_s
+        if lacks_start:
+            lost_s = before.at(state.since_s).lost_s
+            states.append(replace(state, at_s=state.since_s, lost_s=lost_s))
+        states.append(state)
+    return states

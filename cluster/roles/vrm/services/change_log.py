@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from cluster.roles.vrm.tasks.store import VrmStore
+from fusion.availability.services.history import with_outage_starts
 from fusion.availability.services.states import ServiceState
 
 #: Changes of all services that are kept.
@@ -36,4 +37,4 @@ class ServiceChangeLog:
             "SELECT name, at_s, state FROM service_changes ORDER BY number"
         ):
             found.setdefault(name, []).append(ServiceState.from_json(text, at_s))
-        return found
+        return {name: with_outage_starts(states) for name, states in found.items()}

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from fusion.availability.services.history import HistoryPart, ServiceHistory
+from fusion.availability.services.history import HistoryPart, ServiceHistory, with_outage_starts
 from fusion.availability.services.states import ServiceState, State
 
 UP = ServiceState(at_s=1.0, state=State.UP, share=1.0)
@@ -81,3 +81,9 @@ def test_only_old_settled_states_are_forgotten(history: ServiceHistory) -> None:
     history.add(HistoryPart(10.0, 10.0, 14.0, {"shop": [UNKNOWN]}))
     history.forget("shop", kept=1)
     assert history.states["shop"] == [PARTLY, UNKNOWN]
+
+
+def test_a_reported_outage_gets_the_beginning_that_its_report_has_skipped() -> None:
+    late = PARTLY.at(8.5)
+    assert with_outage_starts([UP, late, UNKNOWN]) == [UP, PARTLY, late, UNKNOWN]
+    assert with_outage_starts([UP, PARTLY, late]) == [UP, PARTLY, late]
