@@ -9,6 +9,7 @@ from enum import Enum, StrEnum, auto
 from fusion.health.accounts.open_outages import open_outages
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount
 from fusion.health.accounts.words import format_wait
+from fusion.health.recent_outages import EndedOutage, RecentOutages, totals_by_service
 from fusion.health.troubles import HostTrouble, ProgramTroubles
 from fusion.units import format_count
 
@@ -88,6 +89,7 @@ class Observations:
     unanswered: Sequence[str] = ()  # VMs whose clients had answers, and have none now
     never_answered: Sequence[str] = ()  # VMs whose clients have asked in vain from the beginning
     accounts: Sequence[OutageAccount] = ()  # the open ones
+    recent_outages: Sequence[EndedOutage] = ()  # of services; they have not expired
     vms: VmCounts = VmCounts()
     programs: ProgramTroubles = field(default_factory=ProgramTroubles)
     hosts_down: Mapping[str, HostTrouble] = field(default_factory=dict)  # by name
@@ -117,11 +119,15 @@ class Problem:
 
 @dataclass(frozen=True, slots=True)
 class Health:
-    """The worst level of all ``problems``, which are in the order of their urgency."""
+    """The worst level of all ``problems``, which are in the order of their urgency.
+
+    ``recent_outages`` are over, so they change neither the level nor the summary.
+    """
 
     level: Level
     summary: str
     problems: tuple[Problem, ...] = ()
+    recent_outages: tuple[RecentOutages, ...] = ()
 
 
 def assess(seen: Observations, *, count_alarms: bool = True) -> Health:
@@ -135,12 +141,19 @@ def assess(seen: Observations, *, count_alarms: bool = True) -> Health:
     unknown = [name for name, state in seen.services.items() if state == "unknown"]
     if unknown and (seen.has_unmeasured or not starting):  # a service counts once it has answered
         found.append(Problem(Level.UNKNOWN, f"{_are(unknown, 'service')} not measured"))
-    if not found and not starting and (unready := seen.programs.starting):
-        return Health(Level.OK, f"{_programs(unready, 'is', 'are')} starting")
+    recent = totals_by_service(seen.recent_outages)
     if not found:
-        return Health(Level.OK, f"{_vms_are(starting)} starting" if starting else ALL_IS_WELL)
+        return Health(Level.OK, _summary_without_problems(seen), recent_outages=recent)
     found.sort(key=lambda problem: list(Level).index(problem.level))
-    return Health(found[0].level, found[0].text, tuple(found))
+    return Health(found[0].level, found[0].text, tuple(found), recent)
+
+
+def _summary_without_problems(seen: Observations) -> str:
+    if seen.vms.starting:
+        return f"{_vms_are(seen.vms.starting)} starting"
+    if unready := seen.programs.starting:
+        return f"{_programs(unready, 'is', 'are')} starting"
+    return ALL_IS_WELL
 
 
 def _of_users(seen: Observations) -> Iterator[Problem]:

@@ -8,13 +8,14 @@ from pathlib import Path
 
 import pytest
 
+from cluster import Datacenter
 from cluster.tools.console.catalog import RunCatalog
 from cluster.tools.console.single_file import page_of
 from fusion.chaos.experiment.evidence import Run
 from fusion.chaos.faults.kinds import FaultKind
 from tests.browser.browser import Page, needs_chromium
 from tests.support.availability.platform_estates import simulate
-from tests.support.experiments.one_fault import recorded_under
+from tests.support.experiments.one_fault import datacenter_for, recorded_under
 
 pytestmark = needs_chromium
 
@@ -57,6 +58,22 @@ def test_an_outage_has_its_fault_and_the_duration_of_the_report(
     page.show(f"failures?failure={run.began_s + 1.0:.0f}")
     page.shows(f"shop was down for {shop.longest_outage_s:.1f} s")
     page.shows(cause)
+
+
+def test_the_map_mentions_outages_between_two_of_them(page: Page, tmp_path: Path) -> None:
+    with Datacenter.simulate(datacenter_for(FaultKind.FLAPPING)) as dc:
+        dc.run(2)
+        before_s = dc.now
+        dc.run(2)
+        dc.fault("flapping", "san-1", down="4s", up="6s")
+        dc.run(19)
+        dc.write_run(tmp_path / "run")
+        between_s = dc.now - 1.0
+    opened(page, tmp_path / "run", f"map?at={between_s:.1f}", tmp_path)
+    page.shows("shop had 2 outages in the last 10 min: 8.0 s of downtime, last down", "aside")
+    page.shows("No outage at the moment", "aside")
+    page.show(f"map?at={before_s:.1f}")
+    page.lacks("shop had", "aside")
 
 
 def test_a_takeover_is_no_restart(page: Page, tmp_path: Path) -> None:

@@ -20,6 +20,7 @@ __all__ = [
     "Health",
     "HealthLevel",
     "HealthProblem",
+    "RecentOutages",
     "Status",
     "TimeSummary",
     "VrmProcess",
@@ -40,6 +41,16 @@ class HealthProblem(Record):
 
     level: HealthLevel
     text: str
+
+
+class RecentOutages(Record):
+    """The outages of a service that have ended in the last ``period_s``, each counted in full."""
+
+    service: str
+    period_s: float
+    count: int
+    lost_s: float
+    last_ended_s: float
 
 
 class Health(Record):
@@ -103,6 +114,8 @@ class Status(Record):
     health: Health
     #: The outages of services and VMs that last now.
     accounts: Records[OutageAccount]
+    #: Services whose outages have ended recently, the one with the most downtime first.
+    recent_outages: Records[RecentOutages]
     copies: Records[CopySummary]
     site_groups: Records[SiteGroupSummary]
     #: Numbers of the active alarms, by name.

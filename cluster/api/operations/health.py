@@ -5,7 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from cluster.api.connection import Connection
-from cluster.api.operations.outage_accounts import Accounts, clients_with_gaps, read_open_accounts
+from cluster.api.operations.outage_accounts import (
+    Accounts,
+    clients_with_gaps,
+    read_history,
+    read_open_accounts,
+)
 from cluster.api.operations.programs import programs_or_unknown
 from cluster.api.operations.rows import Row
 from cluster.api.operations.services import state_of
@@ -16,6 +21,7 @@ from cluster.rpc.v1.alarms_pb2_grpc import AlarmsStub
 from cluster.rpc.v1.service_pb2 import ReadClientsReply
 from fusion.availability.services.client_names import MARK
 from fusion.errors import FusionError
+from fusion.health.recent_outages import RECENT_S, RecentOutages
 from fusion.health.troubles import HostTrouble
 from fusion.health.verdict import (
     FIRST_ANSWER_S,
@@ -42,7 +48,8 @@ async def read_health(
 ) -> tuple[Health, Accounts]:
     """Return the health with this ``status`` and these active ``alarms``, and open accounts."""
     clients = await clients_with_gaps(connection)
-    accounts = await read_open_accounts(connection, clients, has_services=bool(status.services))
+    history = await read_history(connection, clients, has_services=bool(status.services))
+    accounts = await read_open_accounts(connection, history)
     waiting = [each for each in clients or () if each.gaps and each.gaps[-1].to_s < 0]
     names = {vm.id: vm.spec.name for vm in status.vms}
     health = assess(
@@ -53,6 +60,7 @@ async def read_health(
             ),
             never_answered=list(dict.fromkeys(it.vm for it in waiting if _asks_in_vain(it))),
             accounts=accounts.open,
+            recent_outages=history.recent_outages,
             vms=VmCounts(starting=sum(vm.state in _COMING for vm in status.vms)),
             programs=(programs or programs_or_unknown(connection)).troubles,
             hosts_down={
@@ -91,6 +99,16 @@ def health_row(health: Health) -> Row:
         "level": health.level.value,
         "summary": health.summary,
         "problems": [{"level": each.level.value, "text": each.text} for each in health.problems],
+    }
+
+
+def recent_outages_row(recent: RecentOutages) -> Row:
+    return {
+        "service": recent.service,
+        "period_s": RECENT_S,
+        "count": recent.count,
+        "lost_s": recent.lost_s,
+        "last_ended_s": recent.last_ended_s,
     }
 
 

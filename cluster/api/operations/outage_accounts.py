@@ -60,7 +60,7 @@ async def read_accounts(connection: Connection) -> Accounts:
     """Return the accounts of all services and VMs that have had downtime."""
     clients = await clients_with_gaps(connection)
     has_services = bool(file_of(connection).services)
-    history = await _read_history(connection, clients, has_services=has_services)
+    history = await read_history(connection, clients, has_services=has_services)
     return await _explained(connection, history, only_open=False)
 
 
@@ -83,11 +83,8 @@ async def clients_with_gaps(connection: Connection) -> Clients:
         return None
 
 
-async def read_open_accounts(
-    connection: Connection, clients: Clients, *, has_services: bool
-) -> Accounts:
-    """Return the accounts of what is down now, given the answer of ``clients_with_gaps``."""
-    history = await _read_history(connection, clients, has_services=has_services)
+async def read_open_accounts(connection: Connection, history: History) -> Accounts:
+    """Return the accounts of what is down at the end of ``history``."""
     if not history.may_be_down:
         return Accounts(history.now_s)
     return await _explained(connection, history, only_open=True)
@@ -101,7 +98,8 @@ async def _explained(connection: Connection, history: History, *, only_open: boo
     return Accounts(history.now_s, accounts)
 
 
-async def _read_history(connection: Connection, clients: Clients, *, has_services: bool) -> History:
+async def read_history(connection: Connection, clients: Clients, *, has_services: bool) -> History:
+    """Return the history since the launch, given the answer of ``clients_with_gaps``."""
     states = await _states(connection, has_gateway=bool(clients)) if has_services else {}
     record = await connection.deployment.guest_record()
     try:

@@ -13,6 +13,8 @@ from cluster.rpc.v1 import vrm_pb2
 from fusion.health.accounts.causes import Cause
 from fusion.health.accounts.open_outages import OpenOutage, open_outages
 from fusion.health.accounts.outage_account import AccountKind
+from fusion.health.accounts.words import format_span
+from fusion.health.recent_outages import describe_outages
 from fusion.health.verdict import Health, Level, Topic
 
 if TYPE_CHECKING:
@@ -35,7 +37,10 @@ def vm_phrases(accounts: Accounts, status: vrm_pb2.Status) -> list[str]:
 
 
 def problem_lines(health: Health, accounts: Accounts, status: vrm_pb2.Status) -> Iterator[str]:
-    """Yield each problem once. Accounts and ``status`` say more of some than ``health`` does."""
+    """Yield each problem once, and then the recent outages.
+
+    Accounts and ``status`` say more of some problems than ``health`` does.
+    """
     outages = open_outages(accounts.open)
     yield from _lines_of(outages, accounts.now_s)
     for problem in health.problems:
@@ -50,6 +55,9 @@ def problem_lines(health: Health, accounts: Accounts, status: vrm_pb2.Status) ->
             condition = condition_phrase(pool.condition, pool.rebuild, pool.rebuild_progress)
             parts = f"datastore {pool.datastore}: {condition}", reason_of(pool)
             yield "; ".join(filter(None, parts))
+    for heading, lost_s, ended_s in describe_outages(health.recent_outages):
+        age_s = max(accounts.now_s - ended_s, 0.0)  # the two instants are of different clocks
+        yield f"{heading}: {format_span(lost_s)} of downtime, last down {format_span(age_s)} ago"
 
 
 def outage_lines(accounts: Accounts) -> Iterator[str]:

@@ -79,12 +79,16 @@ class Outage:
     @property
     def longest_s(self) -> float:
         """The longest time for which not everybody had an answer."""
-        longest_s, began_s, ended_s = 0.0, 0.0, 0.0
+        return max((it.steps[-1].to_s - it.steps[0].from_s for it in self.split()), default=0.0)
+
+    def split(self) -> list[Outage]:
+        """Return each uninterrupted series of its steps, the oldest first."""
+        series: list[list[OutagePeriod]] = []
         for step in self.steps:
-            began_s = began_s if step.from_s == ended_s else step.from_s
-            ended_s = step.to_s
-            longest_s = max(longest_s, ended_s - began_s)
-        return longest_s
+            if not series or series[-1][-1].to_s != step.from_s:
+                series.append([])
+            series[-1].append(step)
+        return [Outage(tuple(steps)) for steps in series]
 
     @property
     def degraded_s(self) -> float:
@@ -111,6 +115,11 @@ def outages(services: Sequence[ServiceSpec], silences: Silences, to_s: float) ->
     first = {service.name: ServiceState(has_answered=True) for service in services}
     changes = ServiceTracker(services).changes(first, silences, 0.0, to_s)
     return {name: Outage.of(changes.get(name, ()), 0.0, to_s) for name in first}
+
+
+def downtime_steps(states: Sequence[ServiceState]) -> tuple[OutagePeriod, ...]:
+    """Return the steps of all outages in the ``states`` of a service; an open one has no end."""
+    return Outage.of(states, 0.0, math.inf).steps
 
 
 def extend(steps: list[OutagePeriod], step: OutagePeriod) -> None:

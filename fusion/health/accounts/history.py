@@ -7,8 +7,10 @@ from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from fusion.availability.guest_record.record import GuestRecord
+from fusion.availability.services.outages import downtime_steps
 from fusion.availability.services.states import ServiceState
 from fusion.health.accounts.waits import Wait
+from fusion.health.recent_outages import EndedOutage, ended_outages
 
 
 class History(NamedTuple):
@@ -31,6 +33,12 @@ class History(NamedTuple):
         has_failures = any(it.failures for own in self.record.outages.values() for it in own)
         has_outages = any(it.state.is_outage for own in self.states.values() for it in own)
         return has_failures or has_outages or any(self.gaps.values())
+
+    @property
+    def recent_outages(self) -> list[EndedOutage]:
+        """The outages of services that have ended, and have not expired."""
+        downtimes = {name: downtime_steps(states) for name, states in self.states.items()}
+        return [outage for outage in ended_outages(downtimes) if self.now_s < outage.expires_s]
 
     @property
     def may_be_down(self) -> bool:

@@ -9,12 +9,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from cluster.telemetry.state_history.accounts.rows import wait_of
+from cluster.telemetry.state_history.health.downtimes import with_earlier_downtimes
 from cluster.telemetry.state_history.health.losses import Loss, LossKind, host_periods
-from cluster.telemetry.state_history.source import Counts, Row, Source, count_of, end_of
+from cluster.telemetry.state_history.source import Counts, Row, Source, count_of, end_of, written
 from cluster.telemetry.state_history.states import HostDisplayState, VmDisplayState
 from fusion.availability.services.client_names import MARK
 from fusion.availability.services.outages import OutagePeriod
 from fusion.health.accounts.outage_account import AccountKind, OutageAccount, Phase
+from fusion.health.recent_outages import describe_outages, ended_outages
 from fusion.health.troubles import HostTrouble, ProgramTroubles
 from fusion.health.verdict import FIRST_ANSWER_S, ActiveAlarm, Observations, Topic, VmCounts, assess
 
@@ -52,9 +54,7 @@ def conditions_of(
         yield "measured", (row["name"], state), row["began"] - 0.05, end_of(row["ended"]) - 0.05
         if state == "unknown" and not row.get("launching", True):
             yield "unmeasured", row["name"], row["began"], end_of(row["ended"])
-    for name, steps in downtimes.items():
-        for step in steps:
-            yield "downtime", (name, SERVICE_DOWN[step.share > 0.0]), step.from_s, step.to_s
+    yield from _service_outages(source, downtimes)
     for gap in source.table("gaps").values():
         vm, name = source.table("clients").get(str(gap["client"]), ("", MARK))
         if gap["began"] < source.first_answer_s(gap["client"]) and MARK not in name:
@@ -68,6 +68,16 @@ def conditions_of(
     for sort, value, row in _sampled_troubles(source):
         # Rows have the rounded instant of their sample.
         yield sort, value, row["began"] - 0.05, end_of(row["ended"]) - 0.05
+
+
+def _service_outages(
+    source: Source, downtimes: Mapping[str, Sequence[OutagePeriod]]
+) -> Iterator[Condition]:
+    for name, steps in downtimes.items():
+        for step in steps:
+            yield "downtime", (name, SERVICE_DOWN[step.share > 0.0]), step.from_s, step.to_s
+    for outage in ended_outages(with_earlier_downtimes(source, downtimes)):
+        yield "recent outage", outage, outage.ended_s, outage.expires_s
 
 
 def _outlooks(source: Source) -> Iterator[Condition]:
@@ -158,6 +168,7 @@ def _observations(active: Sequence[Condition], counts: Counts) -> Observations:
         never_answered=list(dict.fromkeys(values["never answered"])),
         unanswered=list(dict.fromkeys(values[LossKind.CLIENT])),
         accounts=[_open_account(row, outlook, counts[0]) for row, outlook in values["account"]],
+        recent_outages=values["recent outage"],
         vms=vms,
         programs=ProgramTroubles(
             failing_probes=values["probe failing"],
@@ -185,6 +196,10 @@ def _row(seen: Observations) -> Row:
         "summary": health.summary,
         "problems": [
             [it.level.value, it.text, it.topic is Topic.ACCOUNTS] for it in news or health.problems
+        ],
+        "recent_outages": [
+            [line.heading, written(line.lost_s), written(line.ended_s)]
+            for line in describe_outages(health.recent_outages)
         ],
         "unanswered": len(seen.unanswered),
         "lost_site": seen.lost_site,

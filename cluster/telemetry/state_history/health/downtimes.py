@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import math
+from collections.abc import Mapping, Sequence
+
 from cluster.telemetry.state_history.health.older_downtimes import older_downtimes
 from cluster.telemetry.state_history.source import Source, end_of
 from fusion.availability.services.outages import OutagePeriod, extend
@@ -22,3 +25,20 @@ def downtimes_of(source: Source) -> dict[str, list[OutagePeriod]]:
         name: [step for step in steps if step.to_s > source.first_s]
         for name, steps in found.items()
     }
+
+
+def with_earlier_downtimes(
+    source: Source, downtimes: Mapping[str, Sequence[OutagePeriod]]
+) -> dict[str, Sequence[OutagePeriod]]:
+    """Return ``downtimes`` after those from before the first sample, such as before a resume."""
+    found = dict(downtimes)
+    for name, rows in source.facts.get("earlier_downtimes", {}).items():
+        later = downtimes.get(name, ())
+        until_s = later[0].from_s if later else math.inf
+        earlier = (
+            OutagePeriod(from_s, min(to_s, until_s), share, reason="")
+            for from_s, to_s, share in rows
+            if from_s < until_s
+        )
+        found[name] = [*earlier, *later]
+    return found

@@ -30,7 +30,7 @@ from cluster.telemetry.state_history.states import VmDisplayState
 
 #: Tables, logs and facts on which health depends.
 _INPUTS = frozenset(
-    {"services", "clients", "gaps", "gateway_away", "first_answers"}
+    {"services", "clients", "gaps", "gateway_away", "first_answers", "earlier_downtimes"}
     | {"accounts", "failovers", "alarms", "faults", "host_looks"}
     | {"pools", "programs", "probes", "supervisor_away", "out_of_sync"}
 )

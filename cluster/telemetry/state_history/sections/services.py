@@ -16,8 +16,10 @@ from cluster.telemetry.state_history.sections.backoff import Backoff
 from cluster.telemetry.state_history.sections.clients import PATIENCE_S
 from cluster.telemetry.state_history.sections.section import Channel, Patch
 from fusion.availability.services.history import continued_by
+from fusion.availability.services.outages import Outage
 from fusion.availability.services.spec import ServiceSpec
 from fusion.availability.services.states import ServiceState
+from fusion.health.recent_outages import RECENT_S
 
 
 class Services:
@@ -88,7 +90,10 @@ class Services:
 
 
 class EarlierServiceStates:
-    """Reads the VRM's changes of services once, since a resumed gateway has no history."""
+    """Reads the VRM's changes of services once, since a resumed gateway has no history.
+
+    The fact ``earlier_downtimes`` has the steps of the outages that were recent then, if any were.
+    """
 
     def __init__(self, vrm: Channel, services: Services) -> None:
         self._stub = ServicesStub(vrm)
@@ -100,5 +105,18 @@ class EarlierServiceStates:
             return
         reply = await self._stub.ListServiceChanges(ListServicesRequest(), timeout=PATIENCE_S)
         self._has_read = True
+        downtimes = {}
         for name, earlier in changes_from_message(reply).changes.items():
             self._services.add_earlier(name, earlier)
+            if steps := _recent_steps(earlier, states.now_s):
+                downtimes[name] = steps
+        if downtimes:
+            patch.facts["earlier_downtimes"] = downtimes
+
+
+def _recent_steps(states: Sequence[ServiceState], now_s: float) -> list[list[float]]:
+    """Return beginning, end and share of each step. An open outage is cut off at ``now_s``."""
+    outages = Outage.of(states, 0.0, now_s).split()
+    recent = (outage for outage in outages if outage.steps[-1].to_s > now_s - RECENT_S)
+    steps = (step for outage in recent for step in outage.steps)
+    return [[round(step.from_s, 3), round(step.to_s, 3), round(step.share, 6)] for step in steps]

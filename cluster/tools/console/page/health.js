@@ -4,14 +4,14 @@
  * @import { Service } from "./rows.js"
  * @typedef {{ from: number, lost: number, unmeasured: number }} Totals
  * @typedef {{ began: number, ended: number | null, level: string, summary: string, problems: [level: string, text: string, ofAccounts: boolean][],
- *   unanswered: number, lost_site: string }} Health
+ *   recent_outages: [heading: string, lost: number, ended: number][], unanswered: number, lost_site: string }} Health
  * @typedef {{ name: string, began: number, ended: number | null, share: number, reason: string }} Downtime `share` of the users had answers
  */
 import { exact } from "./outages.js";
 import { isOver, knownAt } from "./past.js";
 
 /** @type {Health} */
-const UNKNOWN = { began: 0, ended: null, level: "unknown", summary: "Health is not known yet", problems: [], unanswered: 0, lost_site: "" };
+const UNKNOWN = { began: 0, ended: null, level: "unknown", summary: "Health is not known yet", problems: [], recent_outages: [], unanswered: 0, lost_site: "" };
 
 /** @param {Run} run @param {number} time @returns {Health} */
 export const healthAt = ({ about }, time) => knownAt(about.health, time) ?? UNKNOWN;

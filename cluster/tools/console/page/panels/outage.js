@@ -22,7 +22,7 @@ export function Trouble(page) {
   const others = healthAt(run, time).problems.filter(([, , ofAccounts]) => !ofAccounts);
   return [
     down.length
-      ? h("section.health.outage", DownNow(down, time, "h2"), Problems(others), Rest(page))
+      ? h("section.health.outage", DownNow(down, time, "h2"), Problems(others), RecentOutages(page), Rest(page))
       : Health(page, news.length ? null : begun.at(-1) ?? null, !news.length),
     news.length > 0 && h("section", h("h2", "Recent failures"), Failures(page, news.slice(-5))),
   ];
@@ -37,6 +37,12 @@ export const Failures = ({ run, time, go }, all, chosen) => h("div.list", all.to
 const Problems = (problems) => problems.length > 0
   && h("ol.events", problems.map(([level, text]) => h("li", { class: level === "outage" ? "error" : "warn" }, h("i"), h("p", text))));
 
+/** Outages of services that have ended recently. @param {Page} page */
+function RecentOutages({ run, time }) {
+  const lines = healthAt(run, time).recent_outages;
+  return Problems(lines.map(([heading, lost, ended]) => ["recent", `${heading}: ${exact(lost)} of downtime, last down ${seconds(Math.max(0, time - ended))} ago`, false]));
+}
+
 /** An outage in one line, above details that push its description out of sight. @param {Page} page */
 export function Headline({ run, time, go }) {
   const { level, summary } = healthAt(run, time);
@@ -46,13 +52,15 @@ export function Headline({ run, time, go }) {
 
 /** @param {Page} page @param {Outage | null} last @param {boolean} alone whether no outage is shown below it */
 function Health(page, last, alone) {
-  const { run, time, can, go, trouble, state } = page, { level, summary, problems } = healthAt(run, time),
-    injected = (run.about.faults ?? []).some((/** @type {any} */ { began, ended }) => began <= time && !isOver(ended, time));
-  const title = level !== "ok" ? summary : trouble && state.at == null ? "No problem when last connected" : injected ? "No effect of the fault is measured" : summary;
-  return h("section.health", { class: level }, h("h2", title, alone && h("small", last
+  const { run, time, can, go, trouble, state } = page, { level, summary, problems, recent_outages: recent } = healthAt(run, time),
+    injected = /** @type {any[]} */ (run.about.faults ?? []).filter(({ began, ended }) => began <= time && !isOver(ended, time));
+  const hadEffect = injected.some(({ began }) => recent.some(([, , ended]) => ended > began)),
+    underFault = hadEffect ? "No outage at the moment" : "No effect of the fault is measured";
+  const title = level !== "ok" ? summary : trouble && state.at == null ? "No problem when last connected" : injected.length ? underFault : summary;
+  return h("section.health", { class: level }, h("h2", title, alone && !recent.length && h("small", last
     ? `The last outage was ${seconds(time - last.at)} ago, and took ${exact(lasted(closestToUsers(last.accounts, time)[0], time))}.`
     : `Choose a host to see its VMs${can ? ", or to inject a fault" : ""}.`)),
-    Problems(problems.slice(1)),
+    Problems(problems.slice(1)), RecentOutages(page),
     Rest(page), last && h("div.acts", h("button.button", { onclick: () => go({ view: "failures", failure: last.key }) }, "See the last outage")));
 }
 
