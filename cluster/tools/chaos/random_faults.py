@@ -25,6 +25,9 @@ MEDIAN_S, SIGMA, LEAST_S, MOST_S = 15.0, 0.7, 3.0, 60.0
 #: Time without faults at the end of an experiment, so that the datacenter can recover.
 REST_S, REST_SHARE = 120.0, 0.3
 
+#: Shortest experiment: it has to be measured at least once.
+SHORTEST_S = 1.0
+
 #: Number of draws for a fault that contradicts earlier ones; after that it is left out.
 TRIES = 10
 
@@ -69,7 +72,7 @@ def experiment_file_of(wish: RandomExperiment, datacenter: Datacenter) -> dict[s
         "datacenter" if wish.is_file else "scenario": wish.source,
         "seed": wish.seed,
         "settle": "10s",
-        "duration": f"{wish.for_s:g}s",
+        "duration": f"{wish.for_s:.10g}s",
         "look": f"{max(1.0, wish.for_s / 1000):g}s",
         "faults": [_entry(fault) for fault in faults],
         "hypotheses": [
@@ -91,11 +94,13 @@ def draw_faults(wish: RandomExperiment, parties: Parties) -> list[PlannedFault]:
     if parties.has_programs:  # many kernels cannot delay their packets
         kinds.remove(FaultKind.SLOW_LINK)
     faults: list[PlannedFault] = []
-    at_s = float(rng.exponential(wish.every_s))
+    # The remainder has the distribution of a first interval that ends in time, so one always does.
+    at_s = float(rng.exponential(wish.every_s)) % until_s
     while at_s < until_s:
         for _ in range(TRIES):
             fault = _one(len(faults) + 1, kinds, parties, rng)
-            lasts_s = min(fault.lasts_s, until_s - at_s + 1)
+            before_end_s = wish.for_s - round(at_s, 1) - 0.1
+            lasts_s = min(fault.lasts_s, until_s - at_s + 1, before_end_s)
             fault = replace(fault, at_s=round(at_s, 1), lasts_s=round(lasts_s, 1))
             if not _contradicts(fault, faults, parties):
                 faults.append(fault)
@@ -151,7 +156,7 @@ def _entry(fault: PlannedFault) -> dict[str, Any]:
     entry: dict[str, Any] = {
         "name": fault.name,
         "kind": fault.kind.value,
-        "at": f"{fault.at_s:g}s",
+        "at": f"{fault.at_s:.10g}s",
         "targets": list(fault.targets.names),
     }
     if fault.lasts_s:

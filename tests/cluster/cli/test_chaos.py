@@ -370,6 +370,17 @@ def test_what_is_drawn_is_always_valid(fusion: Fusion, folder: Path, seed: int) 
     assert said.code == 0, said.err
 
 
+@pytest.mark.parametrize(("lasts", "every"), [("60s", "20s"), ("60s", "59s"), ("1s", "900ms")])
+def test_each_seed_draws_a_fault_that_fits_into_a_short_experiment(
+    fusion: Fusion, folder: Path, lasts: str, every: str
+) -> None:
+    for seed in range(8):
+        arguments = ("--for", lasts, "--every", every, "--seed", str(seed), "--dry-run")
+        said = fusion("chaos", "random", "small.yaml", *arguments)
+        assert said.code == 0, said.err
+        assert yaml.safe_load((folder / f"random-{seed}.yaml").read_text())["faults"]
+
+
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
@@ -394,6 +405,7 @@ def test_what_is_drawn_is_always_valid(fusion: Fusion, folder: Path, seed: int) 
             ["random", "--for", "10s", "--every", "30s"],
             "--every: must be above 0 and below --for",
         ),
+        (["random", "--for", "999ms", "--every", "1ms"], "--for: an experiment needs at least 1s"),
         (["random", "--for", "1m", "--every", "9s", "--netns"], "only with --world live"),
     ],
 )
