@@ -43,6 +43,8 @@ def health_of(fault: Fault, struck: Collection[str], why: str) -> Health:
 def effect_of(fault: Fault) -> str:
     """Return the text of ``fault``; many peers are shown as their number."""
     what, parameters = f"{fault.kind} of {', '.join(fault.targets)}", fault.parameters
+    if parameters is None:
+        return what
     if not isinstance(parameters, LinkFault):
         return f"{what} {parameters}"
     if len(parameters.peers) > MOST_PEERS:
