@@ -1,8 +1,8 @@
-"""Random experiments, written as files that can be repeated."""
+"""Random faults from a seed, and experiment files with them that can be repeated."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -27,6 +27,9 @@ REST_S, REST_SHARE = 120.0, 0.3
 
 #: Shortest experiment: it has to be measured at least once.
 SHORTEST_S = 1.0
+
+#: Resolution of the instants and durations of faults.
+_STEP_S = 0.1
 
 #: Number of draws for a fault that contradicts earlier ones; after that it is left out.
 TRIES = 10
@@ -58,8 +61,9 @@ class RandomExperiment:
 
 def experiment_file_of(wish: RandomExperiment, datacenter: Datacenter) -> dict[str, Any]:
     """Return an experiment file with random faults in ``datacenter``, as a tree for YAML."""
-    started = replace(datacenter, vms=tuple(vm for vm in datacenter.vms if vm.at_launch))
-    faults = draw_faults(wish, Parties.of(started))
+    rest_s = min(REST_S, REST_SHARE * wish.for_s)
+    parties = launched_parties(datacenter)
+    faults = draw_faults(parties, wish.seed, wish.every_s, wish.for_s, rest_s=rest_s)
     judged = {vm.spec.name for vm in datacenter.vms} - unwatched_vms(datacenter)
     come_back = judged <= vms_with_ha(datacenter)
     all_run = {"name": "all VMs run", "that": "vms_running_share >= 100%"}
@@ -83,30 +87,53 @@ def experiment_file_of(wish: RandomExperiment, datacenter: Datacenter) -> dict[s
     }
 
 
-def draw_faults(wish: RandomExperiment, parties: Parties) -> list[PlannedFault]:
-    """Return faults at exponentially distributed intervals that do not contradict each other."""
-    rng = generator(wish.seed, "random experiment")
-    until_s = wish.for_s - min(REST_S, REST_SHARE * wish.for_s)
-    kinds = [kind for kind in KINDS if parties.can_suffer(kind)]
-    has_two_sites = parties.can_suffer(FaultKind.SITE_PARTITION)
-    if not has_two_sites:  # nothing survives the loss of the only site
-        kinds.remove(FaultKind.SITE_LOSS)
-    if parties.has_programs:  # many kernels cannot delay their packets
-        kinds.remove(FaultKind.SLOW_LINK)
-    faults: list[PlannedFault] = []
+def launched_parties(datacenter: Datacenter) -> Parties:
+    """Return the parties that random faults strike: no VMs that the launch leaves stopped."""
+    started = tuple(vm for vm in datacenter.vms if vm.at_launch)
+    return Parties.of(replace(datacenter, vms=started))
+
+
+def draw_faults(
+    parties: Parties,
+    seed: int,
+    every_s: float,
+    for_s: float,
+    *,
+    rest_s: float = 0.0,
+    kinds: Sequence[FaultKind] = KINDS,
+) -> Iterator[PlannedFault]:
+    """Yield faults at exponentially distributed intervals that do not contradict each other.
+
+    There is at least one, and none begins in the last ``rest_s``. ``for_s`` may be infinite.
+    """
+    rng = generator(seed, "random experiment")
+    until_s = for_s - rest_s
+    possible = [kind for kind in kinds if _is_drawn(kind, parties)]
+    active: list[PlannedFault] = []
+    number = 1
     # The remainder has the distribution of a first interval that ends in time, so one always does.
-    at_s = float(rng.exponential(wish.every_s)) % until_s
+    at_s = float(rng.exponential(every_s)) % until_s
     while at_s < until_s:
+        begins_s = round(at_s, 1)
+        longest_s = min(until_s - at_s + 1, max(for_s - begins_s - _STEP_S, _STEP_S))
+        active = [each for each in active if each.at_s + each.lasts_s > begins_s]
         for _ in range(TRIES):
-            fault = _one(len(faults) + 1, kinds, parties, rng)
-            before_end_s = wish.for_s - round(at_s, 1) - 0.1
-            lasts_s = min(fault.lasts_s, until_s - at_s + 1, before_end_s)
-            fault = replace(fault, at_s=round(at_s, 1), lasts_s=round(lasts_s, 1))
-            if not _contradicts(fault, faults, parties):
-                faults.append(fault)
+            fault = _one(number, possible, parties, rng)
+            fault = replace(fault, at_s=begins_s, lasts_s=round(min(fault.lasts_s, longest_s), 1))
+            if not contradicts(fault, active, parties):
+                active.append(fault)
+                number += 1
+                yield fault
                 break
-        at_s += float(rng.exponential(wish.every_s))
-    return faults
+        at_s += float(rng.exponential(every_s))
+
+
+def _is_drawn(kind: FaultKind, parties: Parties) -> bool:
+    if kind is FaultKind.SITE_LOSS:  # nothing survives the loss of the only site
+        return parties.can_suffer(FaultKind.SITE_PARTITION)
+    if kind is FaultKind.SLOW_LINK and parties.has_programs:  # many kernels cannot delay packets
+        return False
+    return parties.can_suffer(kind)
 
 
 def _one(
@@ -148,7 +175,8 @@ def _parameters(kind: FaultKind) -> Parameters:
     return spec.parameters(**values)
 
 
-def _contradicts(fault: PlannedFault, others: Sequence[PlannedFault], parties: Parties) -> bool:
+def contradicts(fault: PlannedFault, others: Sequence[PlannedFault], parties: Parties) -> bool:
+    """Return whether one of ``others`` excludes ``fault`` while both are active."""
     return any(overlap(fault, other) and common_target(other, fault, parties) for other in others)
 
 

@@ -16,6 +16,7 @@ import yaml
 
 from cluster.cli.chaos import many_seeds
 from cluster.cli.chaos.summary import lines_of
+from cluster.cli.main import whole_command
 from cluster.tools.chaos.file import Loaded, experiments, load
 from cluster.tools.chaos.simulated import seeds as chaos_seeds
 from cluster.tools.chaos.simulated.seeds import SeedOutcome
@@ -381,6 +382,17 @@ def test_each_seed_draws_a_fault_that_fits_into_a_short_experiment(
         assert yaml.safe_load((folder / f"random-{seed}.yaml").read_text())["faults"]
 
 
+def test_each_option_of_experiments_is_refused_for_a_running_datacenter(
+    fusion: Fusion, folder: Path
+) -> None:
+    command = whole_command().commands["chaos"].commands["random"]
+    options = {it.opts[0]: it for it in command.params if it.opts[0].startswith("--")}
+    for name in sorted(options.keys() - {"--datacenter", "--every", "--for", "--seed", "--json"}):
+        value = [] if options[name].is_flag else ["simulated" if name == "--world" else "0"]
+        said = fusion("chaos", "random", "-d", "small", "--every", "9s", name, *value)
+        assert (said.code, f"{name}: only for an experiment" in said.err) == (2, True), said.err
+
+
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
@@ -406,6 +418,11 @@ def test_each_seed_draws_a_fault_that_fits_into_a_short_experiment(
             "--every: must be above 0 and below --for",
         ),
         (["random", "--for", "999ms", "--every", "1ms"], "--for: an experiment needs at least 1s"),
+        (["random", "--every", "9s"], "--for: an experiment needs a duration"),
+        (["random", "-d", "small", "--every", "999ms"], "--every: must be at least 1s"),
+        (["random", "-d", "small", "--every", "9s", "--for", "9s"], "and below --for"),
+        (["random", "-d", "small", "--every", "1s"], "running"),
+        (["random", "small.yaml", "-d", "small", "--every", "9s"], "FILE: only for an experiment"),
         (["random", "--for", "1m", "--every", "9s", "--netns"], "only with --world live"),
     ],
 )

@@ -46,7 +46,7 @@ def all_planned_faults(experiment: Experiment, datacenter: Datacenter) -> tuple[
     drawn = draw(plan, datacenter, experiment.duration_s, experiment.seed)
     taken = {fault.name for fault in experiment.faults}
     names = (name for k in count(1) if (name := f"random-{k}") not in taken)
-    random = map(_planned, drawn, names)
+    random = map(as_planned, drawn, names)
     return (*experiment.faults, *_without_contradictions(random, Parties.of(datacenter)))
 
 
@@ -74,7 +74,8 @@ def target_generator(planned: PlannedFault, seed: int) -> np.random.Generator:
     return generator(seed, "experiment", planned.name)
 
 
-def _planned(fault: Fault, name: str) -> PlannedFault:
+def as_planned(fault: Fault, name: str) -> PlannedFault:
+    """Return ``fault`` in the form in which an experiment has it."""
     parameters, peers = fault.parameters, None
     if isinstance(parameters, LinkFault):
         peers = Selector(names=parameters.peers)
