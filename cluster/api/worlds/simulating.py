@@ -11,6 +11,7 @@ from pathlib import Path
 from cluster.api.sources import Beginning
 from cluster.api.worlds.shield import Interrupted, Shield
 from cluster.api.worlds.simulation import Simulation
+from cluster.files.datacenter.ignored_faults import LIBRARY_WARNING, has_faults
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.services.service import ServicesService
@@ -55,26 +56,29 @@ def simulated(
 ) -> Simulation:
     """Return the driver of a new world once its VMs run. Raises ``FusionError``."""
     state = beginning.saved_state
-    datacenter = None if state else replace(beginning.described(), faults=None)
+    datacenter = None if state else beginning.described()
     shield = Shield(keeps_thread=datacenter is None or bool(all_sources(datacenter)))
 
-    def launch(interrupted: Interrupted) -> tuple[Simulation, Sequence[Published], str]:
+    def launch(interrupted: Interrupted) -> tuple[Simulation, Sequence[Published], str, bool]:
         with embedded():
             if datacenter is not None:
-                world = SimulatedWorld(datacenter, datacenter.seed)
+                world = SimulatedWorld(replace(datacenter, faults=None), datacenter.seed)
+                ignores_faults = has_faults(datacenter)
             else:
                 assert state is not None
-                world = resumed_world(state, beginning.seed)
+                world, ignores_faults = _resumed_world(state, beginning.seed)
         driver = undo.enter_context(closing(Simulation(world, shield=shield)))
         driver.usual_speed = speed or driver.usual_speed
         described = world.datacenter
         published = beginning.check_programs(replace(described, speed=speed or described.speed))
         last = next(it for it in launch_steps(driver) if it.step is LaunchStep.UP or interrupted())
-        return driver, published, last.text
+        return driver, published, last.text, ignores_faults
 
     with ExitStack() as undo:
         undo.callback(shield.close)
-        driver, published, shortfall = shield.run(launch)
+        driver, published, shortfall, ignores_faults = shield.run(launch)
+        if ignores_faults:
+            warnings.warn(LIBRARY_WARNING, RuntimeWarning, stacklevel=4)
         has_programs = driver.world.datacenter.programs is not None
         unready = run_programs(driver, published) if has_programs else ""
         if message := "; ".join(filter(None, (shortfall, unready))):
@@ -83,15 +87,19 @@ def simulated(
     return driver
 
 
-def resumed_world(folder: Path, seed: int | None = None) -> SimulatedWorld:
-    """Return a world that continues the saved state in ``folder``. Raises ``FusionError``."""
+def _resumed_world(folder: Path, seed: int | None) -> tuple[SimulatedWorld, bool]:
+    """Return a world that continues the saved state in ``folder``, and whether that has ``faults``.
+
+    Raises ``FusionError``.
+    """
     from cluster.live.resume.inputs import check_policies
     from cluster.simulated.world.saved_states import WorldState
 
     state = WorldState.read(folder)
     check_policies(state.datacenter)
     datacenter = replace(state.datacenter, faults=None)
-    return replace(state, datacenter=datacenter).resume(datacenter.seed if seed is None else seed)
+    world = replace(state, datacenter=datacenter).resume(datacenter.seed if seed is None else seed)
+    return world, has_faults(state.datacenter)
 
 
 def launch_steps(simulation: Simulation) -> Iterator[LaunchProgress]:

@@ -92,7 +92,7 @@ def _header(picture: ReceivedState, width: int) -> list[Text]:
     observers = "  ".join([*there, *picture.missing_observers])
     metrics = Text(f" metrics  {observers or picture.discovery_url or 'none'}", "dim")
     console = [Text(f" console  {picture.console_url}")] if picture.console_url else []
-    hint = [Text(f" {picture.hint}", "dim")] if picture.hint else []
+    hint = [Text(f" {line}", "dim") for line in picture.hint.splitlines()]
     return [Text.assemble(title, " " * gap, where), *console, metrics, *hint]
 
 
