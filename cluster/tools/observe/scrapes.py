@@ -110,7 +110,7 @@ class Scraper:
         now_s = world.loop.now_s
         # The gateway needs a heartbeat to report services, and the VRM another to publish them.
         passing_s = 2 * world.datacenter.heartbeat_interval_s + world.datacenter.tick_s
-        # A run may end with a skip, and then has no such time.
+        # A run may end sooner after a skip. Its observers then have a last look at its end.
         published_s = min(skipped.until_s + passing_s, self._ends_s)
         if now_s < skipped.until_s - _TOLERANCE_S:
             if self._due_instants_s(now_s):

@@ -11,6 +11,7 @@ from cluster.files.datacenter_json import from_json, record_from_json, record_to
 from cluster.files.output_files import write_text
 from cluster.simulated.runs.provenance import Provenance, current_origin
 from cluster.simulated.runs.run import RunObserver
+from cluster.simulated.time.reading import reading
 from cluster.tools.chaos.file import Loaded
 from cluster.tools.chaos.simulated.parts import extracted
 from cluster.tools.chaos.simulated.settled_datacenter import settled_datacenter
@@ -38,7 +39,12 @@ class Repetition:
         """Run it again from its launch on, and return its digest."""
         loaded = self.loaded
         with settled_datacenter(loaded, observers=observers, interrupted=interrupted) as settled:
-            return settled.run(loaded.experiment, disturbed=True).digest
+            digest = settled.run(loaded.experiment, disturbed=True).digest
+            # The last look in the middle of a tick may be before the end, or before a last skip.
+            with reading():
+                for observer in observers:
+                    observer.observe(settled.world)
+        return digest
 
 
 def write_repetition(loaded: Loaded, evidence: Evidence, folder: Path) -> None:
