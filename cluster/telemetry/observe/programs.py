@@ -120,8 +120,9 @@ def prometheus_url(ports: Mapping[str, int]) -> str:
 
 
 def grafana_url(ports: Mapping[str, int]) -> str:
-    """Return the address of Grafana, for links in alerts; empty if it has no port."""
-    return _url(ports[GRAFANA]) if GRAFANA in ports else ""
+    """Return the address of Grafana, for links in alerts; empty if it won't be started."""
+    will_start = GRAFANA in ports and is_here(GRAFANA)
+    return _url(ports[GRAFANA]) if will_start else ""
 
 
 def _url(port: int) -> str:
