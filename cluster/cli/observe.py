@@ -17,6 +17,7 @@ from typer.core import TyperGroup
 from cluster.api.values import duration
 from cluster.api.writable_places import check_folder
 from cluster.cli.terminal import output
+from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.interrupts import stop_signals
 from cluster.cli.terminal.observer_problems import warn_of_observer
 from cluster.cli.terminal.options import Datasets, Json, Speed
@@ -24,9 +25,7 @@ from cluster.live.run.observer_record import record_problem
 from cluster.live.run.run_state import RunState, home
 from cluster.telemetry.observe import programs
 from cluster.telemetry.observe.addresses import first_page
-from fusion.base.names import some_of
 from fusion.errors import InvalidInput
-from fusion.units import format_duration
 
 if TYPE_CHECKING:
     from cluster.tools.observe.replay import Watch
@@ -65,24 +64,40 @@ def show(
         ),
     ] = None,
     *,
+    exits: Annotated[
+        bool,
+        typer.Option(
+            "--exit",
+            help="For a simulated run: print when each alert first fired, and exit. Needs no "
+            "Grafana.",
+        ),
+    ] = False,
     json: Json = False,
-) -> None:
+) -> int:
     """Run Prometheus and Grafana on localhost until Ctrl-C; 'show' can be left out.
 
     A simulated run is replayed once, to collect its metrics. If both programs are already running,
     only their address is printed.
+
+    Exit codes with --exit, whichever alerts fire: 0 the replay is complete, 1 it failed or differs
+    from the recorded run, 3 scrapes or rule results are missing.
     """
     from cluster.tools.observe.finding import find_subject
     from cluster.tools.observe.session import observe_record, observe_run
 
     subject = find_subject(what)
+    if exits and not isinstance(subject, Path):
+        raise InvalidInput(
+            f"--exit: only for the folder of a simulated run; to get one for {subject.datacenter}, "
+            f"run 'fusion replay {subject.datacenter} --out DIR'"
+        )
     programs.require(programs.PROMETHEUS)
     check_folder(home(), "FUSION_HOME")
     with stop_signals() as stopped:
         terminal = _Terminal(stopped, json=json)
         try:
             if isinstance(subject, Path):
-                observe_record(subject, terminal)
+                observe_record(subject, terminal, serves=not exits)
             else:
                 observe_run(subject, terminal)
         except KeyboardInterrupt:
@@ -90,6 +105,7 @@ def show(
             raise
     if terminal.started:
         output.note(f"ended {terminal.started}")
+    return terminal.replay_code if exits else ExitCode.DONE
 
 
 @asynccontextmanager
@@ -136,6 +152,7 @@ class _Terminal:
         self._stopped = stopped
         self._json = json
         self.started = ""
+        self.replay_code = ExitCode.DONE
 
     def check_stop(self) -> None:
         if self._stopped():
@@ -148,20 +165,36 @@ class _Terminal:
         output.warning(text)
 
     def show(self, shown: Shown) -> None:
-        of_replay, url = _report_replay(shown), _address(shown)
+        of_replay = self._report_replay(shown)
+        url = _address(shown) if shown.urls else None
         if self._json:
             urls = {f"{name}_url": shown.urls.get(name) for name in programs.NAMES}
             times = {"from_ms": shown.times.from_ms, "to_ms": shown.times.to_ms}
             facts = {"datacenter": shown.datacenter, "url": url, "started": bool(shown.started)}
             output.document({**facts, **urls, **times, "replay": of_replay})
-        else:
+        elif url:
             print(url, flush=True)
         self.started = _titles(shown.started)
         if self.started:
             output.note(f"Ctrl-C ends {self.started}")
-        else:
-            names = _titles(shown.urls)
+        elif names := _titles(shown.urls):
             output.note(f"already started by 'fusion up' or another 'fusion observe': {names}")
+
+    def _report_replay(self, shown: Shown) -> dict[str, Any] | None:
+        """Print the result of a replay, if there was one, and return it for ``--json``."""
+        from cluster.cli import observe_replay
+
+        recorded, replay = shown.recorded, shown.replay
+        if recorded is None or replay is None:
+            return None
+        observe_replay.report(recorded, replay)
+        # Standard output has one result: the document, the address, or else the alerts.
+        are_the_result = not (self._json or shown.urls)
+        show_line = output.sentence if are_the_result else output.note
+        for line in observe_replay.alert_lines(recorded, replay):
+            show_line(line)
+        self.replay_code = observe_replay.exit_code(recorded, replay)
+        return observe_replay.document(recorded, replay, cached=shown.kept)
 
 
 def _titles(names: Iterable[str]) -> str:
@@ -185,39 +218,6 @@ def _address(shown: Shown) -> str:
         warn_of_observer(problem or "grafana does not run")
         output.note("there are no dashboards, so the address leads to the alerts in Prometheus")
     return first_page(shown.urls, shown.datacenter, shown.times, int(time.time() * 1000))
-
-
-def _report_replay(shown: Shown) -> dict[str, Any] | None:
-    """Print the result of a replay, if there was one, and return it for ``--json``."""
-    from cluster.simulated.runs.provenance import current_origin
-    from cluster.simulated.runs.replay import differences
-
-    recorded, replay = shown.recorded, shown.replay
-    if recorded is None or replay is None:
-        return None
-    the_same = replay.digest == recorded.digest
-    output.note(
-        f"{format_duration(replay.simulated_s)} of {shown.datacenter}, with a scrape every "
-        f"{format_duration(replay.interval_s)}; alerts: {', '.join(replay.alerts) or 'none'}"
-    )
-    if recorded.has_shortcuts:
-        output.note(
-            "note: the run has left out quiet time or requests, which the counters of disks, ports "
-            "and heartbeats lack"
-        )
-    if left_out := recorded.left_out_clusters:
-        output.note(f"note: the experiment left out the unaffected clusters {some_of(left_out)}")
-    if not the_same:
-        reasons = differences(recorded.origin, current_origin())[:1]
-        text = "the replay has a different digest, so details may differ from the recorded run"
-        output.warning("; ".join([text, *reasons]))
-    for rule, reason in replay.failed_rules.items():
-        output.warning(f"the rule {rule} has gaps: {reason}")
-    for reason in replay.failed_collectors:
-        output.warning(f"metrics are missing, since a collector has failed: {reason}")
-    more = {"expected_digest": recorded.digest, "the_same": the_same, "cached": shown.kept}
-    keys = ("digest", "simulated_s", "interval_s", "scrapes", "samples", "alerts", "failed_rules")
-    return {key: getattr(replay, key) for key in (*keys, "failed_collectors")} | more
 
 
 @observe.command("write")

@@ -16,6 +16,7 @@ class ExitCode(IntEnum):
     DONE = 0
     FAILED = 1  # it was tried and did not succeed
     BAD_INPUT = 2  # it was refused; nothing was changed
+    INCONCLUSIVE = 3  # there is no answer, or only a part of it
     ABORTED = verdict_commands.ABORTED  # an error has left a command without its verdict
     UNWRITTEN = 5  # the result was printed, and a file for it could not be written
     INTERRUPTED = 130

@@ -23,7 +23,7 @@ from cluster.telemetry.observe.prometheus import NO_SCRAPES
 from cluster.tools.observe.children import started
 from cluster.tools.observe.grid import ScrapeGrid
 from cluster.tools.observe.recorded_runs import RecordedRun
-from cluster.tools.observe.rules import RuleEvaluation, rules_in
+from cluster.tools.observe.rules import FirstFiring, RuleEvaluation, rules_in
 from cluster.tools.observe.scrapes import Scraper
 from cluster.tools.observe.workspace import Workspace
 from fusion.availability.sites import both_sites
@@ -40,16 +40,20 @@ Watch = Callable[[RunRequest], AbstractContextManager[Sequence[RunObserver]]]
 
 @dataclass(frozen=True, slots=True)
 class Replay:
-    """Result of a replay. ``failed_rules`` has an error for rules whose series have gaps."""
+    """Result of a replay. ``failed_rules`` has an error for rules whose series have gaps.
+
+    ``missing_scrapes`` are those at the end of the recorded run that the replay has not reached.
+    """
 
     digest: str
     simulated_s: float
     interval_s: float
     scrapes: int
+    missing_scrapes: int
     samples: int
     from_ms: int
     to_ms: int
-    alerts: list[str]
+    first_fired: list[FirstFiring]
     failed_rules: dict[str, str]
     failed_collectors: list[str] = field(default_factory=list)
 
@@ -69,7 +73,8 @@ def kept_replay(workspace: Workspace) -> Replay | None:
         tree = json.loads((workspace.folder / _RESULT).read_bytes())
         data = workspace.folder / PROMETHEUS_DATA
         sizes = {name: (data / name).stat().st_size for name in tree["files"]}
-        return Replay(**tree["replay"]) if sizes == tree["files"] else None
+        firings = [FirstFiring(**each) for each in tree["replay"].pop("first_fired")]
+        return Replay(**tree["replay"], first_fired=firings) if sizes == tree["files"] else None
     except (OSError, ValueError, LookupError, TypeError):
         return None
 
@@ -124,10 +129,11 @@ def replay(
         simulated_s=run.request.for_s,
         interval_s=grid.interval_s,
         scrapes=scraper.scrapes,
+        missing_scrapes=grid.count - scraper.scrapes,
         samples=scraper.samples,
         from_ms=grid.first_ms,
         to_ms=max(grid.time_ms(scraper.scrapes - 1), grid.first_ms + 1000),
-        alerts=sorted(evaluation.fired),
+        first_fired=sorted(evaluation.fired.values(), key=lambda it: (it.at_s, it.alert)),
         failed_rules=evaluation.failed,
         failed_collectors=scraper.guard.failures,
     )

@@ -39,17 +39,25 @@ def active_since(present: NDArray[np.bool_]) -> NDArray[np.int64]:
     return np.maximum.accumulate(np.where(present, 0, columns + 1), axis=1)
 
 
+@dataclass(frozen=True, slots=True)
+class FirstFiring:
+    """The time in a run at which an alert first fired."""
+
+    alert: str
+    at_s: float
+
+
 @dataclass(slots=True)
 class RuleEvaluation:
     """Evaluates rules at each scrape of ``grid``, and writes the results to ``server``.
 
-    ``fired`` has the names of alerts that have fired, and ``failed`` an error for each rule that
+    ``fired`` has the alerts that have fired, and ``failed`` an error for each rule that
     could not be evaluated at some scrape.
     """
 
     server: PrometheusServer
     grid: ScrapeGrid
-    fired: set[str] = field(default_factory=set)
+    fired: dict[str, FirstFiring] = field(default_factory=dict)
     failed: dict[str, str] = field(default_factory=dict)
 
     def evaluate(self, rule: Mapping[str, Any]) -> None:
@@ -70,7 +78,9 @@ class RuleEvaluation:
         more = {"__name__": "ALERTS_FOR_STATE", **named}
         self._write(labels, more, since_s.astype(np.float64), present)
         if firing.any():
-            self.fired.add(rule["alert"])
+            name, at_s = rule["alert"], self.grid.instant_s(int(firing.any(axis=0).argmax()))
+            if name not in self.fired or at_s < self.fired[name].at_s:
+                self.fired[name] = FirstFiring(name, at_s)
 
     def _results(
         self, rule: Mapping[str, Any]

@@ -73,7 +73,7 @@ def test_alerts_wait_anew_after_each_gap_and_use_recorded_series(server: Prometh
     since = f'(ALERTS_FOR_STATE{{alertname="Late"}} - {GRID.first_ms // 1000}) / 3600'
     assert course(server, since) == ".11.444.88"
     assert course(server, 'ALERTS{alertname="Now",alertstate="firing",of="other"}') == "...1......"
-    assert (evaluation.fired, evaluation.failed) == ({"Late", "Now"}, {})
+    assert (set(evaluation.fired), evaluation.failed) == ({"Late", "Now"}, {})
 
 
 def test_a_rule_that_fails_at_one_scrape_has_the_others(server: PrometheusServer) -> None:
