@@ -6,7 +6,7 @@ import asyncio
 import sys
 import threading
 import time
-from collections.abc import AsyncIterator, Callable, Iterable
+from collections.abc import AsyncIterator, Callable, Iterable, Sequence
 from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
@@ -20,7 +20,7 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
 from cluster.cli.terminal.interrupts import stop_signals
 from cluster.cli.terminal.observer_problems import warn_of_observer
-from cluster.cli.terminal.options import Datasets, Json, Speed
+from cluster.cli.terminal.options import Datasets, Json, RuleFiles, Speed
 from cluster.live.run.observer_record import record_problem
 from cluster.live.run.run_state import RunState, home
 from cluster.telemetry.observe import programs
@@ -28,6 +28,7 @@ from cluster.telemetry.observe.addresses import first_page
 from fusion.errors import InvalidInput
 
 if TYPE_CHECKING:
+    from cluster.telemetry.observe.own_rules import RuleFile
     from cluster.tools.observe.replay import Watch
     from cluster.tools.observe.session import Shown
 
@@ -64,6 +65,7 @@ def show(
         ),
     ] = None,
     *,
+    rules: RuleFiles = None,
     exits: Annotated[
         bool,
         typer.Option(
@@ -82,6 +84,7 @@ def show(
     Exit codes with --exit, whichever alerts fire: 0 the replay is complete, 1 it failed or differs
     from the recorded run, 3 scrapes or rule results are missing.
     """
+    from cluster.telemetry.observe.own_rules import read_rule_files
     from cluster.tools.observe.finding import find_subject
     from cluster.tools.observe.session import observe_record, observe_run
 
@@ -92,14 +95,15 @@ def show(
             f"run 'fusion replay {subject.datacenter} --out DIR'"
         )
     programs.require(programs.PROMETHEUS)
+    rule_files = read_rule_files(rules or ())
     check_folder(home(), "FUSION_HOME")
     with stop_signals() as stopped:
         terminal = _Terminal(stopped, json=json)
         try:
             if isinstance(subject, Path):
-                observe_record(subject, terminal, serves=not exits)
+                observe_record(subject, rule_files, terminal, serves=not exits)
             else:
-                observe_run(subject, terminal)
+                observe_run(subject, rule_files, terminal)
         except KeyboardInterrupt:
             output.note("interrupted before there was anything to show")
             raise
@@ -109,7 +113,7 @@ def show(
 
 
 @asynccontextmanager
-async def observing(run: RunState) -> AsyncIterator[None]:
+async def observing(run: RunState, rule_files: Sequence[RuleFile] = ()) -> AsyncIterator[None]:
     """Run Prometheus and Grafana for ``run`` during the block, unless they run already.
 
     If they fail, the block runs without them. The reason is printed, and recorded for reports.
@@ -122,7 +126,7 @@ async def observing(run: RunState) -> AsyncIterator[None]:
 
     def observe_until_ended() -> None:
         try:
-            observe_running(run, terminal)
+            observe_running(run, rule_files, terminal)
         except KeyboardInterrupt:
             return  # the block was cancelled during their start
         except Exception as error:

@@ -9,9 +9,9 @@ from cluster.cli.terminal import output
 from cluster.cli.terminal.exits import ExitCode
 from cluster.simulated.runs.provenance import current_origin
 from cluster.simulated.runs.replay import differences
+from cluster.tools.observe.evaluation import FirstFiring
 from cluster.tools.observe.recorded_runs import RecordedRun
 from cluster.tools.observe.replay import Replay
-from cluster.tools.observe.rules import FirstFiring
 from fusion.base.names import some_of
 from fusion.units import format_duration
 
@@ -47,15 +47,18 @@ def report(recorded: RecordedRun, replay: Replay) -> None:
 
 def alert_lines(recorded: RecordedRun, replay: Replay) -> list[str]:
     """Return the text that says when each alert first fired."""
-    if not replay.first_fired:
-        return ["no alert fired"]
-    began = format_duration(recorded.experiment_from_s)
-    experiment = f" (the experiment began at {began})" if recorded.experiment else ""
-    return [f"alerts first fired at{experiment}:", *map(_alert_line, replay.first_fired)]
+    heading = "alerts first fired at:" if replay.first_fired else "no alert fired"
+    lines = [heading, *map(_alert_line, replay.first_fired)]
+    if recorded.experiment and replay.first_fired:
+        lines.append(f"the experiment began at {format_duration(recorded.experiment_from_s)}")
+    if replay.never_fired:
+        lines.append(f"your alerts that never fired: {', '.join(replay.never_fired)}")
+    return lines
 
 
 def _alert_line(firing: FirstFiring) -> str:
-    return f"  {format_duration(firing.at_s):>7}  {firing.alert}"
+    origin = f", from {firing.file}" if firing.file else ""
+    return f"  {format_duration(firing.at_s):>7}  {firing.alert}{origin}"
 
 
 def document(recorded: RecordedRun, replay: Replay, *, cached: bool) -> dict[str, Any]:
@@ -69,6 +72,7 @@ def document(recorded: RecordedRun, replay: Replay, *, cached: bool) -> dict[str
         "samples": replay.samples,
         "alerts": sorted({firing.alert for firing in replay.first_fired}),
         "first_fired": list(map(asdict, replay.first_fired)),
+        "never_fired": replay.never_fired,
         "experiment_began_s": recorded.experiment_from_s if recorded.experiment else None,
         "failed_rules": replay.failed_rules,
         "failed_collectors": replay.failed_collectors,

@@ -155,6 +155,16 @@ SkipQuiet = Annotated[
     ),
 ]
 
+RuleFiles = Annotated[
+    list[Path] | None,
+    typer.Option(
+        "--rules",
+        metavar="FILE",
+        readable=False,  # the reader has a better message
+        help="Your own Prometheus rule file, evaluated along with the built-in rules. Can be "
+        "repeated.",
+    ),
+]
 RunPrograms = Annotated[
     bool,
     typer.Option(

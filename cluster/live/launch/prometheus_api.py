@@ -76,7 +76,10 @@ class PrometheusServer:
             )
         except NoAnswer as error:
             raise FusionError(f"Prometheus does not answer: {error}") from error
-        if answer.status == HTTPStatus.UNPROCESSABLE_ENTITY:
+        has_wrong_type = (
+            answer.status == HTTPStatus.BAD_REQUEST and "expression type" in answer.summary()
+        )
+        if answer.status == HTTPStatus.UNPROCESSABLE_ENTITY or has_wrong_type:
             raise QueryFailed(answer.document().get("error") or answer.summary())
         if answer.status >= HTTPStatus.MULTIPLE_CHOICES:
             raise FusionError(f"Prometheus refuses {path} ({answer.summary()})")

@@ -4,6 +4,9 @@
 PROMETHEUS_YML = "prometheus.yml"
 RULES = "rules"
 
+#: Copies of the user's own rule files, as a pattern.
+OWN_RULES = f"{RULES}/own-*.yaml"
+
 #: It is not called alertmanager.yml, which may be a user's real configuration.
 ALERTMANAGER_YML = "alertmanager-example.yml"
 

@@ -105,6 +105,18 @@ def require(name: str) -> str:
     return server
 
 
+def require_promtool() -> str:
+    """Return the path of the checker that comes with Prometheus. Raises ``Refused``."""
+    beside_prometheus = shutil.which("promtool", path=Path(require(PROMETHEUS)).resolve().parent)
+    promtool = beside_prometheus or _server("promtool")
+    if promtool is None:
+        raise Refused(
+            "promtool is not installed, and is needed to check your rules: it comes with "
+            f"Prometheus ({_DOWNLOADS[PROMETHEUS]}), on some systems as the package 'promtool'"
+        )
+    return promtool
+
+
 def why_missing(name: str) -> str:
     """Return why ``name`` is not found, with the remedy; empty if it is installed."""
     if is_here(name):

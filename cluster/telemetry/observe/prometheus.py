@@ -10,7 +10,7 @@ import yaml
 
 from cluster.telemetry.metrics.discovery import REFRESH_S, SCRAPE_S
 from cluster.telemetry.observe.alert_rules import alert_rules, condition_ages
-from cluster.telemetry.observe.places import PROMETHEUS_YML, RULES
+from cluster.telemetry.observe.places import OWN_RULES, PROMETHEUS_YML, RULES
 from cluster.telemetry.observe.recordings import recordings
 from cluster.telemetry.observe.timing import Timing
 
@@ -44,7 +44,7 @@ def prometheus_yml(datacenter: str, discovery_url: str) -> str:
 def joined_yml(runs: Mapping[str, Path], sites: Path) -> str:
     """Return one configuration with the jobs of ``runs``, which are folders by datacenter.
 
-    The rules of each are in the folder of its name in ``sites``.
+    The built-in rules of each are in the folder of its name in ``sites``.
     """
     joined: dict[str, Any] = {"rule_files": [], "scrape_configs": []}
     for datacenter, folder in runs.items():
@@ -52,6 +52,7 @@ def joined_yml(runs: Mapping[str, Path], sites: Path) -> str:
         jobs = own["scrape_configs"]
         joined["global"] = own["global"]
         joined["rule_files"].append(str(sites / datacenter / RULES / "*.yaml"))
+        joined["rule_files"].append(str(folder / OWN_RULES))
         joined["scrape_configs"] += [it for it in jobs if it["job_name"] == f"fusion-{datacenter}"]
     return _yaml(joined)
 

@@ -18,12 +18,15 @@ from cluster.simulated.runs.run import RunObserver, RunRequest
 from cluster.system import files
 from cluster.telemetry.observe import folder as observe_folder
 from cluster.telemetry.observe import programs
+from cluster.telemetry.observe.own_rules import RuleFile
 from cluster.telemetry.observe.places import PROMETHEUS_DATA
 from cluster.telemetry.observe.prometheus import NO_SCRAPES
 from cluster.tools.observe.children import started
+from cluster.tools.observe.evaluation import FirstFiring, RuleEvaluation
 from cluster.tools.observe.grid import ScrapeGrid
 from cluster.tools.observe.recorded_runs import RecordedRun
-from cluster.tools.observe.rules import FirstFiring, RuleEvaluation, rules_in
+from cluster.tools.observe.rule_plan import Step, all_steps, own_steps
+from cluster.tools.observe.rules import rules_in
 from cluster.tools.observe.scrapes import Scraper
 from cluster.tools.observe.workspace import Workspace
 from fusion.availability.sites import both_sites
@@ -43,6 +46,7 @@ class Replay:
     """Result of a replay. ``failed_rules`` has an error for rules whose series have gaps.
 
     ``missing_scrapes`` are those at the end of the recorded run that the replay has not reached.
+    ``never_fired`` names only alerts of the user.
     """
 
     digest: str
@@ -54,14 +58,24 @@ class Replay:
     from_ms: int
     to_ms: int
     first_fired: list[FirstFiring]
+    never_fired: list[str]
     failed_rules: dict[str, str]
     failed_collectors: list[str] = field(default_factory=list)
 
 
-def key_of(run: RecordedRun) -> str:
-    """Return a name that changes with the record, and with the code, which includes the rules."""
+def own_rules_of(run: RecordedRun, rule_files: Sequence[RuleFile]) -> list[Step]:
+    """Return the user's rules for a replay of ``run``. Raises ``InvalidInput``."""
+    return own_steps(rule_files, run.request.datacenter.name, _grid_of(run))
+
+
+def _grid_of(run: RecordedRun) -> ScrapeGrid:
+    return ScrapeGrid.of(run.request.datacenter, run.request.for_s, time.time())
+
+
+def key_of(run: RecordedRun, own_rules: Sequence[Step]) -> str:
+    """Return a name that changes with the record, the user's rules, and the code with its rules."""
     versions = provenance.code_hash(), provenance.library_versions()
-    digest = hashlib.sha256(repr(versions).encode())
+    digest = hashlib.sha256(repr((versions, own_rules)).encode())
     for file in run.files:
         digest.update(hashlib.sha256(file.read_bytes()).digest())
     return f"record-{digest.hexdigest()[:16]}"
@@ -86,7 +100,9 @@ def at_speed_one(datacenter: Datacenter) -> Datacenter:
 
 def replay(
     run: RecordedRun,
+    own_rules: Sequence[Step],
     workspace: Workspace,
+    *,
     port: int,
     watch: Watch,
     check_stop: Callable[[], None],
@@ -96,7 +112,7 @@ def replay(
     A Prometheus runs on ``port`` meanwhile. ``check_stop`` may raise an exception to end it.
     """
     datacenter, draft = run.request.datacenter, workspace.folder / _DRAFT
-    grid = ScrapeGrid.of(datacenter, run.request.for_s, time.time())
+    grid = _grid_of(run)
     (workspace.folder / _RESULT).unlink(missing_ok=True)
     for folder in (draft, workspace.folder / PROMETHEUS_DATA):
         shutil.rmtree(folder, ignore_errors=True)
@@ -116,14 +132,16 @@ def replay(
             )
             digest = _repeat(run, scraper, watch, check_stop)
             evaluation = RuleEvaluation(server, replace(grid, count=scraper.scrapes))
-            for rule in rules:
+            for step in all_steps(rules, own_rules):
                 check_stop()
-                evaluation.evaluate(rule)
+                evaluation.evaluate(step)
             blocks = draft / PROMETHEUS_DATA / "snapshots" / server.snapshot()
         # Prometheus has ended, so that none of these files is open.
         files.replace(blocks, workspace.folder / PROMETHEUS_DATA)
     finally:
         shutil.rmtree(draft, ignore_errors=True)
+    own_alerts = {(rule.name, rule.file) for step in own_rules for rule in step if rule.is_alert}
+    fired = {(firing.alert, firing.file) for firing in evaluation.first_fired}
     result = Replay(
         digest=digest,
         simulated_s=run.request.for_s,
@@ -133,7 +151,8 @@ def replay(
         samples=scraper.samples,
         from_ms=grid.first_ms,
         to_ms=max(grid.time_ms(scraper.scrapes - 1), grid.first_ms + 1000),
-        first_fired=sorted(evaluation.fired.values(), key=lambda it: (it.at_s, it.alert)),
+        first_fired=evaluation.first_fired,
+        never_fired=sorted({name for name, _ in own_alerts - fired}),
         failed_rules=evaluation.failed,
         failed_collectors=scraper.guard.failures,
     )

@@ -91,3 +91,43 @@ def test_times_of_an_experiment_count_from_its_launch(fusion, tmp_path, monkeypa
     crashed_s = replay["experiment_began_s"] + 5
     assert said.code == 0
     assert crashed_s + 5 <= down["at_s"] <= crashed_s + 10
+
+
+ALERTS = """\
+groups:
+  - name: alerts
+    rules:
+      - {alert: Gone, expr: "dead:count > 0", for: 10s, annotations: {summary: "{{ $value }}"}}
+      - {alert: Typo, expr: no_such_metric}
+      - {alert: FusionProcessDown, expr: up == 0, labels: {severity: critical}}
+  - name: meta
+    rules: [{alert: Both, expr: 'count(ALERTS{alertname="Gone",datacenter="lab"})'}]
+"""
+RECORDINGS = "groups: [{name: r, rules: [{record: 'dead:count', expr: count(up == 0)}]}]"
+
+
+def test_own_rules_fire_beside_the_built_in_ones(fusion, run):
+    (run.parent / "a.yaml").write_text(ALERTS)
+    (run.parent / "r.yaml").write_text(RECORDINGS)
+    words = ["observe", "run", "--exit", "--json", "--rules", "a.yaml", "--rules", "r.yaml"]
+    said = fusion(*words)
+    replay = said.document["replay"]
+    fired_s = {(each["alert"], each["file"]): each["at_s"] for each in replay["first_fired"]}
+    assert (said.code, replay["never_fired"]) == (0, ["Typo"])
+    assert fired_s.items() >= {
+        (("FusionProcessDown", None), 25.5),
+        (("FusionProcessDown", "a.yaml"), 20.5),
+        (("Both", "a.yaml"), 20.5),
+        (("Gone", "a.yaml"), 30.5),
+    }
+    (run.parent / "r.yaml").write_text(RECORDINGS.replace("count(up == 0)", "up + on () up"))
+    changed = fusion(*words)
+    assert (changed.code, list(changed.document["replay"]["failed_rules"])) == (3, ["dead:count"])
+
+
+@pytest.mark.parametrize("expression", ["up ==", "up @ end()"])
+def test_a_bad_rule_is_refused_before_the_replay(fusion, run, expression):
+    (run.parent / "r.yaml").write_text(RECORDINGS.replace("count(up == 0)", expression))
+    said = fusion("observe", "run", "--exit", "--rules", "r.yaml")
+    assert (said.code, said.err.startswith("error: --rules r.yaml: ")) == (2, True)
+    assert not (run.parent / "home" / ".observe").exists()

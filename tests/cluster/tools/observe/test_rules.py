@@ -15,8 +15,9 @@ from cluster.telemetry.observe.places import PROMETHEUS_YML
 from cluster.telemetry.observe.prometheus import NO_SCRAPES
 from cluster.tools.observe import remote_write
 from cluster.tools.observe.children import started
+from cluster.tools.observe.evaluation import FirstFiring, RuleEvaluation
 from cluster.tools.observe.grid import ScrapeGrid
-from cluster.tools.observe.rules import RuleEvaluation
+from cluster.tools.observe.rules import rules_of
 from cluster.tools.observe.workspace import Workspace
 from tests.support.launches.live_launch import free_address
 
@@ -62,22 +63,121 @@ def test_a_series_ends_with_the_first_scrape_that_lacks_it(server: PrometheusSer
     assert {name: course(server, f'x{{of="{name}"}}') for name in SERIES} == SERIES
 
 
-def test_alerts_wait_anew_after_each_gap_and_use_recorded_series(server: PrometheusServer) -> None:
+def evaluated(server: PrometheusServer, *steps: dict | list[dict], **group: str) -> RuleEvaluation:
+    """Evaluate rules of the user's file ``f``; those in one list form a step."""
     evaluation = RuleEvaluation(server, GRID)
-    evaluation.evaluate({"record": "twice", "expr": "2 * x"})
-    evaluation.evaluate({"alert": "Late", "expr": "twice == 2", "for": "1h30m"})
-    evaluation.evaluate({"alert": "Never", "expr": "twice == 10", "for": "5s"})
-    evaluation.evaluate({"alert": "Now", "expr": "twice == 10", "labels": {"of": "other"}})
+    for step in steps:
+        rules = step if isinstance(step, list) else [step]
+        evaluation.evaluate(list(rules_of([{"rules": rules, **group}], "f")))
+    return evaluation
+
+
+def firing(server: PrometheusServer, alert: str, labels: str = "") -> str:
+    return course(server, f'ALERTS{{alertname="{alert}",alertstate="firing",{labels}}}')
+
+
+def test_alerts_wait_anew_after_each_gap_and_use_recorded_series(server: PrometheusServer) -> None:
+    evaluation = evaluated(
+        server,
+        {"record": "twice", "expr": "2 * x"},
+        {"alert": "Late", "expr": "twice == 2", "for": "1h30m"},
+        {"alert": "Never", "expr": "twice == 10", "for": "5s"},
+        {"alert": "Now", "expr": "twice == 10", "labels": {"of": "other"}},
+    )
     assert course(server, 'ALERTS{alertname="Late",alertstate="pending",of="a"}') == ".11.11..11"
-    assert course(server, 'ALERTS{alertname="Late",alertstate="firing",of="a"}') == "......1..."
+    assert firing(server, "Late", 'of="a"') == "......1..."
     since = f'(ALERTS_FOR_STATE{{alertname="Late"}} - {GRID.first_ms // 1000}) / 3600'
     assert course(server, since) == ".11.444.88"
-    assert course(server, 'ALERTS{alertname="Now",alertstate="firing",of="other"}') == "...1......"
-    assert (set(evaluation.fired), evaluation.failed) == ({"Late", "Now"}, {})
+    assert firing(server, "Now", 'of="other"') == "...1......"
+    assert evaluation.first_fired == [
+        FirstFiring("Now", 3 * 3600 + 0.5, "f"),
+        FirstFiring("Late", 6 * 3600 + 0.5, "f"),
+    ]
+    assert evaluation.failed == {}
 
 
 def test_a_rule_that_fails_at_one_scrape_has_the_others(server: PrometheusServer) -> None:
-    evaluation = RuleEvaluation(server, GRID)
-    evaluation.evaluate({"record": "joined", "expr": 'x{of="a"} + on () x'})
+    evaluation = evaluated(server, {"record": "joined", "expr": 'x{of="a"} + on () x'})
     assert course(server, "joined") == "022.222.22"
     assert "duplicate series" in evaluation.failed["joined"]
+
+
+@pytest.mark.parametrize(
+    ("expression", "waits", "keeps", "wanted"),
+    [
+        ("x == 5", "", "1h", "...11....."),
+        ("x == 5", "", "1h1ms", "...111...."),
+        ("x == 5", "1s", "1w", None),
+        ("x == 1", "1h", "1s", "..11111111"),
+        ("x == 1", "1h1ms", "1s", "......1111"),
+    ],
+)
+def test_only_a_firing_alert_keeps_firing(
+    server: PrometheusServer, expression: str, waits: str, keeps: str, wanted: str | None
+) -> None:
+    name = f"Kept_{waits}_{keeps}"
+    rule = {"alert": name, "expr": expression, "for": waits, "keep_firing_for": keeps}
+    has_fired = evaluated(server, rule).first_fired
+    assert (firing(server, name) if has_fired else None) == wanted
+
+
+def test_an_alert_that_keeps_firing_ends_with_the_run(server: PrometheusServer) -> None:
+    evaluated(server, {"alert": "Endless", "expr": "x == 5", "keep_firing_for": "1y"})
+    assert firing(server, "Endless") == "...1111111"
+    assert server.query('ALERTS{alertname="Endless"}', GRID.time_ms(GRID.count) / 1000) == []
+
+
+def test_only_alerts_fill_in_templates(server: PrometheusServer) -> None:
+    labels = {"who": "{{ $labels.of }}/{{.Labels.of}} {{- $labels.none }}", "of": ""}
+    evaluated(
+        server,
+        {"alert": "Filled", "expr": "x == 5", "labels": labels},
+        {"record": "plain", "expr": "x == 5", "labels": {"who": "{{ $labels.of }}"}},
+    )
+    assert firing(server, "Filled", 'who="b/b",of=""') == "...1......"
+    assert course(server, 'plain{who="{{ $labels.of }}"}') == "...5......"
+
+
+@pytest.mark.parametrize(("interval", "hours"), [("30m", 1.5), ("2h", 4), ("1y", None)])
+def test_a_group_is_evaluated_at_its_interval(
+    server: PrometheusServer, interval: str, hours: float | None
+) -> None:
+    rule = {"alert": f"Every{interval}", "expr": "x == 1", "for": "30m"}
+    evaluation = evaluated(server, rule, interval=interval)
+    assert [each.at_s for each in evaluation.first_fired] == ([hours * 3600 + 0.5] if hours else [])
+
+
+@pytest.mark.parametrize(("limit", "wanted"), [("1", "011.111.11"), ("2", SERIES["a"])])
+def test_results_beyond_the_limit_fail(server: PrometheusServer, limit: str, wanted: str) -> None:
+    name = f"most_{limit}"
+    evaluation = evaluated(server, {"record": name, "expr": "x"}, limit=limit)
+    assert course(server, f'{name}{{of="a"}}') == wanted
+    assert (name in evaluation.failed) == (limit == "1")
+
+
+def test_results_with_the_same_labels_fail(server: PrometheusServer) -> None:
+    evaluation = evaluated(server, {"record": "same", "expr": "x", "labels": {"of": "all"}})
+    assert course(server, "same") == "011.111.11"
+    assert "same labels" in evaluation.failed["same"]
+
+
+def test_a_range_fails(server: PrometheusServer) -> None:
+    assert "range vector" in evaluated(server, {"alert": "R", "expr": "(x[2h])"}).failed["R"]
+
+
+def test_rules_of_one_name_share_their_series(server: PrometheusServer) -> None:
+    conditions = ("x == 1", 'x{of="a"} == 0')
+    evaluation = evaluated(
+        server,
+        [{"alert": "Shared", "expr": each} for each in conditions],
+        [{"record": "shared", "expr": each} for each in conditions],
+    )
+    assert (firing(server, "Shared"), course(server, "shared")) == ("1111111.11", SERIES["a"])
+    assert evaluation.failed == {}
+
+
+def test_a_recording_may_repeat_stored_series_but_not_change_them(server: PrometheusServer) -> None:
+    first = {"record": "again", "expr": 'x{of="a"}'}
+    assert evaluated(server, first, {"record": "again", "expr": "x"}).failed == {}
+    assert "other values" in evaluated(server, first | {"expr": "x + 1"}).failed["again"]
+    assert {name: course(server, f'again{{of="{name}"}}') for name in SERIES} == SERIES

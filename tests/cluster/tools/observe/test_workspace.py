@@ -45,13 +45,13 @@ def test_the_name_of_a_replay_follows_the_record_and_the_code(
 ) -> None:
     monkeypatch.setattr(provenance, "code_hash", lambda: "one")
     copy = Path(shutil.copytree(RECORD, tmp_path / "copy"))
-    run, keys = read_recorded_run(copy), [key_of(read_recorded_run(RECORD))]
-    assert key_of(run) == keys[0]
+    run, keys = read_recorded_run(copy), [key_of(read_recorded_run(RECORD), ())]
+    assert key_of(run, ()) == keys[0]
     for file in (copy / "manifest.json", *copy.glob("inputs/*/*.py")):
         file.write_text(file.read_text() + "\n")
-        keys.append(key_of(run))
+        keys.append(key_of(run, ()))
     monkeypatch.setattr(provenance, "code_hash", lambda: "another")
-    assert len({*keys, key_of(run)}) == 4
+    assert len({*keys, key_of(run, ())}) == 4
 
 
 @pytest.mark.parametrize("is_seen_in_advance", [True, False])
@@ -65,7 +65,7 @@ def test_a_full_disk_is_explained(tmp_path, monkeypatch, is_seen_in_advance):
     else:
         monkeypatch.setattr(Workspace, "claim", fail)
     with pytest.raises(Refused, match=r"is full.*; make room, or set FUSION_HOME"):
-        observe_record(RECORD, terminal=None)
+        observe_record(RECORD, (), terminal=None)
 
 
 def test_skips_among_the_changes_of_a_record_are_shortcuts(monkeypatch):
