@@ -69,8 +69,8 @@ _MANY_RUNS = {"Options for many runs": "--seeds --jobs --ray-address"}
 OPTION_GROUPS: Groups = {
     "fusion up": {
         "Options to resume": "--resume --state --second-site",
-        "Options for dashboards and APIs": "--observe --api --console-address --libvirt "
-        "--libvirt-tcp",
+        "Options for dashboards and APIs": "--observe --rules --api --console-address "
+        "--libvirt --libvirt-tcp",
         "Options for real programs": "--run-programs --publish",
         "Options for advanced setups": "--policy --datasets --ray-address --netns",
     },
@@ -88,7 +88,7 @@ OPTION_GROUPS: Groups = {
     },
     "fusion chaos run": {
         **_MANY_RUNS,
-        "Options for live runs": "--world --speed --observe --datacenter",
+        "Options for live runs": "--world --speed --observe --rules --datacenter",
     },
     "fusion chaos inject": {
         "Options for network faults": "--peer --plane --direction --latency --jitter --loss "

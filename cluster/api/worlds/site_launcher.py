@@ -27,7 +27,7 @@ PROTECTED_S = 60.0
 POLL_S = 0.2
 
 #: Options of the launcher, each with a value, that are for the first site alone.
-_FIRST_ONLY = ("--console-address",)
+_FIRST_ONLY = ("--console-address", "--rules")
 
 
 class SiteLaunchers(LauncherProcess):

@@ -259,9 +259,10 @@ def carry_out_live(
     async def session(
         place: _Place, control: Run | None = None, *, only_control: bool = False
     ) -> Evidence:
+        is_observed = options.observe and not only_control
         async with (
             _datacenter(loaded, place, options, interrupted=interrupted, note=note) as run,
-            observing(run) if options.observe and not only_control else nullcontext(),
+            observing(run, options.rule_files) if is_observed else nullcontext(),
             _injecting(run) as injector,
         ):
             if place.run is not None:  # the faults of a killed command were healed only now

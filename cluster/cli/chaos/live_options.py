@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from cluster.telemetry.observe.own_rules import RuleFile
 
 
 @dataclass(frozen=True, slots=True)
@@ -13,3 +18,4 @@ class LiveOptions:
     netns: bool = False
     observe: bool = False
     ray_address: str | None = None
+    rule_files: Sequence[RuleFile] = ()

@@ -237,6 +237,7 @@ def empty(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         ("out/picture.bin", "observe out", "this run is still going, or was cut off"),
         ("out/manifest.json", "observe out", "prometheus is not installed: install the package"),
         ("", "chaos run a-site-dies --observe", "--observe: only with --world live"),
+        ("", "chaos run a-site-dies --rules r.yaml", "--rules: only with --world live"),
         ("", "chaos run a-site-dies --world live --observe", "prometheus is not installed"),
     ],
 )
