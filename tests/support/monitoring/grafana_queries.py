@@ -75,7 +75,7 @@ class OpenDashboard:
         }
 
     def rows(self, title: str) -> list[dict[str, Any]]:
-        """Return the rows of a table, by the headings of its columns."""
+        """Return the rows of a table, by the headings of its columns, before any grouping."""
         panel = self.panel(title)
         headings = panel["transformations"][1]["options"]["renameByName"]
         rows: dict[str, dict[str, Any]] = {}

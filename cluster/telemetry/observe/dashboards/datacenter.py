@@ -153,14 +153,14 @@ _OVERVIEW = PanelRow(
             colours=(("normal", Colour.PLAIN), ("slow", Colour.WARN), ("paused", Colour.WARN)),
         ),
         ALERTS_NOW,
-        down_now(IN_CLUSTERS_OR_NONE),
     ),
 )
 
 _FLEET = PanelRow(
-    "Faults, clusters and hosts",
+    "Outages, faults, clusters and hosts",
     (
         host_states(width=12),
+        down_now(IN_CLUSTERS_OR_NONE),
         replace(FAULTS_NOW, height=8),
         CLUSTERS_NOW,
         HOSTS_NOW,
