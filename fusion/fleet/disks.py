@@ -33,6 +33,7 @@ class DiskUse(NamedTuple):
     served_bytes_s: Floats
     dom0_bytes_s: Floats  # the same, by the work of Dom0: see ``fusion.hosts.devices.disks``
     volume: Ints  # its index
+    array: Ints  # its place in ``FleetDisks.arrays``
 
 
 class DiskTotals(NamedTuple):
@@ -186,6 +187,7 @@ class FleetDisks:
             disks.served_bytes_s[slots],
             disks.served_bytes_s[slots] * disks.dom0_work[slots],
             disks.index[slots],
+            disks.array[slots],
         )
 
     def counts(self) -> DiskCounts:

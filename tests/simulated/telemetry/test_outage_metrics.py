@@ -106,3 +106,16 @@ def test_a_service_is_reported_down_while_the_vrm_has_no_power(steady, simulated
     assert first == 4  # the scrape after the one that has seen it
     assert is_firing[first:] == sorted(is_firing[first:], reverse=True)
     assert SCRAPE_S * (sum(is_firing) + 1) == pytest.approx(lost_s, abs=SCRAPE_S)
+
+
+def test_an_array_that_does_not_answer_serves_no_iops():
+    with simulate(load("tour")) as dc:
+        metrics = WorldMetrics(dc)
+
+        def served_to_db():
+            dc.run(4)
+            return values(metrics.of("agent"), "fusion_vm_disk_served_iops", "vm_name")["db"]
+
+        with dc.fault("partition", "san-1"):
+            assert served_to_db() == 0
+        assert served_to_db() > 0
