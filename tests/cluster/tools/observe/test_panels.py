@@ -101,8 +101,12 @@ def test_a_lost_quorum_is_shown_as_in_the_status(panels: Panels) -> None:
 
 
 def test_an_alert_about_clients_names_their_vm(panels: Panels) -> None:
-    alerts = {row["alert"]: row["about"] for row in panels.rows("datacenter", "Alerts", 100)}
-    assert alerts["FusionClientsUnanswered"] == "on-h1"
+    alerts = {row["alert"]: row for row in panels.rows("datacenter", "Alerts", 100)}
+    cause, symptom = alerts["FusionHostDown"], alerts["FusionClientsUnanswered"]
+    assert (cause["role"], cause["about"]) == ("cause", "h1")
+    assert (symptom["role"], symptom["about"]) == ("symptom", "on-h1")
+    assert "h1" in symptom["outage began with"].split()
+    assert cause["place"] < symptom["place"]
 
 
 def test_a_restart_names_the_dead_host_and_the_new_one(panels: Panels) -> None:
