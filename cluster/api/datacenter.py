@@ -105,8 +105,7 @@ class Datacenter(
         are those of ``fusion up``. As there, the ``faults`` of the file are not injected. ``speed``
         is that at which time passes by itself once a port is open. With ``run_programs``, the real
         programs of the file run, time passes by itself at speed 1, and it returns when they are
-        ready. A ``RuntimeWarning`` names ignored ``faults``, and VMs and programs that have not
-        started, with the reason.
+        ready. A ``RuntimeWarning`` names VMs and programs that have not started, with the reason.
         """
         beginning = Beginning.of(
             source,

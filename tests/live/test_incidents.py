@@ -44,7 +44,7 @@ def file(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[str]:
     fusion("down --if-running")
 
 
-def test_the_suggested_command_runs_until_it_is_stopped(file: str) -> None:
+def test_the_suggested_command_runs_until_it_is_stopped(file: str, caplog) -> None:
     (suggested,) = re.findall(r"run: fusion (.*)", fusion(f"{UP} {file} --json").stderr)
     with started(f"{suggested} --json") as command:
         steps = map(json.loads, command.stdout)
@@ -56,8 +56,8 @@ def test_the_suggested_command_runs_until_it_is_stopped(file: str) -> None:
     assert json.loads(fusion("chaos status --json").stdout) == {"faults": []}
 
     kept = json.loads(fusion("down --keep --json").stdout)["kept"]
-    with pytest.warns(RuntimeWarning, match="ignores the 'faults'"):
-        Datacenter.simulate(kept).close()
+    Datacenter.simulate(kept).close()
+    assert "ignores the 'faults'" in caplog.text
     assert suggested in fusion(f"{UP} --resume").stderr
 
 

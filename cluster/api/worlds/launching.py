@@ -14,7 +14,7 @@ from cluster.api.worlds.launcher_process import launcher_arguments, program_argu
 from cluster.api.worlds.loop_thread import LoopThread
 from cluster.api.worlds.remote_driver import RemoteDriver
 from cluster.api.worlds.site_launcher import SiteLaunchers
-from cluster.files.datacenter.ignored_faults import LIBRARY_WARNING, note_on_faults
+from cluster.files.datacenter.ignored_faults import log_ignored_faults, note_on_faults
 from cluster.files.datacenter.resolved import resolved_text
 from cluster.live.run.progress import UP_AFTER
 from cluster.system.features import Feature
@@ -52,7 +52,7 @@ def launched(
         if (run := launcher.run()) is None:
             raise FusionError("the datacenter was shut down at the end of its launch")
         if note_on_faults(run.datacenter) in run.notes:
-            warnings.warn(LIBRARY_WARNING, RuntimeWarning, stacklevel=3)
+            log_ignored_faults()
         return RemoteDriver(run, held.pop_all().close)
 
 

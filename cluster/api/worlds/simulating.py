@@ -11,7 +11,7 @@ from pathlib import Path
 from cluster.api.sources import Beginning
 from cluster.api.worlds.shield import Interrupted, Shield
 from cluster.api.worlds.simulation import Simulation
-from cluster.files.datacenter.ignored_faults import LIBRARY_WARNING, has_faults
+from cluster.files.datacenter.ignored_faults import has_faults, log_ignored_faults
 from cluster.live.run.progress import LaunchProgress, LaunchStep
 from cluster.roles.vrm.api.inspection import VrmInspection
 from cluster.roles.vrm.services.service import ServicesService
@@ -78,7 +78,7 @@ def simulated(
         undo.callback(shield.close)
         driver, published, shortfall, ignores_faults = shield.run(launch)
         if ignores_faults:
-            warnings.warn(LIBRARY_WARNING, RuntimeWarning, stacklevel=4)
+            log_ignored_faults()
         has_programs = driver.world.datacenter.programs is not None
         unready = run_programs(driver, published) if has_programs else ""
         if message := "; ".join(filter(None, (shortfall, unready))):

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
+import logging
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from fusion.spec import Datacenter
 
 _IGNORED = "a launch ignores the 'faults' in its file; they are for 'fusion sim'"
-
-LIBRARY_WARNING = f"{_IGNORED}. Inject faults with Datacenter.fault instead"
 
 
 def has_faults(datacenter: Datacenter) -> bool:
@@ -22,3 +21,8 @@ def has_faults(datacenter: Datacenter) -> bool:
 def note_on_faults(name: str) -> str:
     """Return two lines for the operator who has launched the datacenter ``name``."""
     return f"note: {_IGNORED}\nfor random incidents, run: fusion chaos random -d {name} --every 1m"
+
+
+def log_ignored_faults() -> None:
+    """Tell the user of the library. A Python warning would fail tests that forbid warnings."""
+    logging.getLogger("fusion").warning("%s. Inject faults with Datacenter.fault instead", _IGNORED)

@@ -3,29 +3,26 @@
 from __future__ import annotations
 
 import json
-import warnings
 from pathlib import Path
 
 import pytest
 
 from cluster import Datacenter
 from cluster.files.datacenter import load
-from cluster.files.datacenter.ignored_faults import LIBRARY_WARNING, has_faults
+from cluster.files.datacenter.ignored_faults import has_faults
 
 FILE = {"datacenter": "class", "hosts": [{"name": "h1", "cores": 8, "memory": "64GiB"}]}
 FAULTS = {"host_crash": {"after": "1m", "lasts": "30s"}}
 
 
 @pytest.mark.parametrize(
-    ("keys", "expected"), [({"faults": FAULTS}, [LIBRARY_WARNING]), ({"faults": {}}, []), ({}, [])]
+    ("keys", "expected"), [({"faults": FAULTS}, [True]), ({"faults": {}}, []), ({}, [])]
 )
 def test_only_a_file_with_faults_gets_a_warning(
-    keys: dict[str, object], expected: list[str]
+    keys: dict[str, object], expected: list[bool], caplog
 ) -> None:
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always", RuntimeWarning)
-        Datacenter.simulate(FILE | keys).close()
-    assert [(str(it.message), it.filename) for it in caught] == [(it, __file__) for it in expected]
+    Datacenter.simulate(FILE | keys).close()
+    assert ["ignores the 'faults'" in message for message in caplog.messages] == expected
 
 
 def test_the_faults_of_a_second_site_count(tmp_path: Path) -> None:
