@@ -44,11 +44,13 @@ def all_steps(built_in: Sequence[Rule], own: Sequence[Step]) -> list[Step]:
     by_key = {_step_key(step[0]): list(step) for step in own}
     first = []
     for rule in built_in:
-        if rule.is_alert and _step_key(rule) in by_key:
-            by_key[_step_key(rule)].append(rule)
+        has_namesake = _step_key(rule) in by_key
+        may_read_namesakes = bool(own) and "ALERTS" in rule.expression
+        if rule.is_alert and (has_namesake or may_read_namesakes):
+            by_key.setdefault(_step_key(rule), []).append(rule)
         else:
             first.append([rule])
-    return [*first, *by_key.values()]
+    return [*first, *_in_order(list(by_key.values()))]
 
 
 def _step_key(rule: Rule) -> Hashable:

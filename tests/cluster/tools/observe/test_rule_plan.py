@@ -10,7 +10,7 @@ import pytest
 from cluster.telemetry.observe.own_rules import RuleFile
 from cluster.tools.observe.grid import ScrapeGrid
 from cluster.tools.observe.rule_plan import MOST_EVALUATIONS, all_steps, own_steps
-from cluster.tools.observe.rules import Rule
+from cluster.tools.observe.rules import Rule, rules_of
 from fusion.errors import InvalidInput
 
 #: Evaluations every second are as many as a replay allows, or one more.
@@ -92,3 +92,10 @@ def test_a_built_in_alert_shares_the_step_of_its_name():
         [("a", "mine.yaml")],
         [("A", "mine.yaml"), ("A", "")],
     ]
+
+
+def test_a_built_in_alert_follows_the_namesake_of_an_alert_that_it_reads():
+    reader = {"alert": "B", "expr": 'up unless ALERTS{alertname="A"}'}
+    built_in = rules_of([{"name": "g", "rules": [{"alert": "A", "expr": "up"}, reader]}], "")
+    steps = all_steps(list(built_in), steps_of({"alert": "A", "expr": "up"}))
+    assert [step[0].name for step in steps] == ["A", "B"]
