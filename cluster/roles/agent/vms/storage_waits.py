@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 from cluster.roles.agent.vms.vm_copy import VmCopy
 from cluster.runtime.hooks import Event
@@ -55,6 +55,10 @@ class StorageWaits:
     def silent_arrays(self) -> set[str]:
         """Return the arrays that do not answer; callable from any thread."""
         return self._silent.copy()
+
+    def has_verdicts_on(self, arrays: Iterable[str]) -> bool:
+        """Return whether each of ``arrays`` has answered or is silent; callable from any thread."""
+        return all(array in self._answered_s or array in self._silent for array in arrays)
 
     def wait_of(self, copy: VmCopy) -> tuple[DownCause, float] | None:
         """Return what the guest of ``copy`` waits for and since when; None if it does not wait."""

@@ -59,6 +59,11 @@ def news_period(matcher: str, times: RuleTimes) -> str:
     return f"scalar(clamp_min({passed_in_window}, {times.news}))"
 
 
+def active_alarm(alarm: str, matcher: str) -> str:
+    """Return the series of the VRM's ``alarm``, with one for each object."""
+    return f'fusion_vrm_alarm_raised_seconds{{{matcher},alarm="{alarm}"}}'
+
+
 def with_vm_name(of_clients: str) -> str:
     """Return series of clients with the label ``vm_name``. Their ``vm`` is a name, not an ID."""
     return relabelled(of_clients, "vm_name", "${1}", "vm", "(.*)")

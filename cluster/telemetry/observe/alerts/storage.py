@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, slow_limit_s
+from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, active_alarm, slow_limit_s
 from cluster.telemetry.observe.alerts.causes import missing_hosts, outage_cause
 from cluster.telemetry.observe.last_known import LastKnown
 from cluster.telemetry.observe.queries import relabelled
@@ -29,7 +29,7 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
     pool_is_down = f"{lacks_condition} {past.without('array')}"
     pool_gaps = (past.without_vrm, pool_is_cut_off, pool_is_down)
     still_lacks_a_host = f"and on (datastore) fusion_datastore_missing_host{{{matcher}}}"
-    blocked = f'fusion_vrm_alarm_raised_seconds{{{matcher},alarm="datastore.blocked"}}'
+    blocked = active_alarm("datastore.blocked", matcher)
     has_blocked_alarm = relabelled(f"{blocked} >= bool 0", "datastore", "${1}", "object", "(.*)")
     # A VRM that has restarted takes a guest cluster without active members for one that forms.
     still_inactive = (
@@ -116,34 +116,37 @@ def storage_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Ale
 def path_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Alert, ...]:
     """Return the alerts of the paths between hosts and arrays, which need no VRM.
 
-    If the paths of all hosts fail alike, the array is named once. Otherwise each host is named.
+    If the array itself seems to be at fault, it is named once. Otherwise each host is named.
     """
-    hosts = f"scalar(count(fusion_host_up{{{matcher}}} == 1))"
+    known = f"fusion_host_storage_known{{{matcher}}}"
 
-    def of_all_hosts(paths: str) -> str:
-        return f"count by (datacenter, array) ({paths}) >= {hosts}"
-
-    def of_some_hosts(paths: str) -> str:
+    def hosts_named(paths: str, unless_array: str) -> str:
         each = f"count by (datacenter, cluster, host, array) ({paths})"
-        return f"{each} unless on (array) ({of_all_hosts(paths)})"
+        return f"{each} unless on (array) ({unless_array})"
 
     cut = f"fusion_host_storage_unreachable{{{matcher}}}"
-    slow = f"fusion_host_storage_slow_seconds{{{matcher}}} > {slow_limit_s(matcher, times)}"
+    cut_for_all = f"count by (datacenter, array) ({cut}) >= scalar(count({known}))"
+    # Packet loss slows other hosts down at each moment, so the last window and a majority count.
+    slow = (
+        f"max_over_time(fusion_host_storage_slow_seconds{{{matcher}}}[{times.window}])"
+        f" > {slow_limit_s(matcher, times)} and on (host) {known}"
+    )
+    slow_for_most = f"count by (datacenter, array) ({slow}) > scalar(count({known})) / 2"
     return (
         Alert(
             "FusionArrayUnreachable",
             AlertSeverity.CRITICAL,
-            f"{of_all_hosts(cut)} and on () {past.vrm_is_due}",
+            f"{cut_for_all} and on () {past.vrm_is_due}",
             "No host can reach storage {{ $labels.array }}",
             "The array or pool is down, or its network is cut. VMs with disks there are waiting "
             "for it.",
             lasting=times.settled,
-            gaps=(f"unless on () fusion_host_up{{{matcher}}} == 1",),
+            gaps=(f"unless on () {known}",),
         ),
         Alert(
             "FusionHostStorageLost",
             AlertSeverity.CRITICAL,
-            f"{of_some_hosts(cut)} and on () {past.vrm_is_due}",
+            f"{hosts_named(cut, cut_for_all)} and on () {past.vrm_is_due}",
             "Host {{ $labels.host }} cannot reach storage {{ $labels.array }}",
             "Its VMs with disks there are waiting for it. Check the host's storage network.",
             lasting=times.settled,
@@ -152,8 +155,9 @@ def path_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple[Alert,
         Alert(
             "FusionStorageSlow",
             AlertSeverity.WARNING,
-            f"{of_all_hosts(slow)} or {of_some_hosts(slow)}",
-            'Storage {{ $labels.array }} is responding slowly to {{ or $labels.host "all hosts" }}',
+            f"{slow_for_most} or {hosts_named(slow, slow_for_most)}",
+            "Storage {{ $labels.array }} is responding slowly to "
+            '{{ or $labels.host "most hosts" }}',
             "The link is slow, loses packets, or goes up and down. Disk writes of VMs are delayed "
             "as well. Check the storage network.",
             lasting=times.settled,
