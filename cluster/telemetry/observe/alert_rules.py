@@ -33,7 +33,7 @@ def alert_rules(datacenter: str, timing: Timing, grafana_url: str = "") -> list[
             "annotations": {
                 "summary": alert.summary,
                 "description": alert.description,
-                "role": role_of(alert.name),
+                "role": role_of(alert),
                 **({"cause": alert.cause} if alert.cause else {}),
                 **_links(alert, datacenter, grafana_url.rstrip("/")),
             },

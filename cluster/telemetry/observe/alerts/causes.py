@@ -1,6 +1,10 @@
-"""Which alerts are symptoms, and the templates by which a symptom names its cause."""
+"""The list of symptom alerts, and the templates by which a symptom names its cause."""
 
 from __future__ import annotations
+
+from enum import StrEnum
+
+from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity
 
 #: Alert of all alarms that have no rule of their own.
 GENERIC_ALERT = "FusionAlarm"
@@ -33,12 +37,24 @@ RECENT_TRIGGER = "outage:fusion_recent_trigger:seconds"
 _UNKNOWN = "unknown"
 
 
-def role_of(alert: str) -> str:
-    """Return a template for "cause" or "symptom"."""
-    if alert == GENERIC_ALERT:
+class Role(StrEnum):
+    """Part that an alert plays in a failure, in the order in which alerts are listed."""
+
+    CAUSE = "cause"
+    SYMPTOM = "symptom"
+    NOTICE = "notice"  # all alerts of severity info
+
+
+def role_of(alert: Alert) -> str:
+    """Return a template for the role of ``alert``."""
+    if alert.severity is AlertSeverity.INFO:
+        return Role.NOTICE.value
+    if alert.name == GENERIC_ALERT:
         is_symptom = f'match "^({SYMPTOM_ALARMS})$" $labels.alarm'
-        return "{{ if " + is_symptom + " }}symptom{{ else }}cause{{ end }}"
-    return "symptom" if alert in SYMPTOMS else "cause"
+        return (
+            "{{ if " + is_symptom + " }}" + Role.SYMPTOM + "{{ else }}" + Role.CAUSE + "{{ end }}"
+        )
+    return (Role.SYMPTOM if alert.name in SYMPTOMS else Role.CAUSE).value
 
 
 def queried(query: str, *labels: str) -> str:

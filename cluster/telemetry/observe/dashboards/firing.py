@@ -10,6 +10,7 @@ from cluster.telemetry.observe.alerts.causes import (
     RECENT_TRIGGER,
     SYMPTOM_ALARMS,
     SYMPTOMS,
+    Role,
 )
 from cluster.telemetry.observe.links import data_link
 from cluster.telemetry.observe.panels import Colour, Palette
@@ -29,9 +30,9 @@ _ONE_HOST = "[^.]+(?:[.][^.]+)*"
 
 #: Role, label and pattern, in the order of the table. Of those that match, the last one counts.
 _ROLES = (
-    ("cause", "alertname", "Fusion.*"),
-    ("symptom", "name", "|".join((*SYMPTOMS, SYMPTOM_ALARMS))),
-    ("notice", "severity", "info"),
+    (Role.CAUSE, "alertname", "Fusion.*"),
+    (Role.SYMPTOM, "name", "|".join((*SYMPTOMS, SYMPTOM_ALARMS))),
+    (Role.NOTICE, "severity", "info"),
 )
 
 _LEVELS = [name for name, _ in SEVERITIES]
@@ -74,7 +75,7 @@ def _with_triggers_and_hosts() -> str:
 
 def _with_roles(found: str) -> str:
     """Return ``found`` with its role and its ``place``. A user's own alerts count as symptoms."""
-    found = relabelled(relabelled(found, "shows", "symptom"), "place", "1")
+    found = relabelled(relabelled(found, "shows", Role.SYMPTOM), "place", "1")
     for place, (role, label, pattern) in enumerate(_ROLES):
         found = relabelled(found, "shows", role, label, pattern)
         found = relabelled(found, "place", str(place), label, pattern)
