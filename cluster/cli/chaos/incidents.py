@@ -44,7 +44,7 @@ class IncidentOptions:
 
     @staticmethod
     def parse(every: str, duration: str | None, seed: int, *, json: bool) -> IncidentOptions:
-        """Return the options as they were typed. Raises ``InvalidInput``."""
+        """Parse and check the options. Raises ``InvalidInput``."""
         every_s = values.duration(every, "--every")
         for_s = math.inf if duration is None else values.duration(duration, "--for")
         if not SHORTEST_EVERY_S <= every_s < for_s:
@@ -60,8 +60,7 @@ def refuse_experiment_options(options: Mapping[str, object]) -> None:
     given = [name for name, value in options.items() if value is not None and value is not False]
     if given:
         raise InvalidInput(
-            f"{given[0]}: only for an experiment, while --datacenter injects faults into a "
-            "running datacenter; leave one of them out"
+            f"{given[0]}: only for an experiment, so it can't be used with --datacenter"
         )
 
 

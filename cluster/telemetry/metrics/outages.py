@@ -106,7 +106,7 @@ class OutageMetrics(Collector):
         last_down = GaugeMetricFamily(
             "fusion_outage_last_down_seconds",
             "Last instant at which a service or a VM was down (emulated seconds since the launch), "
-            "with the cause and the words of the wait that began that outage",
+            "with the first cause of that outage; trigger has it in words",
             labels=(*_OF_ACCOUNT, "cause", "trigger"),
         )
         for downtime in figures.downtimes:

@@ -44,7 +44,7 @@ def network_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             f" unless on (host) ({only_compression_fills_it})",
             "Dom0 of {{ $labels.host }} is full",
             "Switching and I/O need more cores than it has, so both are slow. "
-            "Migrate busy VMs, or use network cards that need less of it.",
+            "Migrate busy VMs, or use NICs that need less of it.",
             lasting=times.settled,
         ),
         Alert(

@@ -33,7 +33,7 @@ def _disk_operations(what: str) -> Query:
     return Query(f"sum({of_vms}) or {idle}", what)
 
 
-#: It begins with the first screen.
+#: Its first four panels fill the first screen.
 _OVERVIEW = PanelRow(
     "Host $host",
     (

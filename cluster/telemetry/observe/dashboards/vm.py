@@ -40,7 +40,7 @@ def _traffic(direction: str, by: str = "") -> str:
     return "8 * " + emulated_rate(f"fusion_port_{direction}_bytes_total{{{OF_VM}}}", by)
 
 
-#: It begins with the first screen.
+#: Its first four panels fill the first screen.
 _OVERVIEW = PanelRow(
     "VM $vm",
     (
