@@ -168,8 +168,8 @@ SECTIONS = {
         "the reason.",
         RecommendationsWaiting="Recommendations have waited for an operator for three plans. See "
         "`fusion drs recommendations`, and apply them with `fusion drs apply`.",
-        HibernationPlanLate="VMs have been due to hibernate, or to wake, for three intervals of "
-        "balancing. The events `vm.hibernation-plan` name a VM and its reason.",
+        HibernationPlanLate="VMs are due to hibernate or to wake, and can't. "
+        "The events `vm.hibernation-plan` name a VM and its reason.",
     ),
     **_on(
         "network",
@@ -217,8 +217,8 @@ SECTIONS = {
         ArrayUnreachable="No host can reach an array or a pool. If `FusionProcessDown` names it "
         "too, it has crashed or hangs. Otherwise its network is cut.",
         StorageSlow="An array or a pool repeatedly takes more than 100 ms to renew leases, because "
-        "its link is slow, loses packets, or flaps. The alert names a host unless all hosts are "
-        "affected.",
+        "its link is slow, loses packets, or flaps. The alert names a host unless most hosts are "
+        "affected, and ends about 90 s after the repair.",
     ),
 }
 

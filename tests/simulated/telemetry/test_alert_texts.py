@@ -134,6 +134,32 @@ def test_lost_storage_is_named_once_and_needs_no_vrm(target, alert, host, tmp_pa
     assert (named.name, named.labels["array"], named.labels.get("host")) == (alert, "san-1", host)
 
 
+def test_an_array_stays_unreachable_while_a_host_boots(tmp_path):
+    source = bare()
+    source["hosts"][0]["boot"] = "12s"
+
+    def crash_then_reboot(dc):
+        dc.fault("array_crash", "san-1")
+        dc.run(10)
+        dc.fault("reboot", "cna-2")
+
+    _, firing = under(source, tmp_path, crash_then_reboot, scrapes=6)
+
+    about_storage = [{it.name for it in alerts if "array" in it.labels} for alerts in firing]
+    assert about_storage[2:] == [{"FusionArrayUnreachable"}] * 5
+
+
+def test_the_alert_of_an_alarm_outlasts_a_takeover(tmp_path):
+    with simulate(described(datacenter_for(FaultKind.VRM_NODE_CRASH), tmp_path)) as dc:
+        run = ScrapedRun(dc, "FusionAlarm")
+        dc.fault("clock_offset", "cna-1", offset="1m")
+        run.run(4)
+        dc.fault("vrm_node_crash", "vrm-1")
+        run.run(4)
+
+    assert ["FusionAlarm" in names for names in run.firing(tmp_path)][3:] == [True] * 5
+
+
 def test_a_symptom_keeps_its_first_cause_and_its_labels_while_its_wait_changes(tmp_path):
     source = datacenter_for(FaultKind.HOST_CRASH)
     source["vms"][0]["boot"] = "30s"
@@ -155,7 +181,7 @@ def test_a_symptom_keeps_its_first_cause_and_its_labels_while_its_wait_changes(t
             (
                 pool_file(stall="0s"),
                 [("host_crash", "h1"), ("host_crash", "h2")],
-                {"datastore.blocked", "datastore.degraded", "host.dead"},
+                {"datastore.blocked", "vm.failover.waits", "host.dead"},
             ),
             (bare(ha=False), [("reboot", "cna-1")], {"vm.halted"}),
             (bare(on_guest_fault="leave"), [("guest_crash", "web-1")], {"vm.guest-fault"}),

@@ -87,7 +87,7 @@ def _definitions(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Al
         *balancing_alerts(matcher, times),
         *network_alerts(matcher, times),
         *degradation_alerts(matcher, times, past),  # these read the alerts above
-        alarm_alert(matcher, times),
+        alarm_alert(matcher, times, past),
         Alert(
             "FusionExperimentRunning",
             AlertSeverity.INFO,

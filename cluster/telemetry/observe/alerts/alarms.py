@@ -6,8 +6,11 @@ others, so a new alarm needs nothing here.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity
 from cluster.telemetry.observe.alerts.causes import GENERIC_ALERT, queried
+from cluster.telemetry.observe.last_known import LastKnown
 from cluster.telemetry.observe.timing import RuleTimes
 
 #: Alarms with rules of their own. Of two rules, only one fires for an object.
@@ -51,13 +54,22 @@ def alerts_of(alarm: str) -> tuple[str, ...]:
     return OWN_ALERTS.get(alarm, (GENERIC_ALERT,))
 
 
-def alarm_alert(matcher: str, times: RuleTimes) -> Alert:
+def alarm_alert(matcher: str, times: RuleTimes, past: LastKnown) -> Alert:
     """Return the alert of all alarms that have no rule of their own."""
-    covered = "|".join(OWN_ALERTS).replace(".", "[.]")
-    raised = f'fusion_vrm_alarm_raised_seconds{{{matcher},alarm!~"{covered}"'
+    of_outages = [alarm for alarm, own in OWN_ALERTS.items() if own == ("FusionVmDown",)]
+    raised = f"fusion_vrm_alarm_raised_seconds{{{matcher}"
+    uncovered = f'{raised},alarm!~"{_any_of(OWN_ALERTS)}"'
+    # Such an alarm can outlast the outage, or be about a VM whose outages nobody counts.
+    without_outage = (
+        f'{raised},alarm=~"{_any_of(of_outages)}"}}'
+        f" unless on (vm_name) fusion_vrm_vm_down{{{matcher}}}"
+    )
     # The level of an alarm and the host of a VM can change, which would restart the alert.
-    of_vms = f'count by (datacenter, cluster, alarm, object, vm_name) ({raised},vm_name!=""}})'
-    of_others = f'count by (datacenter, cluster, alarm, object, host) ({raised},vm_name=""}})'
+    of_vms = (
+        "count by (datacenter, cluster, alarm, object, vm_name)"
+        f' ({uncovered},vm_name!=""}} or {without_outage})'
+    )
+    of_others = f'count by (datacenter, cluster, alarm, object, host) ({uncovered},vm_name=""}})'
     own = queried(
         f"fusion_vrm_alarm_raised_seconds{{{matcher},alarm=%q,object=%q}}", "alarm", "object"
     )
@@ -70,4 +82,9 @@ def alarm_alert(matcher: str, times: RuleTimes) -> Alert:
         "'fusion alarm list --name {{ $labels.alarm }}' has the details. The alert ends when the "
         "alarm is cleared.",
         lasting=times.settled,
+        gaps=(past.without_vrm,),
     )
+
+
+def _any_of(alarms: Iterable[str]) -> str:
+    return "|".join(alarms).replace(".", "[.]")

@@ -37,8 +37,9 @@ def degradation_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple
             AlertSeverity.WARNING,
             _burns_budget(matcher, times),
             "Service {{ $labels.service }} is using up its error budget",
-            "It has lately been down for more of the time than its objective allows. 'fusion "
-            "service show {{ $labels.service }}' lists its outages.",
+            "Its recent downtime is more than its objective allows. 'fusion service show "
+            "{{ $labels.service }}' lists its outages.",
+            lasting=times.settled,
             gaps=(past.in_pause,),
             cause=outage_cause("service", "service", matcher),
         ),
@@ -69,10 +70,10 @@ def degradation_alerts(matcher: str, times: RuleTimes, past: LastKnown) -> tuple
             AlertSeverity.WARNING,
             _starves_vms(matcher, times),
             "VMs on {{ $labels.host }} are waiting for CPU time",
-            "The worst one gets {{ $value | humanizePercentage }} less than it demands, and its "
-            "own limit is not the reason. The host is overloaded, or has lost capacity. Migrate "
-            "VMs to other hosts.",
+            "At least one VM gets much less CPU time than it demands, and its own limit is not the "
+            "reason. The host is overloaded, or has lost capacity. Migrate VMs to other hosts.",
             lasting=_PEAK_S,
+            gaps=(past.in_pause,),
         ),
     )
 

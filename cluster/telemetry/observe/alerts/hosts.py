@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, news_period
+from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, active_alarm, news_period
 from cluster.telemetry.observe.timing import RuleTimes, over_window
 from fusion.hosts.compute.spec import LEAST_RUN_S
 
@@ -15,6 +15,7 @@ def host_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
     speed = f"fusion_time_speed{{{matcher}}}[{times.window}]"
     time_has_crawled = f"min_over_time({speed}) <= 0.1 * max_over_time({speed})"
     heartbeat_age = f"host:fusion_heartbeat_age:seconds{{{matcher}}}"
+    last_reset = f"fusion_vrm_host_reset_seconds{{{matcher}}}"
     return (
         Alert(
             "FusionHostDown",
@@ -41,7 +42,8 @@ def host_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
             "FusionWatchdogReset",
             AlertSeverity.WARNING,
             f"fusion_vrm_clock_seconds{{{matcher}}} - on (datacenter) group_right ()"
-            f" fusion_vrm_host_reset_seconds{{{matcher}}} < {news_period(matcher, times)}",
+            f" {last_reset} < {news_period(matcher, times)}"
+            f" or 0 * {last_reset} and on (host) {active_alarm('host.watchdog-reset', matcher)}",
             "Host {{ $labels.host }} was reset by its watchdog",
             "It had no quorum, or hung, and has lost all its VMs. Those with HA restart on hosts "
             "with the quorum once their leases have ended.",

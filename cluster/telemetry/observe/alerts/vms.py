@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, news_period
+from cluster.telemetry.observe.alerts.alert import Alert, AlertSeverity, active_alarm, news_period
 from cluster.telemetry.observe.alerts.causes import outage_cause
 from cluster.telemetry.observe.timing import RuleTimes
 
@@ -74,10 +74,11 @@ def vm_alerts(matcher: str, times: RuleTimes) -> tuple[Alert, ...]:
         Alert(
             "FusionHibernationPlanLate",
             AlertSeverity.WARNING,
-            f"fusion_vrm_vms_due{{{matcher}}} > 0",
+            f"fusion_vrm_vms_due{{{matcher}}} > 0"
+            f" and on () {active_alarm('vm.hibernation-plan', matcher)}",
             "VMs are overdue to {{ $labels.action }} by their plans",
             "Their hosts or arrays do not respond, or no host has room. The events "
             "'vm.hibernation-plan' name a VM and its reason.",
-            lasting=times.ignored,
+            lasting=times.settled,
         ),
     )

@@ -47,7 +47,8 @@ groups:
   - alert: FusionWatchdogReset
     expr: fusion_vrm_clock_seconds{datacenter="@datacenter@"} - on (datacenter) group_right () fusion_vrm_host_reset_seconds{datacenter="@datacenter@"}
       < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
-      - min(min_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])), @news@))
+      - min(min_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])), @news@)) or
+      0 * fusion_vrm_host_reset_seconds{datacenter="@datacenter@"} and on (host) fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm="host.watchdog-reset"}
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -451,10 +452,11 @@ groups:
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=12'
       manual: docs/guides/alerts.md#fusioncheckpointslate
   - alert: FusionHibernationPlanLate
-    expr: (fusion_vrm_vms_due{datacenter="@datacenter@"} > 0) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHibernationPlanLate"}
+    expr: (fusion_vrm_vms_due{datacenter="@datacenter@"} > 0 and on () fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm="vm.hibernation-plan"})
+      unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHibernationPlanLate"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHibernationPlanLate"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
-      > 0) or vector(@speed@)) < @ignored@)
+      > 0) or vector(@speed@)) < @settled@)
     for: 5s
     labels:
       severity: warning
@@ -780,11 +782,11 @@ groups:
       manual: docs/guides/alerts.md#fusionguestclusternowrites
   - alert: FusionArrayUnreachable
     expr: ((count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
-      >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      >= scalar(count(fusion_host_storage_known{datacenter="@datacenter@"})) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
       or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m)) or ((alert:fusion_array_unreachable_held:timestamp{datacenter="@datacenter@"}
-      unless on () fusion_host_up{datacenter="@datacenter@"} == 1) > bool 0)) unless ignoring (rule, datacenter)
-      (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayUnreachable"} + (time()
-      + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayUnreachable"}))
+      unless on () fusion_host_storage_known{datacenter="@datacenter@"}) > bool 0)) unless ignoring (rule,
+      datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayUnreachable"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayUnreachable"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@)) < @settled@)
     for: 5s
@@ -802,7 +804,7 @@ groups:
   - alert: FusionHostStorageLost
     expr: (count by (datacenter, cluster, host, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
       unless on (array) (count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
-      >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1))) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      >= scalar(count(fusion_host_storage_known{datacenter="@datacenter@"}))) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
       or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m)) unless ignoring
       (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostStorageLost"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostStorageLost"}))
@@ -821,15 +823,18 @@ groups:
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=53'
       manual: docs/guides/alerts.md#fusionhoststoragelost
   - alert: FusionStorageSlow
-    expr: (count by (datacenter, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"} >
-      scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
-      or vector(@speed@)), 0.1))) >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)) or
-      count by (datacenter, cluster, host, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+    expr: (count by (datacenter, array) (max_over_time(fusion_host_storage_slow_seconds{datacenter="@datacenter@"}[@window@])
       > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
-      or vector(@speed@)), 0.1))) unless on (array) (count by (datacenter, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      or vector(@speed@)), 0.1)) and on (host) fusion_host_storage_known{datacenter="@datacenter@"}) >
+      scalar(count(fusion_host_storage_known{datacenter="@datacenter@"})) / 2 or count by (datacenter,
+      cluster, host, array) (max_over_time(fusion_host_storage_slow_seconds{datacenter="@datacenter@"}[@window@])
       > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
-      or vector(@speed@)), 0.1))) >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)))) unless
-      ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStorageSlow"}
+      or vector(@speed@)), 0.1)) and on (host) fusion_host_storage_known{datacenter="@datacenter@"}) unless
+      on (array) (count by (datacenter, array) (max_over_time(fusion_host_storage_slow_seconds{datacenter="@datacenter@"}[@window@])
+      > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
+      or vector(@speed@)), 0.1)) and on (host) fusion_host_storage_known{datacenter="@datacenter@"}) >
+      scalar(count(fusion_host_storage_known{datacenter="@datacenter@"})) / 2)) unless ignoring (rule,
+      datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStorageSlow"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStorageSlow"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@)) < @settled@)
@@ -838,7 +843,7 @@ groups:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
-      summary: Storage {{ $labels.array }} is responding slowly to {{ or $labels.host "all hosts" }}
+      summary: Storage {{ $labels.array }} is responding slowly to {{ or $labels.host "most hosts" }}
       description: The link is slow, loses packets, or goes up and down. Disk writes of VMs are delayed
         as well. Check the storage network.
       role: cause
@@ -873,7 +878,7 @@ groups:
       summary: Recommendations for cluster {{ $labels.cluster }} wait for an operator
       description: Its automation is manual, for all VMs or some. See 'fusion drs recommendations', and
         apply them with 'fusion drs apply --all'.
-      role: cause
+      role: notice
       dashboard_url: '@grafana@/d/fusion-balancing@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=41'
       manual: docs/guides/alerts.md#fusionrecommendationswaiting
@@ -928,7 +933,7 @@ groups:
     annotations:
       summary: Dom0 of {{ $labels.host }} is full
       description: Switching and I/O need more cores than it has, so both are slow. Migrate busy VMs,
-        or use network cards that need less of it.
+        or use NICs that need less of it.
       role: cause
       dashboard_url: '@grafana@/d/fusion-network@release@?var-datacenter=@datacenter@&var-host={{ $labels.host
         | urlquery }}'
@@ -970,21 +975,25 @@ groups:
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=13'
       manual: docs/guides/alerts.md#fusionrequestsblocked
   - alert: FusionServiceBudgetBurn
-    expr: ((service:fusion_lost:seconds{datacenter="@datacenter@"} - min_over_time(service:fusion_lost:seconds{datacenter="@datacenter@"}[@long_window@]))
+    expr: (((service:fusion_lost:seconds{datacenter="@datacenter@"} - min_over_time(service:fusion_lost:seconds{datacenter="@datacenter@"}[@long_window@]))
       / scalar(clamp_min(max(max_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))
       - min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@])), 300)) > clamp_max(14.4
       * max by (datacenter, service) (1 - fusion_service_objective_ratio{datacenter="@datacenter@"}),
       0.05) > max by (datacenter, service) (1 - fusion_service_objective_ratio{datacenter="@datacenter@"})
       and service:fusion_lost:seconds{datacenter="@datacenter@"} > min_over_time(service:fusion_lost:seconds{datacenter="@datacenter@"}[@window@]))
       or ((alert:fusion_service_budget_burn_held:timestamp{datacenter="@datacenter@"} and on () fusion_time_speed{datacenter="@datacenter@"}
-      == 0) > bool 0)
+      == 0) > bool 0)) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceBudgetBurn"}
+      + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceBudgetBurn"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@)) < @settled@)
+    for: 5s
     labels:
       severity: warning
       datacenter: '@datacenter@'
     annotations:
       summary: Service {{ $labels.service }} is using up its error budget
-      description: It has lately been down for more of the time than its objective allows. 'fusion service
-        show {{ $labels.service }}' lists its outages.
+      description: Its recent downtime is more than its objective allows. 'fusion service show {{ $labels.service
+        }}' lists its outages.
       role: symptom
       cause: '{{ range printf `outage:fusion_recent_trigger:seconds{datacenter="@datacenter@",kind="service",name=%q}`
         $labels.service | query }}{{ .Labels.trigger }}{{ else }}unknown{{ end }}'
@@ -1057,11 +1066,12 @@ groups:
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=51'
       manual: docs/guides/alerts.md#fusionclientsslow
   - alert: FusionCpuContention
-    expr: (host:fusion_cpu_contention:ratio{datacenter="@datacenter@"} > 0.5 or ((avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@window@])
+    expr: ((host:fusion_cpu_contention:ratio{datacenter="@datacenter@"} > 0.5 or ((avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@window@])
       and host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}) > 0.2 and avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@long_window@])
       * scalar(clamp_max((max(max_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))
       - min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))) / 300, 1))
-      > 0.2)) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCpuContention"}
+      > 0.2)) or ((alert:fusion_cpu_contention_held:timestamp{datacenter="@datacenter@"} and on () fusion_time_speed{datacenter="@datacenter@"}
+      == 0) > bool 0)) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCpuContention"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCpuContention"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@)) < 20)
@@ -1071,17 +1081,20 @@ groups:
       datacenter: '@datacenter@'
     annotations:
       summary: VMs on {{ $labels.host }} are waiting for CPU time
-      description: The worst one gets {{ $value | humanizePercentage }} less than it demands, and its
-        own limit is not the reason. The host is overloaded, or has lost capacity. Migrate VMs to other
-        hosts.
+      description: At least one VM gets much less CPU time than it demands, and its own limit is not the
+        reason. The host is overloaded, or has lost capacity. Migrate VMs to other hosts.
       role: cause
       dashboard_url: '@grafana@/d/fusion-host@release@?var-datacenter=@datacenter@&var-host={{ $labels.host | urlquery
         }}'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=52'
       manual: docs/guides/alerts.md#fusioncpucontention
   - alert: FusionAlarm
-    expr: (count by (datacenter, cluster, alarm, object, vm_name) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name!=""})
-      or count by (datacenter, cluster, alarm, object, host) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name=""}))
+    expr: ((count by (datacenter, cluster, alarm, object, vm_name) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name!=""}
+      or fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm=~"vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]halted|vm[.]held"}
+      unless on (vm_name) fusion_vrm_vm_down{datacenter="@datacenter@"}) or count by (datacenter, cluster,
+      alarm, object, host) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name=""}))
+      or ((alert:fusion_alarm_held:timestamp{datacenter="@datacenter@"} unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"}
+      - fusion_vrm_started_seconds{datacenter="@datacenter@"} > 2 * @settled@ + @heartbeat@)) > bool 0))
       unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionAlarm"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionAlarm"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
@@ -1109,7 +1122,7 @@ groups:
     annotations:
       summary: Experiment {{ $labels.experiment }} is running in {{ $labels.datacenter }}
       description: It injects faults until it ends; expect alerts about their effects.
-      role: cause
+      role: notice
       dashboard_url: '@grafana@/d/fusion-availability@release@?var-datacenter=@datacenter@'
       runbook_url: '@grafana@/d/fusion-alerts@release@?viewPanel=33'
       manual: docs/guides/alerts.md#fusionexperimentrunning

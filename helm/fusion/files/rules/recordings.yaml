@@ -143,9 +143,9 @@ groups:
       > 2 * @settled@ + @heartbeat@))
   - record: alert:fusion_array_unreachable_held:timestamp
     expr: time() + 0 * (count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
-      >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      >= scalar(count(fusion_host_storage_known{datacenter="@datacenter@"})) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
       or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m)) or (alert:fusion_array_unreachable_held:timestamp{datacenter="@datacenter@"}
-      unless on () fusion_host_up{datacenter="@datacenter@"} == 1)
+      unless on () fusion_host_storage_known{datacenter="@datacenter@"})
   - record: alert:fusion_service_budget_burn_held:timestamp
     expr: time() + 0 * ((service:fusion_lost:seconds{datacenter="@datacenter@"} - min_over_time(service:fusion_lost:seconds{datacenter="@datacenter@"}[@long_window@]))
       / scalar(clamp_min(max(max_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))
@@ -180,6 +180,22 @@ groups:
       fusion_vrm_clock_seconds{datacenter="@datacenter@"}) + scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
       or vector(@speed@)), 0.1)))) or (alert:fusion_clients_slow_held:timestamp{datacenter="@datacenter@"}
       and on () fusion_time_speed{datacenter="@datacenter@"} == 0)
+  - record: alert:fusion_cpu_contention_held:timestamp
+    expr: time() + 0 * (host:fusion_cpu_contention:ratio{datacenter="@datacenter@"} > 0.5 or ((avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@window@])
+      and host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}) > 0.2 and avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@long_window@])
+      * scalar(clamp_max((max(max_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))
+      - min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))) / 300, 1))
+      > 0.2)) or (alert:fusion_cpu_contention_held:timestamp{datacenter="@datacenter@"} and on () fusion_time_speed{datacenter="@datacenter@"}
+      == 0)
+  - record: alert:fusion_alarm_held:timestamp
+    expr: time() + 0 * (count by (datacenter, cluster, alarm, object, vm_name) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name!=""}
+      or fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm=~"vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]halted|vm[.]held"}
+      unless on (vm_name) fusion_vrm_vm_down{datacenter="@datacenter@"}) or count by (datacenter, cluster,
+      alarm, object, host) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name=""}))
+      and on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
+      > 2 * @settled@ + @heartbeat@) or (alert:fusion_alarm_held:timestamp{datacenter="@datacenter@"}
+      unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"} - fusion_vrm_started_seconds{datacenter="@datacenter@"}
+      > 2 * @settled@ + @heartbeat@))
   - record: rule:fusion_condition_age:seconds
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostDown"} + (time()
       - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHostDown"}))
@@ -411,7 +427,9 @@ groups:
       + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionHibernationPlanLate"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@))) and ignoring (rule, datacenter) (fusion_vrm_vms_due{datacenter="@datacenter@"}
-      > 0) or ignoring (rule, datacenter) 0 * (fusion_vrm_vms_due{datacenter="@datacenter@"} > 0)
+      > 0 and on () fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm="vm.hibernation-plan"})
+      or ignoring (rule, datacenter) 0 * (fusion_vrm_vms_due{datacenter="@datacenter@"} > 0 and on ()
+      fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm="vm.hibernation-plan"})
     labels:
       rule: FusionHibernationPlanLate
       datacenter: '@datacenter@'
@@ -621,13 +639,13 @@ groups:
       + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionArrayUnreachable"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@))) and ignoring (rule, datacenter) ((count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
-      >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      >= scalar(count(fusion_host_storage_known{datacenter="@datacenter@"})) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
       or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m)) or ((alert:fusion_array_unreachable_held:timestamp{datacenter="@datacenter@"}
-      unless on () fusion_host_up{datacenter="@datacenter@"} == 1) > bool 0)) or ignoring (rule, datacenter)
-      0 * ((count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
-      >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      unless on () fusion_host_storage_known{datacenter="@datacenter@"}) > bool 0)) or ignoring (rule,
+      datacenter) 0 * ((count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
+      >= scalar(count(fusion_host_storage_known{datacenter="@datacenter@"})) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
       or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m)) or ((alert:fusion_array_unreachable_held:timestamp{datacenter="@datacenter@"}
-      unless on () fusion_host_up{datacenter="@datacenter@"} == 1) > bool 0))
+      unless on () fusion_host_storage_known{datacenter="@datacenter@"}) > bool 0))
     labels:
       rule: FusionArrayUnreachable
       datacenter: '@datacenter@'
@@ -637,11 +655,11 @@ groups:
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
       > 0) or vector(@speed@))) and ignoring (rule, datacenter) (count by (datacenter, cluster, host,
       array) (fusion_host_storage_unreachable{datacenter="@datacenter@"}) unless on (array) (count by
-      (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"}) >= scalar(count(fusion_host_up{datacenter="@datacenter@"}
-      == 1))) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"} or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"}
+      (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"}) >= scalar(count(fusion_host_storage_known{datacenter="@datacenter@"})))
+      and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"} or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"}
       offset 5m)) or ignoring (rule, datacenter) 0 * (count by (datacenter, cluster, host, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
       unless on (array) (count by (datacenter, array) (fusion_host_storage_unreachable{datacenter="@datacenter@"})
-      >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1))) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
+      >= scalar(count(fusion_host_storage_known{datacenter="@datacenter@"}))) and on () (datacenter:fusion_last_answered:timestamp{datacenter="@datacenter@"}
       or datacenter:fusion_last_evaluated:timestamp{datacenter="@datacenter@"} offset 5m))
     labels:
       rule: FusionHostStorageLost
@@ -650,22 +668,28 @@ groups:
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStorageSlow"} + (time()
       - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionStorageSlow"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
-      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (count by (datacenter, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (count by (datacenter, array) (max_over_time(fusion_host_storage_slow_seconds{datacenter="@datacenter@"}[@window@])
       > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
-      or vector(@speed@)), 0.1))) >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)) or
-      count by (datacenter, cluster, host, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      or vector(@speed@)), 0.1)) and on (host) fusion_host_storage_known{datacenter="@datacenter@"}) >
+      scalar(count(fusion_host_storage_known{datacenter="@datacenter@"})) / 2 or count by (datacenter,
+      cluster, host, array) (max_over_time(fusion_host_storage_slow_seconds{datacenter="@datacenter@"}[@window@])
       > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
-      or vector(@speed@)), 0.1))) unless on (array) (count by (datacenter, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      or vector(@speed@)), 0.1)) and on (host) fusion_host_storage_known{datacenter="@datacenter@"}) unless
+      on (array) (count by (datacenter, array) (max_over_time(fusion_host_storage_slow_seconds{datacenter="@datacenter@"}[@window@])
       > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
-      or vector(@speed@)), 0.1))) >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)))) or
-      ignoring (rule, datacenter) 0 * (count by (datacenter, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      or vector(@speed@)), 0.1)) and on (host) fusion_host_storage_known{datacenter="@datacenter@"}) >
+      scalar(count(fusion_host_storage_known{datacenter="@datacenter@"})) / 2)) or ignoring (rule, datacenter)
+      0 * (count by (datacenter, array) (max_over_time(fusion_host_storage_slow_seconds{datacenter="@datacenter@"}[@window@])
       > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
-      or vector(@speed@)), 0.1))) >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1)) or
-      count by (datacenter, cluster, host, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      or vector(@speed@)), 0.1)) and on (host) fusion_host_storage_known{datacenter="@datacenter@"}) >
+      scalar(count(fusion_host_storage_known{datacenter="@datacenter@"})) / 2 or count by (datacenter,
+      cluster, host, array) (max_over_time(fusion_host_storage_slow_seconds{datacenter="@datacenter@"}[@window@])
       > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
-      or vector(@speed@)), 0.1))) unless on (array) (count by (datacenter, array) (fusion_host_storage_slow_seconds{datacenter="@datacenter@"}
+      or vector(@speed@)), 0.1)) and on (host) fusion_host_storage_known{datacenter="@datacenter@"}) unless
+      on (array) (count by (datacenter, array) (max_over_time(fusion_host_storage_slow_seconds{datacenter="@datacenter@"}[@window@])
       > scalar(clamp_min(0.025 * (max(max_over_time(fusion_time_speed{datacenter="@datacenter@"}[@window@]))
-      or vector(@speed@)), 0.1))) >= scalar(count(fusion_host_up{datacenter="@datacenter@"} == 1))))
+      or vector(@speed@)), 0.1)) and on (host) fusion_host_storage_known{datacenter="@datacenter@"}) >
+      scalar(count(fusion_host_storage_known{datacenter="@datacenter@"})) / 2))
     labels:
       rule: FusionStorageSlow
       datacenter: '@datacenter@'
@@ -720,6 +744,28 @@ groups:
       < on (datacenter) group_left () max by (datacenter) (fusion_host_network_latest_revision{datacenter="@datacenter@"}))
     labels:
       rule: FusionNetworkOutdated
+      datacenter: '@datacenter@'
+  - record: rule:fusion_condition_age:seconds
+    expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceBudgetBurn"}
+      + (time() - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceBudgetBurn"}))
+      * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (((service:fusion_lost:seconds{datacenter="@datacenter@"}
+      - min_over_time(service:fusion_lost:seconds{datacenter="@datacenter@"}[@long_window@])) / scalar(clamp_min(max(max_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))
+      - min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@])), 300)) > clamp_max(14.4
+      * max by (datacenter, service) (1 - fusion_service_objective_ratio{datacenter="@datacenter@"}),
+      0.05) > max by (datacenter, service) (1 - fusion_service_objective_ratio{datacenter="@datacenter@"})
+      and service:fusion_lost:seconds{datacenter="@datacenter@"} > min_over_time(service:fusion_lost:seconds{datacenter="@datacenter@"}[@window@]))
+      or ((alert:fusion_service_budget_burn_held:timestamp{datacenter="@datacenter@"} and on () fusion_time_speed{datacenter="@datacenter@"}
+      == 0) > bool 0)) or ignoring (rule, datacenter) 0 * (((service:fusion_lost:seconds{datacenter="@datacenter@"}
+      - min_over_time(service:fusion_lost:seconds{datacenter="@datacenter@"}[@long_window@])) / scalar(clamp_min(max(max_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))
+      - min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@])), 300)) > clamp_max(14.4
+      * max by (datacenter, service) (1 - fusion_service_objective_ratio{datacenter="@datacenter@"}),
+      0.05) > max by (datacenter, service) (1 - fusion_service_objective_ratio{datacenter="@datacenter@"})
+      and service:fusion_lost:seconds{datacenter="@datacenter@"} > min_over_time(service:fusion_lost:seconds{datacenter="@datacenter@"}[@window@]))
+      or ((alert:fusion_service_budget_burn_held:timestamp{datacenter="@datacenter@"} and on () fusion_time_speed{datacenter="@datacenter@"}
+      == 0) > bool 0))
+    labels:
+      rule: FusionServiceBudgetBurn
       datacenter: '@datacenter@'
   - record: rule:fusion_condition_age:seconds
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionClientsFailing"} +
@@ -786,17 +832,19 @@ groups:
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCpuContention"} + (time()
       - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionCpuContention"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
-      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) ((host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}
       > 0.5 or ((avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@window@])
       and host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}) > 0.2 and avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@long_window@])
       * scalar(clamp_max((max(max_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))
       - min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))) / 300, 1))
-      > 0.2)) or ignoring (rule, datacenter) 0 * (host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}
+      > 0.2)) or ((alert:fusion_cpu_contention_held:timestamp{datacenter="@datacenter@"} and on () fusion_time_speed{datacenter="@datacenter@"}
+      == 0) > bool 0)) or ignoring (rule, datacenter) 0 * ((host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}
       > 0.5 or ((avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@window@])
       and host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}) > 0.2 and avg_over_time(host:fusion_cpu_contention:ratio{datacenter="@datacenter@"}[@long_window@])
       * scalar(clamp_max((max(max_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))
       - min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@long_window@]))) / 300, 1))
-      > 0.2))
+      > 0.2)) or ((alert:fusion_cpu_contention_held:timestamp{datacenter="@datacenter@"} and on () fusion_time_speed{datacenter="@datacenter@"}
+      == 0) > bool 0))
     labels:
       rule: FusionCpuContention
       datacenter: '@datacenter@'
@@ -804,11 +852,19 @@ groups:
     expr: (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionAlarm"} + (time() -
       timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionAlarm"})) * scalar(max(fusion_time_speed{datacenter="@datacenter@"})
       or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))
-      > 0) or vector(@speed@))) and ignoring (rule, datacenter) (count by (datacenter, cluster, alarm,
-      object, vm_name) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name!=""})
-      or count by (datacenter, cluster, alarm, object, host) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name=""}))
-      or ignoring (rule, datacenter) 0 * (count by (datacenter, cluster, alarm, object, vm_name) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name!=""})
-      or count by (datacenter, cluster, alarm, object, host) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name=""}))
+      > 0) or vector(@speed@))) and ignoring (rule, datacenter) ((count by (datacenter, cluster, alarm,
+      object, vm_name) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name!=""}
+      or fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm=~"vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]halted|vm[.]held"}
+      unless on (vm_name) fusion_vrm_vm_down{datacenter="@datacenter@"}) or count by (datacenter, cluster,
+      alarm, object, host) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name=""}))
+      or ((alert:fusion_alarm_held:timestamp{datacenter="@datacenter@"} unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"}
+      - fusion_vrm_started_seconds{datacenter="@datacenter@"} > 2 * @settled@ + @heartbeat@)) > bool 0))
+      or ignoring (rule, datacenter) 0 * ((count by (datacenter, cluster, alarm, object, vm_name) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name!=""}
+      or fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm=~"vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]halted|vm[.]held"}
+      unless on (vm_name) fusion_vrm_vm_down{datacenter="@datacenter@"}) or count by (datacenter, cluster,
+      alarm, object, host) (fusion_vrm_alarm_raised_seconds{datacenter="@datacenter@",alarm!~"array[.]alone|array[.]load|datastore[.]blocked|datastore[.]degraded|datastore[.]lost|datastore[.]space|drs[.]unbalanced|guest-cluster[.]no-active|guest-cluster[.]no-writes|host[.]dead|host[.]disconnected|host[.]faulty|host[.]isolated|host[.]no-quorum|host[.]storage-less|host[.]swapping|host[.]uplink|host[.]watchdog-reset|service[.]down|site[.]copy-late|site[.]overtaken|vm[.]failover[.]gave-up|vm[.]failover[.]waits|vm[.]guest-fault|vm[.]halted|vm[.]held|vm[.]hibernation-plan|vm[.]unprotected|vrm[.]alone|vrm[.]management-down|witness[.]away",vm_name=""}))
+      or ((alert:fusion_alarm_held:timestamp{datacenter="@datacenter@"} unless on () (fusion_vrm_clock_seconds{datacenter="@datacenter@"}
+      - fusion_vrm_started_seconds{datacenter="@datacenter@"} > 2 * @settled@ + @heartbeat@)) > bool 0))
     labels:
       rule: FusionAlarm
       datacenter: '@datacenter@'

@@ -153,11 +153,11 @@ def test_vms_are_starved(used, limit, at, is_firing, tmp_path):
     ("first_s", "second_s", "labels"),
     [(0.09, 0.09, {}), (0.11, 0.09, {**H1, "array": "san"}), (0.11, 0.11, {"array": "san"})],
 )
-def test_slow_storage_names_a_host_unless_it_affects_all(first_s, second_s, labels, tmp_path):
+def test_slow_storage_names_a_host_unless_it_affects_most(first_s, second_s, labels, tmp_path):
     series = {}
     for host, response_s in (("h1", first_s), ("h2", second_s)):
         of = f'{OF},cluster="c",host="{host}"'
-        series[f"fusion_host_up{{{of}}}"] = "1x100"
+        series[f"fusion_host_storage_known{{{of}}}"] = "1x100"
         series[f'fusion_host_storage_slow_seconds{{{of},array="san"}}'] = f"{response_s}x100"
     check(tmp_path, series, "FusionStorageSlow", labels, is_firing=True)
 
@@ -192,3 +192,33 @@ def test_the_alert_of_an_alarm_outlasts_changes_of_its_level_and_host(tmp_path):
     }
     labels = {"alarm": "vm.cpu-usage", "object": "web", "vm_name": "web"}
     check(tmp_path, series, "FusionAlarm", labels, is_firing=True)
+
+
+@needs_promtool
+@pytest.mark.parametrize("is_down", [True, False])
+def test_the_alarm_of_a_frozen_vm_has_an_alert_unless_its_outage_has_one(is_down, tmp_path):
+    labels = {"alarm": "vm.held", "object": "web", "vm_name": "web"}
+    pairs = ",".join(f'{name}="{value}"' for name, value in labels.items())
+    series = {f"fusion_vrm_alarm_raised_seconds{{{OF},{pairs}}}": "0x100"}
+    series |= {f'fusion_vrm_vm_down{{{OF},vm_name="web"}}': "1x100"} if is_down else {}
+    check(tmp_path, series, "FusionAlarm", labels, not is_down)
+
+
+@needs_promtool
+@pytest.mark.parametrize("has_alarm", [True, False])
+@pytest.mark.parametrize(
+    ("alert", "series", "alarm", "labels"),
+    [
+        ("FusionWatchdogReset", f"host_reset_seconds{{{ON_HOST}}}", "host.watchdog-reset", H1),
+        (
+            "FusionHibernationPlanLate",
+            f'vms_due{{{OF},action="wake"}}',
+            "vm.hibernation-plan",
+            {"action": "wake"},
+        ),
+    ],
+)
+def test_an_alert_lasts_as_long_as_its_alarm(*, alert, series, alarm, labels, has_alarm, tmp_path):
+    raised = f'fusion_vrm_alarm_raised_seconds{{{OF},alarm="{alarm}",host="h1"}}'
+    both = {f"fusion_vrm_{series}": "1x100", raised: "1x100" if has_alarm else "1x10 stale"}
+    check(tmp_path, both, alert, labels, has_alarm)

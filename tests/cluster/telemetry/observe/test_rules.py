@@ -220,7 +220,9 @@ TROUBLE = {
     'fusion_client_latency_seconds_bucket{%s,client="c-3",vm="app",le="0.1"}': "0x60",
     'fusion_vm_cpu_demand_mhz{%s,cluster="c",host="cna-01",vm="i-1",vm_name="web"}': "100x60",
     'fusion_vm_cpu_used_mhz{%s,cluster="c",host="cna-01",vm="i-1",vm_name="web"}': "10x60",
-    'fusion_host_up{%s,cluster="c",host="cna-03"}': "1x60",
+    'fusion_host_storage_known{%s,cluster="c",host="cna-01"}': "1x60",
+    'fusion_host_storage_known{%s,cluster="c",host="cna-03"}': "1x60",
+    'fusion_vrm_alarm_raised_seconds{%s,alarm="vm.hibernation-plan",object="desks"}': "0x60",
     'fusion_host_storage_unreachable{%s,cluster="c",host="cna-01",array="san-1"}': "1x60",
     'fusion_host_storage_unreachable{%s,cluster="c",host="cna-03",array="san-1"}': "1x60",
     'fusion_host_storage_unreachable{%s,cluster="c",host="cna-01",array="san-2"}': "1x60",
@@ -328,7 +330,7 @@ def test_no_result_of_a_window_outlives_its_series(rules: list[Path]) -> None:
         name % f"{OF},{SCRAPED}": f"{values.removesuffix(' stale')} stale"
         for name, values in TROUBLE.items()
     }
-    warnings = 'count(ALERTS{severity="warning",alertname!="FusionPoolDegraded"})'
+    warnings = 'count(ALERTS{severity="warning",alertname!~"FusionPoolDegraded|FusionAlarm"})'
     ratios = 'count({__name__=~".+:(ratio|rate)|host:.+:seconds"})'
     assert yields(rules, "5s", series, {"5m15s": {warnings: None, ratios: None}}) == ""
 
