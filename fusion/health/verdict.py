@@ -259,9 +259,11 @@ def _of_alarms(seen: Observations, count_alarms: bool) -> Iterator[Problem]:
             return True
         return alarm.name in (*_OF_SERVICES, *_OF_HOSTS, *_OF_POOLS, _MANAGEMENT)
 
+    def urgency(alarm: ActiveAlarm) -> int:
+        return ALARM_LEVELS.index(alarm.level) if alarm.level in ALARM_LEVELS else 0
+
     def rank(alarm: ActiveAlarm) -> tuple[bool, int, float]:
-        level = ALARM_LEVELS.index(alarm.level) if alarm.level in ALARM_LEVELS else 0
-        return repeats_another(alarm), level, -alarm.raised_s
+        return repeats_another(alarm), urgency(alarm), -alarm.raised_s
 
     if not alarms:
         return
@@ -273,8 +275,11 @@ def _of_alarms(seen: Observations, count_alarms: bool) -> Iterator[Problem]:
         text = f"Most urgent alarm: {meaning}"
     elif topic is Topic.REPEATED_ALARMS:
         text = count
+    elif len(alarms) == 1:
+        text = f"{count}: {meaning}"
     else:
-        text = f"{count}: {meaning}" if len(alarms) == 1 else f"{count}; the most urgent: {meaning}"
+        is_most_urgent = urgency(worst) == min(map(urgency, alarms))
+        text = f"{count}; {'the most urgent' if is_most_urgent else 'one of them'}: {meaning}"
     yield Problem(Level.DEGRADED, text, topic)
 
 

@@ -31,7 +31,12 @@ TAKEOVER = ActiveAlarm("vrm.takeover", "minor", "", "the standby has taken over"
         (
             Observations(alarms=[RESTARTED, TAKEOVER]),
             Level.DEGRADED,
-            "2 active alarms; the most urgent: the standby has taken over",
+            "2 active alarms; one of them: the standby has taken over",
+        ),
+        (
+            Observations(alarms=[TAKEOVER, ActiveAlarm("host.clock", "major", "", "wrong clock")]),
+            Level.DEGRADED,
+            "2 active alarms; the most urgent: wrong clock",
         ),
     ],
 )
