@@ -6,13 +6,16 @@ from contextlib import suppress
 from dataclasses import replace
 
 from cluster.api.connection import Connection
+from cluster.rpc.v1.sites_pb2 import GetSitesRequest
+from cluster.rpc.v1.sites_pb2_grpc import SitesStub
 from fusion.errors import FusionError
 from fusion.health.accounts.accounting import all_accounts, open_accounts
 from fusion.health.accounts.facts import Facts
 from fusion.health.accounts.history import History
 from fusion.health.accounts.outage_account import OutageAccount
-from fusion.health.accounts.site_waits import with_site_waits
+from fusion.health.accounts.site_waits import with_site_waits, with_vms_elsewhere
 from fusion.health.faults import InjectedFault
+from fusion.policy.sites import SiteRole
 from fusion.spec import Datacenter
 
 
@@ -35,4 +38,15 @@ async def explain(
             faults = [InjectedFault.of(span) for span in await connection.faults.recent()]
             waits = with_site_waits(facts.waits, (), faults, outages)
             facts = replace(facts, waits=waits, faults=faults)
+    facts = with_vms_elsewhere(facts, await _vms_elsewhere(connection))
     return open_accounts(facts) if only_open else all_accounts(facts)
+
+
+async def _vms_elsewhere(connection: Connection) -> list[str]:
+    """Return the VMs of the groups that the other site serves."""
+    try:
+        site = await connection.call(SitesStub(connection.channel).GetSites, GetSitesRequest())
+    except FusionError:  # the VRM is of an older version
+        return []
+    roles = (SiteRole.FOLLOWING, SiteRole.OVERTAKEN)
+    return [vm for group in site.groups if group.seat.role in roles for vm in group.vms]

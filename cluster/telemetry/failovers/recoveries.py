@@ -59,8 +59,7 @@ def ended_by_other_site(
     """Return an outage of ``failures_in``, ended when its VM had booted at the ``other`` site."""
     ends_s = (each.to_s - zero_s for each in other.outages.get(outage.vm, ()))
     worked_s = (at_s for at_s in ends_s if outage.down_since_s <= at_s <= lasts_s)
-    to_s = min([outage.to_s, *worked_s])
-    return GuestOutage(outage.vm, tuple(step for step in outage.steps if step.from_s <= to_s), to_s)
+    return outage.ended(min([outage.to_s, *worked_s]))
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -34,6 +34,12 @@ class GuestOutage:
     def is_open(self) -> bool:
         return self.to_s == math.inf
 
+    def ended(self, at_s: float) -> GuestOutage:
+        """Return it as over by ``at_s``, when its VM worked at another site."""
+        if at_s >= self.to_s:
+            return self
+        return GuestOutage(self.vm, tuple(it for it in self.steps if it.from_s <= at_s), at_s)
+
     @property
     def failures(self) -> list[OutageStep]:
         """The steps that nobody has ordered."""

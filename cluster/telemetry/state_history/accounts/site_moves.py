@@ -90,6 +90,4 @@ class SiteMoves:
     def _until_recovery(self, outage: GuestOutage) -> GuestOutage:
         ends_s = (wait.to_s for wait in self._recoveries.get(outage.vm, ()))
         to_s = next((end_s for end_s in ends_s if end_s > outage.from_s), math.inf)
-        if to_s >= outage.to_s:
-            return outage
-        return GuestOutage(outage.vm, tuple(it for it in outage.steps if it.from_s <= to_s), to_s)
+        return outage.ended(to_s)
