@@ -20,6 +20,8 @@ def vrm_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Aler
     started = f"fusion_vrm_started_seconds{{{matcher}}}"
     took_over = f'scalar(max(fusion_node_last_takeover_seconds{{{matcher},pair="vrm"}}))'
     started_by_takeover = f"abs({started} - {took_over}) <= {TAKEOVER_S:g}"
+    first_scrape = f"scalar(min(min_over_time(fusion_time_seconds{{{matcher}}}[1d])))"
+    started_by_resume = f"{started} <= {first_scrape} + {times.heartbeat}"
     not_in_use = (
         f'fusion_vrm_host_state{{{matcher},state=~"powered-off|booting"}}'
         f" or fusion_vrm_host_out_of_service{{{matcher}}} == 1"
@@ -48,7 +50,7 @@ def vrm_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Aler
             AlertSeverity.WARNING,
             f"{clock} - {started}"
             f" < {news_period(matcher, times)} and fusion_vrm_generation{{{matcher}}} > 1"
-            f" unless on () ({started_by_takeover})",
+            f" unless on () ({started_by_takeover}) unless on () ({started_by_resume})",
             "The VRM of {{ $labels.datacenter }} has restarted",
             "It resumes operations from its store; its logs have the reason for the restart.",
         ),

@@ -222,3 +222,14 @@ def test_an_alert_lasts_as_long_as_its_alarm(*, alert, series, alarm, labels, ha
     raised = f'fusion_vrm_alarm_raised_seconds{{{OF},alarm="{alarm}",host="h1"}}'
     both = {f"fusion_vrm_{series}": "1x100", raised: "1x100" if has_alarm else "1x10 stale"}
     check(tmp_path, both, alert, labels, has_alarm)
+
+
+@needs_promtool
+@pytest.mark.parametrize(("started_s", "is_firing"), [(6, False), (7, True)])
+def test_a_resume_is_no_restart_of_the_vrm(started_s, is_firing, tmp_path):
+    """The first scrape is at 5 s."""
+    series = {
+        f"fusion_vrm_started_seconds{{{OF}}}": f"{started_s}x100",
+        f"fusion_vrm_generation{{{OF}}}": "2x100",
+    }
+    check(tmp_path, series, "FusionVrmRestarted", {"datacenter": LAB}, is_firing, at="30s")
