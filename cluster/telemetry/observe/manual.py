@@ -198,7 +198,8 @@ SECTIONS = {
         "objective. The alert ends after a minute without downtime. `fusion service show` lists "
         "the outages.",
         ClientsFailing="A VM's clients have lost more than 5 % of their requests in the last "
-        "minute, without a lasting outage. Look for a link that flaps or loses packets.",
+        "minute, and no single lasting outage explains that. Look for a link that flaps or loses "
+        "packets.",
         ClientsSlow="A VM's mean response time in the last minute is above 100 ms. The wait of a "
         "fault-tolerant VM for its checkpoints doesn't count. Check the host's CPU and memory, the "
         "storage, and the network.",

@@ -37,6 +37,16 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
         f'label_replace(fusion_outage_began_seconds{{{matcher},kind="service"}},'
         f' "service", "$1", "name", "(.*)") unless on () fusion_service_up{{{matcher}}}'
     )
+    # After a recovery at the other site, this one may never have a VRM again.
+    has_ended_without_vrm = (
+        f'label_replace(fusion_outage_last_down_seconds{{{matcher},kind="service"}},'
+        f' "service", "$1", "name", "(.*)") unless on (service) ({down_without_vrm})'
+        f" unless on () fusion_vrm_clock_seconds{{{matcher}}}"
+        f" and on () fusion_client_unanswered{{{matcher}}}"
+    )
+    is_unknown = (
+        f"unless on () fusion_service_up{{{matcher}}} unless on (service) ({has_ended_without_vrm})"
+    )
     unanswered = f"fusion_client_unanswered{{{matcher}}}"
     last_answer = f"fusion_client_last_answer_seconds{{{matcher}}}"
     gateway_has_just_started = f"and on (vm) {unanswered} unless on (vm) {last_answer}"
@@ -59,7 +69,7 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
             f"Some or all of its users get no answers.{_outage_sentence('service', 'service')} "
             "'fusion status' names the VMs that do not answer.",
             lasting=times.settled,
-            gaps=(f"unless on () fusion_service_up{{{matcher}}}",),
+            gaps=(is_unknown,),
             cause=outage_cause("service", "service", matcher),
         ),
         Alert(

@@ -183,7 +183,9 @@ groups:
       < scalar(clamp_min(max(max_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]))
       - min(min_over_time(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@])), @news@)) and
       fusion_vrm_generation{datacenter="@datacenter@"} > 1 unless on () (abs(fusion_vrm_started_seconds{datacenter="@datacenter@"}
-      - scalar(max(fusion_node_last_takeover_seconds{datacenter="@datacenter@",pair="vrm"}))) <= 5)
+      - scalar(max(fusion_node_last_takeover_seconds{datacenter="@datacenter@",pair="vrm"}))) <= 5) unless
+      on () (fusion_vrm_started_seconds{datacenter="@datacenter@"} <= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[1d])))
+      + @heartbeat@)
     labels:
       severity: warning
       datacenter: '@datacenter@'
@@ -473,7 +475,11 @@ groups:
     expr: ((max by (datacenter, service) (fusion_service_up{datacenter="@datacenter@"} < bool 1) == 1
       or count by (datacenter, service) (label_replace(fusion_outage_began_seconds{datacenter="@datacenter@",kind="service"},
       "service", "$1", "name", "(.*)") unless on () fusion_service_up{datacenter="@datacenter@"})) or
-      ((service:fusion_last_down:timestamp{datacenter="@datacenter@"} unless on () fusion_service_up{datacenter="@datacenter@"})
+      ((service:fusion_last_down:timestamp{datacenter="@datacenter@"} unless on () fusion_service_up{datacenter="@datacenter@"}
+      unless on (service) (label_replace(fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="service"},
+      "service", "$1", "name", "(.*)") unless on (service) (label_replace(fusion_outage_began_seconds{datacenter="@datacenter@",kind="service"},
+      "service", "$1", "name", "(.*)") unless on () fusion_service_up{datacenter="@datacenter@"}) unless
+      on () fusion_vrm_clock_seconds{datacenter="@datacenter@"} and on () fusion_client_unanswered{datacenter="@datacenter@"}))
       > bool 0)) unless ignoring (rule, datacenter) (rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"}
       + (time() + 5 - timestamp(rule:fusion_condition_age:seconds{datacenter="@datacenter@",rule="FusionServiceDown"}))
       * scalar(max(fusion_time_speed{datacenter="@datacenter@"}) or 0 * (sum(last_over_time(fusion_time_waited_seconds_total{datacenter="@datacenter@"}[@window@]))

@@ -92,7 +92,11 @@ groups:
     expr: time() + 0 * (max by (datacenter, service) (fusion_service_up{datacenter="@datacenter@"} < bool
       1) == 1 or count by (datacenter, service) (label_replace(fusion_outage_began_seconds{datacenter="@datacenter@",kind="service"},
       "service", "$1", "name", "(.*)") unless on () fusion_service_up{datacenter="@datacenter@"})) or
-      (service:fusion_last_down:timestamp{datacenter="@datacenter@"} unless on () fusion_service_up{datacenter="@datacenter@"})
+      (service:fusion_last_down:timestamp{datacenter="@datacenter@"} unless on () fusion_service_up{datacenter="@datacenter@"}
+      unless on (service) (label_replace(fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="service"},
+      "service", "$1", "name", "(.*)") unless on (service) (label_replace(fusion_outage_began_seconds{datacenter="@datacenter@",kind="service"},
+      "service", "$1", "name", "(.*)") unless on () fusion_service_up{datacenter="@datacenter@"}) unless
+      on () fusion_vrm_clock_seconds{datacenter="@datacenter@"} and on () fusion_client_unanswered{datacenter="@datacenter@"}))
   - record: vm:fusion_last_down:timestamp
     expr: time() + 0 * (max by (datacenter, cluster, vm, vm_name) (fusion_vrm_vm_down{datacenter="@datacenter@"})
       == 1 unless on (vm) (fusion_vrm_vm_down{datacenter="@datacenter@",reason="silent"} and on (vm) fusion_vm_state{datacenter="@datacenter@",state="running"}
@@ -440,11 +444,19 @@ groups:
       > 0) or vector(@speed@))) and ignoring (rule, datacenter) ((max by (datacenter, service) (fusion_service_up{datacenter="@datacenter@"}
       < bool 1) == 1 or count by (datacenter, service) (label_replace(fusion_outage_began_seconds{datacenter="@datacenter@",kind="service"},
       "service", "$1", "name", "(.*)") unless on () fusion_service_up{datacenter="@datacenter@"})) or
-      ((service:fusion_last_down:timestamp{datacenter="@datacenter@"} unless on () fusion_service_up{datacenter="@datacenter@"})
+      ((service:fusion_last_down:timestamp{datacenter="@datacenter@"} unless on () fusion_service_up{datacenter="@datacenter@"}
+      unless on (service) (label_replace(fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="service"},
+      "service", "$1", "name", "(.*)") unless on (service) (label_replace(fusion_outage_began_seconds{datacenter="@datacenter@",kind="service"},
+      "service", "$1", "name", "(.*)") unless on () fusion_service_up{datacenter="@datacenter@"}) unless
+      on () fusion_vrm_clock_seconds{datacenter="@datacenter@"} and on () fusion_client_unanswered{datacenter="@datacenter@"}))
       > bool 0)) or ignoring (rule, datacenter) 0 * ((max by (datacenter, service) (fusion_service_up{datacenter="@datacenter@"}
       < bool 1) == 1 or count by (datacenter, service) (label_replace(fusion_outage_began_seconds{datacenter="@datacenter@",kind="service"},
       "service", "$1", "name", "(.*)") unless on () fusion_service_up{datacenter="@datacenter@"})) or
-      ((service:fusion_last_down:timestamp{datacenter="@datacenter@"} unless on () fusion_service_up{datacenter="@datacenter@"})
+      ((service:fusion_last_down:timestamp{datacenter="@datacenter@"} unless on () fusion_service_up{datacenter="@datacenter@"}
+      unless on (service) (label_replace(fusion_outage_last_down_seconds{datacenter="@datacenter@",kind="service"},
+      "service", "$1", "name", "(.*)") unless on (service) (label_replace(fusion_outage_began_seconds{datacenter="@datacenter@",kind="service"},
+      "service", "$1", "name", "(.*)") unless on () fusion_service_up{datacenter="@datacenter@"}) unless
+      on () fusion_vrm_clock_seconds{datacenter="@datacenter@"} and on () fusion_client_unanswered{datacenter="@datacenter@"}))
       > bool 0))
     labels:
       rule: FusionServiceDown
