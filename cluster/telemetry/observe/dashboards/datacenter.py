@@ -317,6 +317,7 @@ _CONTROL = PanelRow(
             "Tasks in the VRM's records, by kind and status ('fusion task list').",
             (Query(f"fusion_vrm_tasks{{{HERE}}} > 0", "{{kind}} {{status}}"),),
             Unit.NUMBER,
+            height=11,
             absent="The VRM has no tasks",
         ),
         Lines(
@@ -324,6 +325,7 @@ _CONTROL = PanelRow(
             "Number of the VRM's active alarms, by level ('fusion alarm list').",
             (Query(f"fusion_vrm_alarms{{{HERE}}}", "{{level}}"),),
             Unit.NUMBER,
+            height=11,
             colours=_ALARM_LEVELS,
             stacked=True,
         ),

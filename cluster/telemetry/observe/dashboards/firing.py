@@ -28,7 +28,7 @@ _SUBJECTS = (
 )
 _ONE_HOST = "[^.]+(?:[.][^.]+)*"
 
-#: Role, label and pattern, in the order of the table. Of those that match, the last one counts.
+#: Role, label and pattern. Of those that match, the last one counts.
 _ROLES = (
     (Role.CAUSE, "alertname", "Fusion.*"),
     (Role.SYMPTOM, "name", "|".join((*SYMPTOMS, SYMPTOM_ALARMS))),
@@ -36,7 +36,11 @@ _ROLES = (
 )
 
 _LEVELS = [name for name, _ in SEVERITIES]
-_FIRING = numbered("ALERTS", f'{IN_CLUSTERS_OR_NONE}, alertstate="firing"', "severity", _LEVELS)
+_SELECTED = f'{IN_CLUSTERS_OR_NONE}, alertstate="firing"'
+_FIRING = numbered("ALERTS", _SELECTED, "severity", _LEVELS)
+
+#: Time for which an alert stays in the table after its end, to explain a dip in the graph above.
+_RECENT = "5m"
 
 
 def firing(alerts: str = _FIRING) -> str:
@@ -58,14 +62,26 @@ def _with_label(series: str, label: str, source: str, key: str) -> str:
     return f"(({series}) + on ({key}) group_left ({label}) {one_each} or on ({key}) ({series}))"
 
 
-def _with_triggers_and_hosts() -> str:
-    """Return the firing alerts with the trigger of their outage, and the host of their VM."""
-    found = relabelled(_FIRING, "account", "service ${1}", "service", "(.+)")
+def _with_triggers(alerts: str, triggers: str) -> str:
+    """Return ``alerts`` with the trigger of the outage of their service or VM."""
+    found = relabelled(alerts, "account", "service ${1}", "service", "(.+)")
     found = relabelled(found, "account", "vm ${1}", "vm_name", "(.+)")
-    triggers = f'label_join({RECENT_TRIGGER}{{{HERE}}}, "account", " ", "kind", "name")'
-    found = _with_label(found, "trigger", triggers, "account")
-    hosts = relabelled(f"fusion_vm_state{{{HERE}}}", "vm_host", "${1}", "host", "(.+)")
-    found = firing(_with_label(found, "vm_host", hosts, "vm_name"))
+    by_account = f'label_join({triggers}, "account", " ", "kind", "name")'
+    return _with_label(found, "trigger", by_account, "account")
+
+
+def _firing_and_ended() -> str:
+    """Return the alerts that fire, and those of other names that have ended recently."""
+    triggers = f"{RECENT_TRIGGER}{{{HERE}}}"
+    # A host that is cut off still reports its frozen copy of a VM that runs elsewhere.
+    places = f'fusion_vm_state{{{HERE}, state="running"}} or on (vm_name) fusion_vm_state{{{HERE}}}'
+    hosts = relabelled(places, "vm_host", "${1}", "host", "(.+)")
+    now = _with_label(_with_triggers(f"1 + ({_FIRING})", triggers), "vm_host", hosts, "vm_name")
+    recent = f'0 * max_over_time(ALERTS{{{_SELECTED}, severity!="info"}}[{_RECENT}])'
+    before = _with_triggers(
+        relabelled(recent, "ended", "ended"), f"last_over_time({triggers}[{_RECENT}])"
+    )
+    found = firing(f"({now} or on (alertname, alarm) {before})")
     found = f'label_join({found}, "both", " on ", "about", "vm_host")'
     found = relabelled(found, "about", "${1}", "both", "(.+ on .+)")
     # An empty text would leave a lone comma in the list of triggers.
@@ -75,11 +91,13 @@ def _with_triggers_and_hosts() -> str:
 
 def _with_roles(found: str) -> str:
     """Return ``found`` with its role and its ``place``. A user's own alerts count as symptoms."""
-    found = relabelled(relabelled(found, "shows", Role.SYMPTOM), "place", "1")
-    for place, (role, label, pattern) in enumerate(_ROLES):
+    found = relabelled(found, "shows", Role.SYMPTOM)
+    for role, label, pattern in _ROLES:
         found = relabelled(found, "shows", role, label, pattern)
-        found = relabelled(found, "place", str(place), label, pattern)
-    return found
+    # Rows are sorted by this text: firing alerts, ended ones, notices; in each, causes come first.
+    found = f'label_join({found}, "place", " ", "ended", "shows")'
+    found = relabelled(found, "place", "alert${1}", "place", "( .*)")
+    return relabelled(found, "place", Role.NOTICE, "shows", Role.NOTICE)
 
 
 def _with_ways(found: str) -> str:
@@ -105,12 +123,19 @@ def _with_ways(found: str) -> str:
 
 ALERTS_NOW = GroupedTable(
     "Alerts",
-    "Firing alerts and lasting alarms of the VRM, with causes before symptoms. A name leads to its "
-    "section of the manual, and its subjects to the dashboard of the first one.",
-    (Column(_with_ways(_with_roles(_with_triggers_and_hosts())), "severity", states=SEVERITIES),),
+    "Firing alerts and lasting alarms of the VRM, with causes before symptoms. Below them are "
+    "the alerts that have ended in the last five minutes. A name leads to its section of the "
+    "manual, and its subjects to the dashboard of the first one.",
+    (
+        Column(
+            _with_ways(_with_roles(_firing_and_ended())),
+            "severity",
+            states=(("ended", Colour.IDLE), *SEVERITIES),
+        ),
+    ),
     width=24,
     height=7,
-    absent="No alert is firing",
+    absent="No alert in the last five minutes",
     labels=("name", "shows", "about", "trigger"),
     listed=("about", "trigger"),
     hidden=(*WAY, "section", "place"),

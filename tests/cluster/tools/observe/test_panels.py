@@ -109,6 +109,15 @@ def test_an_alert_about_clients_names_their_vm(panels: Panels) -> None:
     assert cause["place"] < symptom["place"]
 
 
+def test_an_alert_that_has_ended_stays_below_those_that_fire(panels: Panels) -> None:
+    alerts = {row["alert"]: row for row in panels.rows("datacenter", "Alerts", 270)}
+    ended, firing = alerts["FusionVmDown"], alerts["FusionHostDown"]
+    assert (ended["severity"], ended["about"]) == (0, "on-h1")
+    assert "h1" in ended["outage began with"].split()
+    assert firing["severity"] > 0
+    assert firing["place"] < ended["place"]
+
+
 def test_a_restart_names_the_dead_host_and_the_new_one(panels: Panels) -> None:
     (row,) = panels.rows("availability", "Restarts by high availability", 270)
     assert (row["VM"], row["lost on"], row["restarted on"]) == ("on-h1", "h1", "h2")
