@@ -159,8 +159,8 @@ _OVERVIEW = PanelRow(
 _FLEET = PanelRow(
     "Outages, faults, clusters and hosts",
     (
-        host_states(width=12),
         down_now(IN_CLUSTERS_OR_NONE),
+        host_states(width=12),
         replace(FAULTS_NOW, height=8),
         CLUSTERS_NOW,
         HOSTS_NOW,
