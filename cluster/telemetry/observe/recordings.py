@@ -39,6 +39,9 @@ def recordings(datacenter: str, timing: Timing) -> tuple[Recording, ...]:
     is_on = f"fusion_host_up{{{of}}} == 1"
     has_stopped = f"last_over_time(fusion_host_up{{{of}}}[{window}]) unless {is_on}"
     clock = f"fusion_vrm_clock_seconds{{{of}}}"
+    # Alerts of an outage go on for a window after its end, and for some scrapes more.
+    times = f"fusion_time_seconds{{{of}}}[{window}]"
+    two_windows_ago = f"min_over_time({times} offset {window}) or min_over_time({times})"
     demand = f"fusion_vm_cpu_demand_mhz{{{of}}}"
     demand_within_limit = f"((fusion_vm_cpu_limit_mhz{{{of}}} < {demand} or {demand}) > 0)"
     return (
@@ -126,7 +129,7 @@ def recordings(datacenter: str, timing: Timing) -> tuple[Recording, ...]:
         Recording(
             RECENT_TRIGGER,
             f'fusion_outage_last_down_seconds{{{of},cause!="no-answer"}}'
-            f" >= scalar(min(min_over_time(fusion_time_seconds{{{of}}}[{window}])))",
+            f" >= scalar(min({two_windows_ago}))",
         ),
         Recording(
             # Emulated seconds per second: 0 in a pause.

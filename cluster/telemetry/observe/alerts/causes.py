@@ -31,7 +31,7 @@ _DISTURBING = (
     *("FusionUplinkFull", "FusionUplinkDown", "FusionDom0Full", "FusionHeartbeatLate"),
 )
 
-#: Recorded series with the ``trigger`` of each service or VM that was down in the last window.
+#: Recorded series with the ``trigger`` of each service or VM that was recently down.
 RECENT_TRIGGER = "outage:fusion_recent_trigger:seconds"
 
 _UNKNOWN = "unknown"

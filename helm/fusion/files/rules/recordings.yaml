@@ -51,7 +51,8 @@ groups:
   - record: service:fusion_lost:seconds
     expr: max by (datacenter, service) (fusion_service_lost_seconds_total{datacenter="@datacenter@"})
   - record: outage:fusion_recent_trigger:seconds
-    expr: fusion_outage_last_down_seconds{datacenter="@datacenter@",cause!="no-answer"} >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))
+    expr: fusion_outage_last_down_seconds{datacenter="@datacenter@",cause!="no-answer"} >= scalar(min(min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@]
+      offset @window@) or min_over_time(fusion_time_seconds{datacenter="@datacenter@"}[@window@])))
   - record: datacenter:fusion_clock:rate
     expr: max by (datacenter) ((deriv(fusion_vrm_clock_seconds{datacenter="@datacenter@"}[@window@]) and
       fusion_vrm_clock_seconds{datacenter="@datacenter@"}))
