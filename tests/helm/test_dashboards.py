@@ -138,10 +138,11 @@ def test_rates_are_taken_over_four_scrapes(interval: str, seconds: int, operator
     monitoring = {"operator": operator, "interval": interval}
     manifests = rendered({**KEYS_GIVEN, "monitoring": monitoring})
     kind, rules = ("PrometheusRule", "spec") if operator else ("ConfigMap", "data")
-    window = f"{max(60, 4 * scrape_s)}"
+    window_s = max(60, 4 * scrape_s)
+    ranges = {f"{window_s}s", f"{5 * window_s}s", "1d"}  # the last one finds the last known value
     for name in ("alerts", "recordings"):
         text = json.dumps(named(manifests, kind, f"{RELEASE}-rules-{name}")[rules])
-        assert set(re.findall(r"\[([^][{}\"]+)\]", text)) == {f"{window}s"}
+        assert set(re.findall(r"\[([^][{}\"]+)\]", text.replace("[.]", ""))) == ranges
     pages = [one["data"] for one in manifests if "-dashboard-" in one["metadata"]["name"]]
     assert pages
     for page in pages:
