@@ -162,7 +162,7 @@ def refuse_clients(up: Launched, prometheus: PrometheusApi, vm: str) -> None:
 
     One sample is not enough: it may be the first of a panel's range, and then shows no increase.
     """
-    refused = 'increase(fusion_port_refused_requests_total{reason="port-down"}[1m]) > 0'
+    refused = 'changes(fusion_port_refused_requests_total{reason="port-down"}[1m]) > 1'
     up.told("net", "port", "down", vm)
     eventually(
         "Prometheus sees refused requests",
