@@ -7,7 +7,9 @@ from cluster.telemetry.observe.dashboard import Dashboard, PanelRow
 from cluster.telemetry.observe.panels import Text
 from cluster.telemetry.observe.variables import DATACENTER, KEPT_CLUSTERS
 
-_SECTIONS = tuple(Text(name, each.text, width=8) for name, each in manual.SECTIONS.items())
+_SECTIONS = tuple(
+    Text(name, each.text, width=8, height=5) for name, each in manual.SECTIONS.items()
+)
 
 ALERTS = Dashboard(
     "alerts",
