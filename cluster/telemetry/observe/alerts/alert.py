@@ -48,14 +48,19 @@ class Alert:
     cause: str = ""
 
 
+def passed_s(clock: str, window: str) -> str:
+    """Return an expression for the emulated seconds by which ``clock`` advanced in ``window``."""
+    readings = f"{clock}[{window}]"
+    return f"max(max_over_time({readings})) - min(min_over_time({readings}))"
+
+
 def news_period(matcher: str, times: RuleTimes) -> str:
     """Return an expression for the emulated seconds for which a single event is reported.
 
     That is ``times.news``, or the emulated time that passes in a window if that is more. So an
     event does not slip between two scrapes after the speed was raised.
     """
-    clock = f"fusion_vrm_clock_seconds{{{matcher}}}[{times.window}]"
-    passed_in_window = f"max(max_over_time({clock})) - min(min_over_time({clock}))"
+    passed_in_window = passed_s(f"fusion_vrm_clock_seconds{{{matcher}}}", times.window)
     return f"scalar(clamp_min({passed_in_window}, {times.news}))"
 
 

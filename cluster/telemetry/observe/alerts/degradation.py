@@ -6,6 +6,7 @@ from cluster.telemetry.observe.alerts.alert import (
     SLOW_S,
     Alert,
     AlertSeverity,
+    passed_s,
     slow_limit_s,
     with_vm_name,
 )
@@ -141,8 +142,7 @@ def _starves_vms(matcher: str, times: RuleTimes) -> str:
 
 def _long_window_s(matcher: str, times: RuleTimes) -> str:
     """Return an expression for the emulated seconds that have passed in the long window."""
-    clock = f"fusion_time_seconds{{{matcher}}}[{times.long_window}]"
-    return f"max(max_over_time({clock})) - min(min_over_time({clock}))"
+    return passed_s(f"fusion_time_seconds{{{matcher}}}", times.long_window)
 
 
 def _increase(counters: str, window: str) -> str:

@@ -23,6 +23,11 @@ def _outage_sentence(kind: str, label: str) -> str:
     return "{{ range " + query + " | query }}" + sentence + "{{ end }}"
 
 
+def _of_services(metric: str, matcher: str) -> str:
+    """Return the services' series of a ``metric`` of outages, with the label ``service``."""
+    return f'label_replace({metric}{{{matcher},kind="service"}}, "service", "$1", "name", "(.*)")'
+
+
 def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[Alert, ...]:
     """Return an alert for each sort of outage in ``fusion.health.verdict``."""
     matcher = f'datacenter="{datacenter}"'
@@ -34,13 +39,13 @@ def outage_alerts(datacenter: str, times: RuleTimes, past: LastKnown) -> tuple[A
     )
     # The metrics of outages go on while the VRM, which reports the states of services, is down too.
     down_without_vrm = (
-        f'label_replace(fusion_outage_began_seconds{{{matcher},kind="service"}},'
-        f' "service", "$1", "name", "(.*)") unless on () fusion_service_up{{{matcher}}}'
+        f"{_of_services('fusion_outage_began_seconds', matcher)}"
+        f" unless on () fusion_service_up{{{matcher}}}"
     )
     # After a recovery at the other site, this one may never have a VRM again.
     has_ended_without_vrm = (
-        f'label_replace(fusion_outage_last_down_seconds{{{matcher},kind="service"}},'
-        f' "service", "$1", "name", "(.*)") unless on (service) ({down_without_vrm})'
+        f"{_of_services('fusion_outage_last_down_seconds', matcher)}"
+        f" unless on (service) ({down_without_vrm})"
         f" unless on () fusion_vrm_clock_seconds{{{matcher}}}"
         f" and on () fusion_client_unanswered{{{matcher}}}"
     )
