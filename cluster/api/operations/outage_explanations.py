@@ -6,8 +6,7 @@ from contextlib import suppress
 from dataclasses import replace
 
 from cluster.api.connection import Connection
-from cluster.rpc.v1.sites_pb2 import GetSitesRequest
-from cluster.rpc.v1.sites_pb2_grpc import SitesStub
+from cluster.api.operations.own_site import read_own_site
 from fusion.errors import FusionError
 from fusion.health.accounts.accounting import all_accounts, open_accounts
 from fusion.health.accounts.facts import Facts
@@ -44,9 +43,6 @@ async def explain(
 
 async def _vms_elsewhere(connection: Connection) -> list[str]:
     """Return the VMs of the groups that the other site serves."""
-    try:
-        site = await connection.call(SitesStub(connection.channel).GetSites, GetSitesRequest())
-    except FusionError:  # the VRM is of an older version
-        return []
+    site = await read_own_site(connection)
     roles = (SiteRole.FOLLOWING, SiteRole.OVERTAKEN)
     return [vm for group in site.groups if group.seat.role in roles for vm in group.vms]
