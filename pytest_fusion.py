@@ -39,10 +39,10 @@ def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginMa
         "--datacenter-world",
         choices=("simulated", "live"),
         default="simulated",
-        help="where the fixture 'datacenter' runs: in virtual time (default), or in real processes",
+        help="where the 'datacenter' fixture runs: in virtual time (default) or in real processes",
     )
     group.addoption(
-        "--datacenter-seed", type=int, metavar="N", help="run each test with this seed alone"
+        "--datacenter-seed", type=int, metavar="N", help="run each test with only this seed"
     )
     # pytest would rewrite the asserts of all our modules, which makes their import many times as
     # slow. It has no public way to take that back.
@@ -55,8 +55,8 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line(
         "markers",
         "datacenter(source='demo', *, seed, seeds, name, platform, policy, datasets, speed, "
-        "run_programs, publish): what the fixture 'datacenter' starts; with seeds, the test runs "
-        "once for each",
+        "run_programs, publish): what the 'datacenter' fixture starts; with seeds, the test runs "
+        "once per seed",
     )
 
 
@@ -85,7 +85,7 @@ def _add_seeds(metafunc: pytest.Metafunc, marks: Iterable[pytest.Mark]) -> None:
         return
     # An iterator would be empty for the second test of a class or module with this marker.
     if not hasattr(given, "__len__") or isinstance(given, str) or not len(given):
-        raise _misuse(f"seeds: {given!r} is not a list of seeds; write, for example, range(20)")
+        raise _misuse(f"seeds: {given!r} is not a list of seeds, such as range(20)")
     only = metafunc.config.getoption("datacenter_seed")
     seeds = list(given) if only is None else [only]
     metafunc.parametrize("datacenter", seeds, indirect=True, ids=lambda seed: f"seed={seed}")
@@ -105,7 +105,7 @@ def datacenter(
     except ModuleNotFoundError as error:
         if (package := (error.name or "").partition(".")[0]) not in ("cluster", "fusion"):
             raise
-        text = f"datacenter: {__import__(package)!r} hides the emulator's package; rename it"
+        text = f"datacenter: {__import__(package)!r} shadows the emulator's package; rename it"
         raise pytest.fail.Exception(text, pytrace=False) from None
 
     world, base = request.config.getoption("datacenter_world"), tmp_path_factory.getbasetemp()
@@ -146,18 +146,18 @@ def _options(request: pytest.FixtureRequest) -> dict[str, Any]:
     """Return the arguments of ``simulate`` and ``launch`` for a test."""
     marks = _marks_of(request.node)
     if any(len(mark.args) + ("source" in mark.kwargs) > 1 for mark in marks):
-        raise _misuse("it takes one source; write seed=N for a seed")
+        raise _misuse("it takes one source; use seed=N for a seed")
     options, only = _merged(marks), request.config.getoption("datacenter_seed")
     if unknown := sorted(set(options) - set(_OPTIONS)):
-        raise _misuse(f"it has no {unknown[0]}, but {', '.join(_OPTIONS)}")
+        raise _misuse(f"unknown argument {unknown[0]}; choose from {', '.join(_OPTIONS)}")
     if (seeds := options.pop("seeds", None)) is not None:
         if options.get("seed") is not None:
-            raise _misuse("write seed or seeds, not both")
+            raise _misuse("use seed or seeds, not both")
         if only is None and not (hasattr(request, "param") and request.param in seeds):
             raise _misuse(
-                "seeds: they are needed when tests are collected; make 'datacenter' an argument "
-                "of the test or of a fixture, and write the marker as a decorator or pytestmark. "
-                "Methods of a unittest.TestCase can only have one seed"
+                "seeds: must be known at collection time; make 'datacenter' an argument of the "
+                "test or of a fixture, and apply the marker as a decorator or pytestmark. "
+                "unittest.TestCase methods can only have one seed"
             )
     options["source"] = _beside(request.path.parent, options.get("source", "demo"))
     options["seed"] = getattr(request, "param", options.get("seed")) if only is None else only

@@ -57,13 +57,13 @@ class StudyEnvironment(gymnasium.Env[Any, Any]):
         render_mode: str | None = None,
     ) -> None:
         if render_mode is not None:
-            raise InvalidInput(f"render_mode: {render_mode!r:.60} is not possible; write None")
+            raise InvalidInput(f"render_mode: {render_mode!r:.60} is not supported; use None")
         check_seconds("until_s", until_s)
         if not callable(reward):
-            raise InvalidInput(f"reward: {reward!r:.60} is no function of what has passed")
+            raise InvalidInput(f"reward: {reward!r:.60} is not a reward function")
         if not (len(among) == 2 and 0 <= among[0] < among[1] <= 1):
             raise InvalidInput(
-                f"among: {among!r:.60} is no part of VMs; write for example (0, 0.7)"
+                f"among: {among!r:.60} is not a valid range of VMs, such as (0, 0.7)"
             )
         self._file = _estate(file, datasets)
         if reward is energy_and_waiting:
@@ -101,7 +101,7 @@ class StudyEnvironment(gymnasium.Env[Any, Any]):
         Without a seed, the repeat is drawn. The information has its number.
         """
         if not hasattr(self, "_file"):
-            raise InvalidInput("the environment is closed; make another one")
+            raise InvalidInput("the environment is closed; create a new one")
         super().reset(seed=seed)
         repeat = int(self.np_random.integers(1, REPEATS)) if seed is None else seed
         self.estate = repeat_of(self._file, repeat, self._among)
@@ -204,8 +204,8 @@ def _warn_of_unknown_energy(estate: Estate) -> None:
     unknown = int(np.count_nonzero(~estate.host_sizes.metered[estate.host_kind]))
     if unknown:
         warnings.warn(
-            f"{unknown} of {estate.hosts} hosts of {estate.name} have no power curve, so the "
-            "reward omits their energy; give them the key power, or pass a reward of your own",
+            f"{unknown} of {estate.hosts} hosts in {estate.name} have no power curve, so the "
+            "reward omits their energy; set their power key, or pass your own reward",
             stacklevel=2,
         )
 
@@ -222,4 +222,6 @@ def next_instant(after_s: float, interval_s: float) -> float:
 def check_seconds(name: str, value: object) -> None:
     """Raise ``InvalidInput`` if ``value`` is no time above 0."""
     if not (isinstance(value, int | float | np.integer | np.floating) and 0 < value < math.inf):
-        raise InvalidInput(f"{name}: {value!r:.60} is not possible; write seconds above 0")
+        raise InvalidInput(
+            f"{name}: {value!r:.60} is not valid; must be a number of seconds above 0"
+        )

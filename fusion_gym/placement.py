@@ -41,8 +41,8 @@ class Placement(StudyEnvironment):
         begun = super().reset(seed=seed, options=options)
         if self.is_over:
             raise InvalidInput(
-                f"{self.estate.name} has no VM to place: each has an initial_host with room, or "
-                "starts after until_s; remove that key, or take Consolidation"
+                f"{self.estate.name} has no VMs to place: each one has an initial_host with room, "
+                "or starts after until_s; remove that key, or use Consolidation"
             )
         return begun
 

@@ -82,16 +82,14 @@ class Connection:
     def deployment(self) -> Deployment:
         """Description, files and clocks of the datacenter. Raises ``Refused``."""
         if self._deployment is None:
-            raise Refused(
-                f"this request needs the files of {self.name}, which are not on this machine"
-            )
+            raise Refused(f"this request needs {self.name}'s files, which aren't on this machine")
         return self._deployment
 
     @property
     def sites(self) -> SiteDirectory:
         """The datacenter and its other site. Raises ``Refused``."""
         if self._sites is None:
-            raise Refused(f"this connection to {self.name} leads to no other site")
+            raise Refused(f"this connection to {self.name} can't reach another site")
         return self._sites
 
     def request_id(self) -> str:
@@ -196,7 +194,7 @@ class Connection:
             case code if code in NO_ANSWER:
                 return self.unreachable()
             case grpc.StatusCode.ALREADY_EXISTS | grpc.StatusCode.OUT_OF_RANGE:
-                return InvalidInput(failure.details() or "it exists already")
+                return InvalidInput(failure.details() or "it already exists")
             case grpc.StatusCode.UNIMPLEMENTED:
                 return launched_by_other_version(self.name)
             case _:
@@ -204,7 +202,7 @@ class Connection:
 
     def unreachable(self) -> FusionError:
         """Return the error for a VRM that does not answer, with the reason if one is known."""
-        return Unreachable(f"the VRM of {self.name} does not answer")
+        return Unreachable(f"the VRM of {self.name} is not responding")
 
 
 class SiteDirectory(ABC):

@@ -81,7 +81,7 @@ class Datacenter(
 
     def __init__(self, driver: Driver) -> None:
         if not isinstance(driver, Driver):
-            raise InvalidInput("write Datacenter.simulate(…), .launch(…) or .connect(…)")
+            raise InvalidInput("use Datacenter.simulate(…), .launch(…) or .connect(…)")
         super().__init__(driver)
         atexit.register(driver.close)
 

@@ -24,7 +24,7 @@ def failure_report(datacenter: Datacenter, folder: Path) -> str:
         events = datacenter.events.last(_EVENTS)
         lines += [f"{each.time_s:10.1f} s  {each.severity:8} {each.message}" for each in events]
     except FusionError as error:
-        lines.append(f"  not known: {error}")
+        lines.append(f"  unknown: {error}")
     with suppress(FusionError):
         lines += _last_lines_of_programs(datacenter)
     try:
@@ -40,6 +40,6 @@ def failure_report(datacenter: Datacenter, folder: Path) -> str:
 
 def _last_lines_of_programs(datacenter: Datacenter) -> Iterator[str]:
     for program in sorted(datacenter.programs, key=lambda it: it.ready)[:_PROGRAMS]:
-        yield f"program of {program}, {program.state}:"
+        yield f"program in {program}, {program.state}:"
         for line in datacenter.vms[program.id or program.name].logs(last=_LINES):
             yield f"{line.time_s:10.1f} s  {printable(line.text)}"

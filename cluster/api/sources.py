@@ -72,7 +72,7 @@ class Beginning:
             changes = {"seed": seed, "name": name, "platform": platform, "policy": policy}
             for place, given in changes.items():
                 if given is not None:
-                    raise Refused(f"{place}: a saved state cannot be changed; leave it out")
+                    raise Refused(f"{place}: a saved state can't be changed; remove this argument")
         return beginning
 
     @property
@@ -119,11 +119,9 @@ def _ports(publish: object) -> tuple[str, ...]:
 
 def _path_or_name(source: object) -> str:
     if not isinstance(source, str | os.PathLike):
-        raise InvalidInput(
-            f"source: {source!r} is not a path, the name of a scenario or a dictionary"
-        )
+        raise InvalidInput(f"source: {source!r} is not a path, a scenario name or a dictionary")
     if isinstance(source, str) and "\n" in source:
-        raise InvalidInput("source: give the path of the file, or its keys as a dictionary")
+        raise InvalidInput("source: pass the file's path, or its contents as a dictionary")
     path = values.path(source, "source")
     # A path is never the name of a scenario.
     return source if isinstance(source, str) else str(path.absolute())
@@ -139,12 +137,12 @@ def _keys(source: Mapping[str, object]) -> dict[str, object]:
             return dict(value)
         if hasattr(value, "tolist"):  # numbers and arrays of numpy
             return value.tolist()
-        raise TypeError(f"it has a {type(value).__name__}")
+        raise TypeError(f"found a {type(value).__name__}")
 
     try:
         keys: dict[str, object] = json.loads(json.dumps(source, default=plain))
     except (TypeError, ValueError, RecursionError) as error:
         raise InvalidInput(
-            f"source: write strings, numbers, lists and dictionaries; {error}"
+            f"source: only strings, numbers, lists and dictionaries are allowed; {error}"
         ) from None
     return keys

@@ -59,7 +59,7 @@ def seed(value: object) -> int:
 def text(value: object, place: str) -> str:
     """Return a text that is not empty."""
     if not isinstance(value, str) or not value:
-        raise InvalidInput(f"{place}: {value!r} is not a name; write a string")
+        raise InvalidInput(f"{place}: {value!r} is not a name; pass a string")
     if value.encode(errors="replace").decode() != value:
         raise InvalidInput(f"{place}: {value!r} is not valid Unicode")
     return value
@@ -99,7 +99,7 @@ def whole(value: object, place: str, least: int, most: int) -> int:
 def switch(value: object, place: str) -> bool:
     """Return True or False. Other values are refused, since ``"no"`` would count as true."""
     if not isinstance(value, bool):
-        raise InvalidInput(f"{place}: {value!r} is neither True nor False")
+        raise InvalidInput(f"{place}: {value!r} must be True or False")
     return value
 
 

@@ -18,10 +18,10 @@ def check_folder(folder: Path | None, option: str) -> None:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as error:
         raise InvalidInput(
-            f"{option}: {folder} cannot be created: {error.strerror}; name another folder"
+            f"{option}: {folder} cannot be created: {error.strerror}; choose another folder"
         ) from error
     if not os.access(folder, os.W_OK | os.X_OK):
-        raise InvalidInput(f"{option}: {folder} is not writable; name another folder")
+        raise InvalidInput(f"{option}: {folder} is not writable; choose another folder")
 
 
 def check_file(file: Path | None, option: str) -> None:
@@ -32,7 +32,7 @@ def check_file(file: Path | None, option: str) -> None:
         return
     check_output_path(file)
     if file.is_dir():
-        raise InvalidInput(f"{option}: {file} is a folder; name a file")
+        raise InvalidInput(f"{option}: {file} is a folder; specify a file")
     check_folder(file.parent, option)
     if file.exists() and not os.access(file, os.W_OK):
-        raise InvalidInput(f"{option}: {file} is not writable; name another file")
+        raise InvalidInput(f"{option}: {file} is not writable; choose another file")

@@ -50,7 +50,7 @@ def execute(
     words, timeout_s = _words(command), values.duration(timeout, "timeout")
     values.switch(check, "check")
     if not isinstance(given, str | bytes):
-        raise InvalidInput(f"input: {given!r} is neither a string nor bytes")
+        raise InvalidInput(f"input: {given!r} must be a string or bytes")
     folder = "" if cwd is None else values.path(cwd, "cwd").absolute()
     if isinstance(folder, Path) and not (folder.is_dir() or (vm and folder.is_relative_to(DATA))):
         raise InvalidInput(f"cwd: {folder} is not a folder")
@@ -62,35 +62,36 @@ def execute(
         raise Unreachable(str(silence)) from None
     output, errors = (it.decode(errors="replace") for it in (captured.output, captured.errors))
     last = printable((errors.strip() or output.strip())[-_SHOWN_CHARACTERS:])
-    wrote = f"; it wrote: {last}" if last else ""
+    wrote = f"; last output: {last}" if last else ""
     if captured.result is None:
         raise WaitTimeout(f"{words[0]!r} was killed after {format_duration(timeout_s)}{wrote}")
     code, failure = captured.result["exit_code"], captured.result["failure"]
     if code is None:
         raise NotFound(str(failure))
     if check and code:
-        raise CommandFailed(f"{failure or f'{words[0]!r} has exited with code {code}'}{wrote}")
+        raise CommandFailed(f"{failure or f'{words[0]!r} exited with code {code}'}{wrote}")
     return CommandResult({"command": words, "exit_code": code, "stdout": output, "stderr": errors})
 
 
 def _words(command: object) -> list[str]:
     if isinstance(command, str | bytes) or not isinstance(command, Sequence) or not command:
         raise InvalidInput(
-            f"command: write a list such as ['ls', '-l'], not {command!r}; no shell reads it"
+            f"command: pass a list such as ['ls', '-l'], not {command!r}; it isn't run through a "
+            "shell"
         )
     words = [os.fspath(it) if isinstance(it, os.PathLike) else it for it in command]
     for word in words:
         if not _is_text(word):
-            raise InvalidInput(f"command: {word!r} is not a string that a program can receive")
+            raise InvalidInput(f"command: {word!r} is not a valid argument string")
     return words
 
 
 def _variables(env: object) -> dict[str, str]:
     if not isinstance(env, Mapping):
-        raise InvalidInput(f"env: write a dictionary such as {{'LANG': 'C'}}, not {env!r}")
+        raise InvalidInput(f"env: pass a dictionary such as {{'LANG': 'C'}}, not {env!r}")
     for name, value in env.items():
         if not (_is_text(name) and _is_text(value)) or not name or "=" in name:
-            raise InvalidInput(f"env: {name!r} needs a name without '=', and a string as its value")
+            raise InvalidInput(f"env: {name!r} must be a name without '=', with a string value")
     return dict(env)
 
 

@@ -208,9 +208,9 @@ def _wanted(
     found = kind_of(kind, "kind")
     lasts_s = 0.0 if duration is None else values.duration(duration, "duration")
     if duration is not None and not found.spec.takes_duration:
-        raise InvalidInput(f"duration: {found} has no duration; leave it out")
+        raise InvalidInput(f"duration: {found} has no duration; remove it")
     if duration is not None and not lasts_s:
-        raise InvalidInput("duration: write a time above 0, or leave it out")
+        raise InvalidInput("duration: must be above 0, or omitted")
     given = {
         key: value.total_seconds() if isinstance(value, timedelta) else value
         for key, value in options.items()
@@ -219,7 +219,7 @@ def _wanted(
         if given.get(key) is not None:
             given[key] = tuple(_patterns(driver, given[key], key))
             if not given[key]:
-                raise InvalidInput(f"{key}: name some, or leave it out for all")
+                raise InvalidInput(f"{key}: specify at least one, or omit it for all")
     return faults.wanted_fault(found, _patterns(driver, targets, "targets"), lasts_s, given)
 
 

@@ -119,7 +119,7 @@ class Collection(Driven, Generic[H]):
     def _member(self, handle: H) -> H:
         """Return ``handle``. Raises ``NotFound`` unless it is one of these."""
         if handle not in self:
-            raise NotFound(f"{handle!r} is no {self._noun} of {self._driver.name}")
+            raise NotFound(f"{handle!r} doesn't match any {self._noun} in {self._driver.name}")
         return handle
 
     def __iter__(self) -> Iterator[H]:

@@ -415,7 +415,7 @@ class Hosts(Collection[Host]):
         names = plain_names(self._driver, hosts, (Host,), "hosts")
         clusters = plain_names(self._driver, cluster, (Handle,), "cluster")
         if cluster is not None and not clusters:
-            raise InvalidInput("cluster: name at least one, or leave the argument out")
+            raise InvalidInput("cluster: specify at least one, or omit the argument")
         options: dict[str, Any] = {
             "cluster": clusters,
             "work": work,

@@ -21,7 +21,7 @@ def name_in(driver: Driver, given: object, kind: type[Handle], place: str) -> st
         return values.name(given, place)
     check_own(driver, given, place)
     if not isinstance(given, kind):
-        raise InvalidInput(f"{place}: {given!r} is no {kind.__name__}")
+        raise InvalidInput(f"{place}: expected {kind.__name__}, got {given!r}")
     return given._key
 
 
@@ -35,7 +35,7 @@ def plain_name(driver: Driver, given: object, kinds: tuple[type[Handle], ...], p
     if not isinstance(given, Handle):
         return values.name(given, place)
     if not isinstance(given, kinds):
-        raise InvalidInput(f"{place}: {given!r} is no {kinds[0].__name__}")
+        raise InvalidInput(f"{place}: expected {kinds[0].__name__}, got {given!r}")
     check_own(driver, given, place)
     given._row()  # it may be deleted, and another one may have its name
     return given.name

@@ -31,7 +31,7 @@ def map_html(name: str, now_s: float, hosts: Sequence[Row], vms: Sequence[Row]) 
             _box(host["name"] + state, host["state"], on_host[host["name"]])
         )
     running = sum(vm["state"] == "running" for vm in vms)
-    summary = f"at {format_duration(round(now_s))}: {running} of {len(vms)} VMs run"
+    summary = f"at {format_duration(round(now_s))}: {running} of {len(vms)} VMs running"
     parts = [f"<div><b>{escape(name)}</b> {summary}</div>"]
     for cluster, boxes in clusters.items():
         parts += [f'<div style="margin-top:6px">{escape(cluster)}</div>', _row(boxes)]

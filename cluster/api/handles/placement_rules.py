@@ -72,7 +72,7 @@ class Rules(Collection[Rule]):
         found = [row for row in rows if name in (row["name"], f"{row['cluster']}/{row['name']}")]
         if len(found) > 1:
             keys = " or ".join(f"{row['cluster']}/{name}" for row in found)
-            raise InvalidInput(f"several clusters have a rule {name}; write {keys}")
+            raise InvalidInput(f"several clusters have a rule named {name}; use {keys}")
         return found[0] if found else await super()._find(connection, name)
 
     def add(

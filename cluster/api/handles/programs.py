@@ -139,7 +139,7 @@ class VmWithProgram(VmHandle):
     def _name_of_program(self) -> str:
         programs_folder(self._driver)
         if (program := self.program) is None:
-            raise Refused(f"VM {self._name} has no program, so it is a model without processes")
+            raise Refused(f"VM {self._name} has no program, so it doesn't have any processes")
         return program.name
 
 

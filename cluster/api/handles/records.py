@@ -51,7 +51,7 @@ class Fields:
 
         def __setattr__(self, name: str, value: object) -> None:
             if not name.startswith("_"):
-                raise AttributeError(f"{name!r} cannot be set; methods change a datacenter")
+                raise AttributeError(f"{name!r} is read-only; use methods to change a datacenter")
             object.__setattr__(self, name, value)
 
     def __dir__(self) -> Iterable[str]:

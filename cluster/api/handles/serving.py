@@ -87,7 +87,7 @@ class WithServing(Driven):
             url, certificate = rest.url, rest.certificate
         else:
             if not run.api_url:
-                raise _not_served(run, "the REST interface", "--api", "serve_rest()")
+                raise _not_served(run, "the REST API", "--api", "serve_rest()")
             url, first = run.api_url, login.read(Path(run.folder))
             certificate = Path(run.folder) / login.FOLDER / login.CERTIFICATE
         row = {"url": url, "user": first.user, "password": first.password}

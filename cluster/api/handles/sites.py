@@ -142,7 +142,7 @@ class SiteGroup(SiteGroupFields, Handle):
         ended = task._row()
         row = task._driver.read(lambda it: site_recovery.recovery_of(it, ended))
         if row is None:
-            raise FusionError(f"{task.kind} of {self._name} has succeeded, and left no record")
+            raise FusionError(f"{task.kind} of {self._name} succeeded but left no record")
         return Recovery(row)
 
 
@@ -176,7 +176,7 @@ class Sites(Driven):
         name = name.name if isinstance(name, Site) else name
         found = {site.name: site for site in self}
         if values.text(name, "site") not in found:
-            raise NotFound(f"there is no site {name!r}; there is {' and '.join(found)}")
+            raise NotFound(f"there is no site {name!r}; use {' or '.join(found)}")
         return found[name]
 
     @property

@@ -47,7 +47,9 @@ class ExportableVm(VmHandle):
         """
         path = values.path(file, "file")
         if str(path) == STANDARD_OUTPUT:
-            raise InvalidInput("file: only commands write to standard output; name a file")
+            raise InvalidInput(
+                "file: only the command line can write to standard output; specify a file"
+            )
         made_s = time.time()  # noqa: TID251 - the date of the file
         with whole_file(path, force=values.switch(force, "force")) as stream, self._existing():
             facts = self._driver.do(

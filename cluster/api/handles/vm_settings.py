@@ -96,13 +96,13 @@ class ConfigurableVm(VmHandle):
         vm_devices.check_one_device(nic is not None or port_group is not None, gpu is not None)
         if gpu is not None:
             if address is not None or kind is not None:
-                raise InvalidInput("address, kind: these only go with nic or port_group")
+                raise InvalidInput("address, kind: only valid with nic or port_group")
             values.switch(at_restart, "at_restart")
             model, load = values.text(gpu, "gpu"), 50.0 if gpu_load is None else gpu_load
             order = partial(vm_devices.attach_gpu, gpu=model, shared=shared, load=load)
             return self._order(order, wait)
         if shared or gpu_load is not None:
-            raise InvalidInput("shared, gpu_load: these only go with gpu")
+            raise InvalidInput("shared, gpu_load: only valid with gpu")
         network = "" if nic is None else values.text(nic, "nic")
         group = optional_name(self._driver, port_group, PortGroup, "port_group")
         order = partial(

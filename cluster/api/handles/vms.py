@@ -120,7 +120,9 @@ class Vm(ConfigurableVm, MigratableVm, ProtectableVm, VmWithSnapshots, Exportabl
         snapshot = optional_name(self._driver, from_snapshot, Snapshot, "from_snapshot")
         if isinstance(from_snapshot, Snapshot):
             if from_snapshot._vm != self:
-                raise InvalidInput(f"from_snapshot: {from_snapshot!r} is not one of VM {self}")
+                raise InvalidInput(
+                    f"from_snapshot: {from_snapshot!r} is not a snapshot of VM {self}"
+                )
             snapshot = from_snapshot.name
         task = self._order(partial(clone_vm, clones=clones, snapshot=snapshot), wait)
         return made_clones(self._driver, name, count) if wait else task

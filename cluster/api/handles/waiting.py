@@ -22,9 +22,9 @@ def wait_until(
     """Return the emulated seconds until ``condition`` holds. Raises ``WaitTimeout``."""
     timeout_s, every_s = values.duration(timeout, "timeout"), values.duration(every, "every")
     if not callable(condition) or inspect.iscoroutinefunction(condition):
-        raise InvalidInput("condition: write a function, such as lambda: vm.state == 'running'")
+        raise InvalidInput("condition: pass a function, such as lambda: vm.state == 'running'")
     if every_s < _SHORTEST_LOOK_S:
-        raise InvalidInput("every: write 1ms or more")
+        raise InvalidInput("every: must be at least 1ms")
     began_s = driver.now()
     while (last := _why_false(driver, condition)) is not None:
         if (left_s := began_s + timeout_s - driver.now()) < _SHORTEST_LOOK_S / 2:

@@ -32,7 +32,7 @@ def receivers_of(webhooks: Texts, syslogs: Texts) -> list[Receiver]:
 
     receivers = made(Webhook, webhooks, "--webhook") + made(Syslog, syslogs, "--syslog")
     if not receivers:
-        raise InvalidInput("name a receiver with --webhook URL or --syslog ADDRESS")
+        raise InvalidInput("specify a receiver with --webhook URL or --syslog ADDRESS")
     return receivers
 
 

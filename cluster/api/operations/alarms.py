@@ -77,7 +77,7 @@ async def thresholds(
     """
     changes = _changes(given)
     if name is None and changes:
-        raise InvalidInput("ALARM: name the alarm whose thresholds are to change")
+        raise InvalidInput("ALARM: specify the alarm whose thresholds you want to change")
     stub = AlarmsStub(connection.channel)
     answer = await connection.call(stub.ListThresholds, pb.ListThresholdsQuery())
     found = [each for each in answer.thresholds if name in (None, each.name)]
@@ -127,7 +127,7 @@ def _changes(given: Mapping[str, float | str | None]) -> dict[str, float | None]
 def _order(serials: Iterable[int], everything: bool, by: str | None) -> pb.AlarmsOrder:
     named = [count(serial, "SERIAL", MOST_64) for serial in serials]
     if bool(named) == values.switch(everything, "all"):
-        raise InvalidInput("SERIAL: name alarms, or give --all")
+        raise InvalidInput("SERIAL: specify one or more alarms, or use --all")
     return pb.AlarmsOrder(serials=named, all=everything, by=_operator() if by is None else by)
 
 

@@ -44,15 +44,14 @@ def paired_array(arrays: Sequence[ArraySpec], name: str | None) -> ArraySpec:
     named = [array for array in arrays if name in (None, array.name)]
     if name is not None and not named:
         names = format_names([array.name for array in arrays], NAMED)
-        raise NotFound(f"no array is called {name!r}; this datacenter has {names}")
+        raise NotFound(f"there is no array {name!r}; this datacenter has {names}")
     paired = [array for array in named if array.standby]
     if not paired:
         lacking = "no array has a standby" if name is None else f"array {name} has no standby"
         raise Refused(
-            f"{lacking}; write 'storage: {{standby: true}}' into the datacenter file, and launch "
-            "it again"
+            f"{lacking}; add 'storage: {{standby: true}}' to the datacenter file and relaunch"
         )
     if len(paired) > 1:
         names = format_names([array.name for array in paired], NAMED)
-        raise InvalidInput(f"{names} have a standby; name one of them")
+        raise InvalidInput(f"{names} have a standby; specify one of them")
     return paired[0]

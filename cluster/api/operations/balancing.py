@@ -63,7 +63,7 @@ async def apply(
     named = [count(each, "NUMBER", MOST_64) for each in numbers]
     values.switch(wait, "wait")
     if bool(named) == values.switch(every, "all"):
-        raise InvalidInput("name the recommendations to apply, or write --all; not both")
+        raise InvalidInput("specify either the recommendations to apply or --all")
     request = pb.ApplyRecommendationsRequest(numbers=named, all=every, cluster=cluster)
     answer = await connection.call(BalancingStub(connection.channel).ApplyRecommendations, request)
     found = [recommendation_row(each) for each in answer.recommendations]
@@ -128,7 +128,7 @@ async def configure(
         switching.least_hosts = count(least_hosts, "--least-hosts")
         changed.append("power.least_hosts")
     if not changed:
-        raise InvalidInput("name a setting to change; see 'fusion drs set --help'")
+        raise InvalidInput("specify a setting to change; see 'fusion drs set --help'")
     stub = BalancingStub(connection.channel)
     return cluster_row(await connection.call(stub.ConfigureBalancing, request))
 
@@ -139,7 +139,9 @@ def _levels(written: Levels, option: str) -> tuple[int, ...]:
     for each in map(str, several(written)):
         hours, _, level = each.rpartition("=")
         if not level.strip().isdecimal():
-            raise InvalidInput(f"{option}: {each!r} is not a level; write one such as 5, or 8-18=1")
+            raise InvalidInput(
+                f"{option}: {each!r} is not a valid level; use for example 5 or 8-18=1"
+            )
         if hours:
             by_hours.append((hours, int(level)))
         else:
@@ -160,6 +162,7 @@ def _exceptions(given: Texts | Mapping[str, str]) -> list[tuple[str, str]]:
     for place, (vms, word) in enumerate(pairs):
         if not (vms and word):
             raise InvalidInput(
-                f"--exception: {written[place]!r} names no automation; write 'db-*=manual'"
+                f"--exception: {written[place]!r} is missing the automation level; for example, "
+                "'db-*=manual'"
             )
     return pairs

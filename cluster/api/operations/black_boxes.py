@@ -40,7 +40,7 @@ async def black_box(
     copies = [one for one in found.copies if source in (None, one.source)]
     if not copies:
         files = connection.deployment.place_of_files
-        place = f" from source {source}" if source else f" in {files} or at any party"
+        place = f" from source {source}" if source else f" in {files} or on any component"
         raise NotFound("; ".join([f"there is no black box of host {host}{place}", *found.missing]))
     chosen = choice.distinct(copies) if everything else choice.latest(copies)
     boxes = [rows.document(copy, last_s) for copy in chosen]
@@ -64,12 +64,12 @@ async def _search(connection: Connection, host: str) -> ReadBlackBoxesReply:
     renewal_s = datacenter.renewal_s / min(deployment.time_status().speed, 1.0)
     found = await _ask(connection, VRM, host, ANSWER_S + renewal_s)
     if found is None:
-        found = ReadBlackBoxesReply(missing=["the VRM does not answer"])
+        found = ReadBlackBoxesReply(missing=["the VRM is not responding"])
         found.MergeFrom(deployment.stored_boxes(host))
         parties = {host: "host"} | {array.name: "array" for array in datacenter.arrays}
         replies = await asyncio.gather(*(_ask(connection, it, host, ANSWER_S) for it in parties))
         for (party, kind), reply in zip(parties.items(), replies, strict=True):
-            silent = ReadBlackBoxesReply(missing=[f"{kind} {party} does not answer"])
+            silent = ReadBlackBoxesReply(missing=[f"{kind} {party} is not responding"])
             found.MergeFrom(silent if reply is None else reply)
     found.MergeFrom(deployment.box_files(host))
     return found

@@ -49,7 +49,7 @@ async def capture(
     async with aclosing(_messages(connection, port)) as messages:
         first = await anext(messages)  # before a file is replaced
         where = f" on {first.host}" if first.host else " (its VM is off)"
-        note(f"capturing at port {first.port}{where}; Ctrl-C ends it")
+        note(f"capturing on port {first.port}{where}; press Ctrl-C to stop")
         with write.open("wb") as file:
             written = _Written(file)
             written.add(first, count)

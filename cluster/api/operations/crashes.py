@@ -70,7 +70,7 @@ async def crashed_hosts(connection: Connection, limit_s: float = LIST_S) -> list
     is_site_off = any(cut.ended_ago_s is None for cut in site.cuts)
     found = []
     for crash in crashes:
-        held_by = "the power cut of its site" if is_site_off else _holder(crash.host, active)
+        held_by = "the power cut at its site" if is_site_off else _holder(crash.host, active)
         if crash.by_operator or not held_by:  # otherwise that fault has killed its process
             found.append(CrashedHost(crash.host, held_by))
     return sorted(found)
@@ -90,7 +90,9 @@ async def _heal(connection: Connection, host: CrashedHost) -> HealedHost:
         await stub.On(PowerRequest(host=host.name), timeout=POWER_ON_S)
     except grpc.aio.AioRpcError as failure:
         if failure.code() is grpc.StatusCode.DEADLINE_EXCEEDED:  # power control carries on
-            late = f"{host.name} is not on yet; the datacenter may be paused, or a process may hang"
+            late = (
+                f"{host.name} is not on yet; the datacenter may be paused, or a process may be hung"
+            )
             return HealedHost(host.name, late)
         return HealedHost(
             host.name, f"{host.name} could not be powered on: {error_of(failure, 'the BMC')}"

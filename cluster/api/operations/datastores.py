@@ -29,7 +29,7 @@ class Space(NamedTuple):
 def space_of(devices: Sequence[str], size: Size | None) -> Space:
     """Return the space that a datastore is to get. Raises ``InvalidInput``."""
     if bool(devices) == (size is not None):
-        raise InvalidInput("give either --device, for example lun-2, or --size, for example 3TiB")
+        raise InvalidInput("specify either --device (such as lun-2) or --size (such as 3TiB)")
     return Space(devices, 0 if size is None else values.size(size, "--size"))
 
 

@@ -149,7 +149,7 @@ def _mappings(given: Renaming | None, option: str) -> list[pb.NameMapping]:
     for each in [] if given is None else several(given):
         exported, separator, here = (each if isinstance(each, str) else "").rpartition("=")
         if not here or (separator and not exported):
-            raise InvalidInput(f"{each!r}: write NAME, or OLD=NAME")
+            raise InvalidInput(f"{each!r}: expected NAME or OLD=NAME")
         found.append(pb.NameMapping(exported=exported, here=here))
     return found
 
@@ -162,15 +162,15 @@ def opened_export(file: Path) -> Iterator[ExportFile]:
     title = title_of(file)
     try:
         if file.is_dir():
-            raise InvalidInput(f"{title} is a folder; name the file of an exported VM")
+            raise InvalidInput(f"{title} is a folder; specify a VM export file")
         stream = file.open("rb")
     except OSError as error:
         raise InvalidInput(f"{title} cannot be read: {error.strerror}") from error
     with stream:
         if not stream.seekable():
             raise InvalidInput(
-                f"{title} is not a regular file; save it first, since it is checked as a whole "
-                "before anything is created"
+                f"{title} is not a regular file; save it to a file first, because the whole "
+                "export is checked before anything is created"
             )
         yield ExportFile(stream, title)
 

@@ -24,7 +24,7 @@ def pair_settings(interval: Duration, timeout: Duration) -> common.PairSettings:
 def _positive(given: Duration, option: str) -> float:
     value_s = values.duration(given, option)
     if not value_s > 0:
-        raise InvalidInput(f"{option}: {given} is too short; write for example 500ms")
+        raise InvalidInput(f"{option}: {given} is too short; try 500ms")
     return value_s
 
 

@@ -7,7 +7,7 @@ from cluster.api.operations.security_rules import ACTIONS, DIRECTIONS
 from cluster.rpc.v1 import network_pb2 as pb
 from fusion.errors import InvalidInput
 
-_EXAMPLE = "write for example 'refuse migration from cna-03'"
+_EXAMPLE = "for example, 'refuse migration from cna-03'"
 
 
 def parse_rule(text: str) -> pb.Firewall.Rule:

@@ -85,8 +85,8 @@ async def libvirt_addresses(connection: Connection, host: str) -> Row:
     places = connection.deployment.libvirt
     if places is None:
         raise Refused(
-            f"the hosts of {connection.name} do not serve the libvirt API; launch it with 'fusion "
-            "up --libvirt'. In a simulation in this process, serve_libvirt() returns the addresses"
+            f"the hosts in {connection.name} don't serve the libvirt API; launch it with 'fusion "
+            "up --libvirt'. For an in-process simulation, serve_libvirt() returns the addresses"
         )
     return places.addresses(host)
 
@@ -171,7 +171,7 @@ async def enter_maintenance(
     vms = vms_of_host(migrate and not shut_down, shut_down, force)
     if values.switch(with_disks, "--with-disks"):
         if vms != vrm.VMS_OF_HOST_MIGRATE:
-            raise InvalidInput("--with-disks and --shut-down exclude each other; give one of them")
+            raise InvalidInput("--with-disks and --shut-down can't be used together")
         vms = vrm.VMS_OF_HOST_MIGRATE_WITH_DISKS
     order = vrm.MaintenanceOrder(request_id=connection.request_id(), host=host, vms=vms)
     return await connection.call(VrmStub(connection.channel).EnterMaintenance, order)
@@ -191,9 +191,7 @@ def vms_of_host(migrate: bool, shut_down: bool, force: bool) -> vrm.VmsOfHost.Va
     """Return what becomes of the VMs of a host. Raises ``InvalidInput`` for a contradiction."""
     given = {"migrate": migrate, "shut_down": shut_down, "force": force}
     if sum(values.switch(value, name) for name, value in given.items()) > 1:
-        raise InvalidInput(
-            "--migrate, --shut-down and --force exclude each other; give one of them"
-        )
+        raise InvalidInput("use only one of --migrate, --shut-down and --force")
     if migrate:
         return vrm.VMS_OF_HOST_MIGRATE
     if shut_down:

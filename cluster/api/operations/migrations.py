@@ -47,8 +47,8 @@ def migration_settings(
         settings.downtime_s = values.duration(downtime, "--downtime")
         if not settings.downtime_s:
             raise InvalidInput(
-                "--downtime: 0 leaves no time to send the last pages, so no migration would end; "
-                "give for example 300ms"
+                "--downtime: 0 leaves no time to send the last pages, so a migration would never "
+                "finish; try 300ms"
             )
     if rounds is not None:
         settings.rounds = values.whole(rounds, "--rounds", 1, MAX_ROUNDS)

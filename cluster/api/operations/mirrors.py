@@ -37,7 +37,7 @@ async def add_mirror(
         target = ToTunnel(target.address, count(session, "--session"))
     word = any_text(direction, "--direction").lower()
     if word not in ("both", *Direction):
-        raise InvalidInput(f"--direction: {direction!r} is not possible; write in, out or both")
+        raise InvalidInput(f"--direction: {direction!r} is not valid; use in, out or both")
     directions = frozenset(Direction if word == "both" else [Direction(word)])
     mirror = Mirror(any_text(name, "--name"), tuple(sources), target, directions)
     request = pb.AddMirrorRequest(mirror=mirror_to_message(mirror))

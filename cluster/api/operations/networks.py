@@ -42,7 +42,7 @@ async def show_port(connection: Connection, name: str) -> Row:
         raise NotFound(f"{name} has no port while the VM is off; start it first")
     if len(found) > 1:
         names = ", ".join(row["name"] for row in found)
-        raise InvalidInput(f"VM {name} has several ports; name one of {names}")
+        raise InvalidInput(f"VM {name} has several ports; specify one of {names}")
     return found[0]
 
 
@@ -74,7 +74,7 @@ async def set_port(
             request.ip_mac_binding = bound
         changed.append("ip_mac_binding")
     if not changed:
-        raise InvalidInput("nothing to change; give at least one option, such as --port-group")
+        raise InvalidInput("nothing to change; pass at least one option, such as --port-group")
     return network_rows.port_row(
         await connection.call(NetworksStub(connection.channel).SetPort, request)
     )
@@ -126,5 +126,5 @@ def _binding(given: bool | str) -> bool | None:
         return given
     meanings = {"on": True, "off": False, "group": None}
     if str(given).lower() not in meanings:
-        raise InvalidInput(f"--ip-mac-binding: {given!r} is not possible; write on, off or group")
+        raise InvalidInput(f"--ip-mac-binding: {given!r} is not valid; use on, off or group")
     return meanings[given.lower()]

@@ -62,7 +62,7 @@ def _client(connection: Connection, nodes: Sequence[str], title: str) -> PairCli
 def _vrm_nodes(connection: Connection) -> Sequence[str]:
     if not all(map(connection.deployment.has_party, VRM_NODES)):
         raise Refused(
-            f"{connection.name} has one VRM; for a second one, write 'vrm: {{standby: true}}' into "
-            "its file, and launch it again"
+            f"{connection.name} has only one VRM; for a standby, add 'vrm: {{standby: true}}' to "
+            "its file and relaunch"
         )
     return VRM_NODES

@@ -47,20 +47,20 @@ async def add_rule(
     given = {option: demanded for option, demanded in demands.items() if demanded[2]}
     if len(given) != 1:
         raise InvalidInput(
-            f"{' and '.join(given)} are two rules; add one after the other"
+            f"{' and '.join(given)} are separate rules; add them one at a time"
             if given
             else f"a rule needs one of {', '.join(demands)}"
         )
     ((option, (kind, strength, names)),) = given.items()
     of_hosts = kind is RuleKind.HOSTS
     if of_hosts and not vms:
-        raise InvalidInput(f"{option} needs --vms, the VMs to which it applies")
+        raise InvalidInput(f"{option} needs --vms, the VMs it applies to")
     if vms and not of_hosts:
         raise InvalidInput(
             f"--vms: not needed, because {option} names the VMs; repeat that option for more VMs"
         )
     if across is Across.RACKS and kind is not RuleKind.APART:
-        raise InvalidInput("--across: only with --keep-apart")
+        raise InvalidInput("--across: only valid with --keep-apart")
     if should and of_hosts:
         raise InvalidInput("--should: use --should-run-on or --should-not-run-on")
     rule = pb.PlacementRule(

@@ -129,15 +129,15 @@ def _apply(group: pb.PortGroup, options: Mapping[str, object]) -> list[str]:
     known = PortGroupOptions.__annotations__
     for name in options:
         if name not in known:
-            hint = suggestion(name, list(known), f"there are {', '.join(known)}")
-            raise InvalidInput(f"{name}: a port group has no such setting; {hint}")
+            hint = suggestion(name, list(known), f"valid settings: {', '.join(known)}")
+            raise InvalidInput(f"{name}: not a port group setting; {hint}")
     given = {name: value for name, value in options.items() if value is not None}
     return [*_vlans(group, given), *_shaping(group, given), *_guards(group, given)]
 
 
 def _vlans(group: pb.PortGroup, given: Mapping[str, object]) -> Iterator[str]:
     if "vlan" in given and "trunk" in given:
-        raise InvalidInput("--trunk: cannot be combined with --vlan; give only one of them")
+        raise InvalidInput("--trunk: can't be combined with --vlan")
     if "vlan" in given:
         group.mode, group.vlans = "access", vlan_list(given["vlan"])
         yield from ("mode", "vlans", "native")
@@ -194,5 +194,5 @@ def _kbps(text: str, option: str) -> int:
     bps = _rate(f"{text}kbit/s" if text.isdecimal() else text, option)
     place = f"--{option.replace('_', '-')}"
     if bps % 1000:
-        raise InvalidInput(f"{place}: {text} is not a whole number of kbit/s; write for example 10")
+        raise InvalidInput(f"{place}: {text} is not a whole number of kbit/s, such as 10")
     return count(round(bps / 1000), place)

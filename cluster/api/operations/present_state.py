@@ -100,8 +100,8 @@ async def checked_fault(connection: Connection, wanted: Fault) -> Fault:
     takes_machine = fault.kind.spec.extent is Extent.MACHINE
     if takes_machine and fault.kind in (await connection.faults.offer()).kinds:
         raise Refused(
-            f"{fault.kind} cannot be forecast, since a simulation has no machines or Ray nodes; "
-            "forecast host_crash of all hosts of that machine, which 'fusion host list' shows"
+            f"{fault.kind} can't be forecast because a simulation has no machines or Ray nodes; "
+            "instead, forecast a host_crash of all hosts on that machine (see 'fusion host list')"
         )
     await Inventory(connection.network).check_guests(fault)
     return fault
@@ -167,7 +167,7 @@ async def read(
     except grpc.aio.AioRpcError as failure:
         if failure.code() in NO_ANSWER:
             raise FusionError(
-                "the VRM does not answer, so the current state cannot be read; try again when "
+                "the VRM is not responding, so the current state can't be read; try again when "
                 "'fusion status' works"
             ) from None
         raise error_of(failure, "the VRM") from None

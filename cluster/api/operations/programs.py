@@ -22,8 +22,8 @@ def required(folder: Path | None, datacenter: str) -> Path:
     """Return the folder of a run with programs. Raises ``Refused`` if there is none."""
     if folder is None:
         raise Refused(
-            f"datacenter {datacenter} runs no real programs; give a VM a 'program' in its file, "
-            "and launch it with --run-programs"
+            f"datacenter {datacenter} isn't running any real programs; give a VM a 'program' in "
+            "the datacenter file and launch with --run-programs"
         )
     return folder
 

@@ -32,7 +32,7 @@ def check_options(action: Action | None, key: str | None, kind: str | None, vict
         ("--victim", victim, (Action.PREEMPT,)),
     ):
         if given and action not in actions:
-            raise InvalidInput(f"{option}: this only goes with {' and '.join(actions)}")
+            raise InvalidInput(f"{option}: only valid with {' and '.join(actions)}")
 
 
 def reservation_order(
@@ -46,7 +46,7 @@ def reservation_order(
 ) -> pb.ChangeReservationOrder:
     """Return the command that the guest of ``vm`` is to send. Raises ``InvalidInput``."""
     if not vm:
-        raise InvalidInput(f"VM: name the VM that is to {action}")
+        raise InvalidInput(f"VM: specify the VM that should {action}")
     number = 0 if key is None else _key(key, least=0 if action is Action.PREEMPT else 1)
     wanted = None if kind is None else values.word(ReservationType, kind, "--type")
     return pb.ChangeReservationOrder(
@@ -70,7 +70,7 @@ def _key(given: int | str, least: int) -> int:
     except ValueError:
         key = -1
     if not least <= key <= MAX_KEY:
-        raise InvalidInput(f"--key: give a number from {least} to 2^64 - 1, such as 42 or 0x2a")
+        raise InvalidInput(f"--key: must be a number from {least} to 2^64 - 1, such as 42 or 0x2a")
     return key
 
 

@@ -82,7 +82,7 @@ def _order(
         with_disks=values.switch(with_disks, "--with-disks"),
     )
     if clusters and not order.clusters:  # else an empty variable would choose all clusters
-        raise InvalidInput("--cluster: the name is empty; 'fusion cluster list' shows all")
+        raise InvalidInput("--cluster: the name is empty; see 'fusion cluster list'")
     if not (order.hosts or order.clusters):
         raise InvalidInput(NO_HOSTS)
     return order

@@ -14,7 +14,7 @@ DIRECTIONS = {"from": "in", "to": "out"}
 _ADDRESS = re.compile(r"[0-9]+(?:\.[0-9]+){3}", re.ASCII)
 _PORTS = re.compile(r"[0-9]+(-[0-9]+)?", re.ASCII)
 
-_EXAMPLE = "write for example 'allow tcp 80 from 10.0.0.0/8'"
+_EXAMPLE = "for example, 'allow tcp 80 from 10.0.0.0/8'"
 
 
 def parse_rule(text: str) -> pb.SecurityRule:
@@ -43,7 +43,7 @@ def parse_rule(text: str) -> pb.SecurityRule:
     if words:
         close = closest(words[0], (*ACTIONS, *_PROTOCOLS))
         hint = f"did you mean {close}?" if close else _EXAMPLE
-        raise InvalidInput(f"--rule: {words[0]!r} in {text!r} is not understood; {hint}")
+        raise InvalidInput(f"--rule: unrecognised word {words[0]!r} in {text!r}; {hint}")
     return rule
 
 

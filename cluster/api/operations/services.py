@@ -22,7 +22,7 @@ async def find_service(connection: Connection, service: str) -> Row:
     """Return a service. Raises ``NotFound``."""
     rows = {row["name"]: row for row in await list_services(connection)}
     if service not in rows:
-        hint = suggestion(service, rows, "'fusion service list' has all")
+        hint = suggestion(service, rows, "see 'fusion service list'")
         raise NotFound(f"there is no service {service!r}; {hint}")
     return rows[service]
 
@@ -32,9 +32,13 @@ async def find_leader(connection: Connection, service: str) -> Row:
     row = await find_service(connection, service)
     leaders: list[Row] = row["leaders"]
     if row["state"] == "unknown":
-        raise Refused(f"the leader of {service} is unknown, since the service is not measured now")
+        raise Refused(
+            f"the leader of {service} is unknown because the service isn't being measured right now"
+        )
     if len(leaders) != 1:
-        raise Refused(f"{service} has {len(leaders) or 'no'} groups with a leader; name the target")
+        raise Refused(
+            f"{service} has {len(leaders) or 'no'} groups with a leader; specify the target"
+        )
     return leaders[0]
 
 

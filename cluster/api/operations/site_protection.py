@@ -38,7 +38,7 @@ async def protect(
         port_groups=list(_port_groups(port_groups)),
     )
     if not request.vms:
-        raise InvalidInput("--vms: name the VMs, or give patterns such as 'web-*'")
+        raise InvalidInput("--vms: specify VM names or patterns such as 'web-*'")
     check_interval(request.interval_s)
     site = site or await _site_of_vms(directory, request)
     await sites_call(directory, site, "ProtectGroup", request)
@@ -54,8 +54,8 @@ async def first_copy(directory: SiteDirectory, site: str, name: str, *, wait: bo
         if at.group.reason:
             raise FusionError(
                 typed_reason(
-                    f"the first copy of group {name} failed: {at.group.reason}; it is tried again "
-                    f"until 'fusion site unprotect {name}'",
+                    f"the first copy of group {name} failed: {at.group.reason}; it will be "
+                    f"retried until you run 'fusion site unprotect {name}'",
                     at.group.lacks_room,
                 )
             )
@@ -69,7 +69,9 @@ def _port_groups(given: Texts | Mapping[str, str]) -> Iterator[pb.PortGroupPair]
     for each in words(given, "--port-group"):
         here, _, there = each.partition("=")
         if not (here and there):
-            raise InvalidInput(f"--port-group: {each!r} is not a pair of names; write HERE=THERE")
+            raise InvalidInput(
+                f"--port-group: {each!r} is not a pair of names; expected HERE=THERE"
+            )
         yield pb.PortGroupPair(here=here, there=there)
 
 

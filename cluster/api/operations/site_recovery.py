@@ -79,8 +79,8 @@ async def fail_over(
         back = "fail-over" if target.group.seat.first else "fail-back"
         hint = f"'fusion site {back} {group}' moves it to {target.site.other}"
         if not target.site.answers:
-            hint = f"{target.site.other} does not answer"
-        raise Refused(f"group {group} is served by {target.name} already; {hint}")
+            hint = f"{target.site.other} is not responding"
+        raise Refused(f"group {group} is already served by {target.name}; {hint}")
     return await _take_over(directory, target, force=force, discard=False)
 
 
@@ -95,11 +95,12 @@ async def fail_back(
     values.switch(force, "force")
     target = await _first_site(directory, group, note)
     if target.serves:
-        raise Refused(f"group {group} is served by its first site, {target.name}, already")
+        raise Refused(f"group {group} is already served by its first site, {target.name}")
     if not (target.site.answers or force):
         raise Unreachable(
-            f"{target.site.other} does not answer {target.name}. If it no longer serves group "
-            f"{group}, give --force; the changes that {target.name} has no copy of are then lost"
+            f"{target.site.other} is not responding to {target.name}. If it no longer serves "
+            f"group {group}, use --force; you'll lose any changes that weren't copied to "
+            f"{target.name}"
         )
     if target.site.answers and target.group.seat.role == SiteRole.OVERTAKEN:
         note(f"changes to {group} that exist only at {target.name} are discarded")
@@ -115,7 +116,7 @@ async def try_recovery(
     places = await _places(directory, group)
     target = next((at for at in reversed(places) if not at.serves), None)
     if target is None:
-        raise Unreachable(f"{places[0].site.other} has the copies of {group}, and does not answer")
+        raise Unreachable(f"{places[0].site.other} has the copies of {group} but is not responding")
     return trial_order(target.name, group, keep_s)
 
 
@@ -207,7 +208,7 @@ def _chosen(places: Sequence[GroupAt], datacenter: str | None) -> GroupAt | None
     found = next((at for at in places if at.name == datacenter), None)
     if found is None:
         name = places[0].group.name
-        raise Unreachable(f"{datacenter} does not answer, or does not have group {name}")
+        raise Unreachable(f"{datacenter} is not responding or doesn't have group {name}")
     return found
 
 
@@ -217,7 +218,7 @@ async def _first_site(directory: SiteDirectory, group: str, note: Callable[[str]
     first = _site(places, first=True)
     name = places[0].site.other
     if first is None and not places[0].site.answers:
-        raise Unreachable(f"{name}, the first site of group {group}, does not answer")
+        raise Unreachable(f"{name}, the first site of group {group}, is not responding")
     if first is None and not places[0].serves:
         raise Refused(
             f"{name} has lost group {group}; 'fusion site fail-over {group} --force' starts its "
@@ -233,7 +234,9 @@ async def _first_site(directory: SiteDirectory, group: str, note: Callable[[str]
         first, reason = _site(places, first=True), places[0].group.reason
         is_stuck = reason or not (places[0].serves and places[0].site.answers)
         if is_stuck and directory.clock.now() > began_s + LEARNT_S:
-            raise FusionError(f"{name} gets no copy of group {group}: {reason or 'none is sent'}")
+            raise FusionError(
+                f"{name} isn't receiving a copy of group {group}: {reason or 'none is being sent'}"
+            )
     return first
 
 

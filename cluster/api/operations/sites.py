@@ -23,7 +23,7 @@ from fusion.base.names import suggestion
 from fusion.errors import FusionError, InvalidInput, NotFound, Refused
 from fusion.units import parse_rate
 
-NO_PAIR = "no datacenter has another site; pair two with 'fusion site pair'"
+NO_PAIR = "no datacenter is paired with another site; pair two with 'fusion site pair'"
 
 _ADDRESS = re.compile(r"[\w.-]+:(\d{1,5})")
 
@@ -58,7 +58,7 @@ class Sites:
         if found:
             return found[0]
         names = [places[0].group.name for places in groups]
-        hint = suggestion(name, names, "'fusion site status' shows all")
+        hint = suggestion(name, names, "see 'fusion site status'")
         if self.silent and not names:
             raise Unreachable(f"there is no group {name!r}, and {self.silence}")
         raise NotFound(f"there is no group {name!r}; {hint}")
@@ -66,7 +66,9 @@ class Sites:
     @property
     def silence(self) -> str:
         """A clause that names the sites without an answer."""
-        return f"{' and '.join(self.silent)} {'do' if len(self.silent) > 1 else 'does'} not answer"
+        return (
+            f"{' and '.join(self.silent)} {'are' if len(self.silent) > 1 else 'is'} not responding"
+        )
 
 
 async def sites_call(directory: SiteDirectory, site: str, method: str, request: Any) -> Any:
@@ -116,14 +118,14 @@ async def pair(
     With an ``address``, the second runs elsewhere, and has to be paired by a command there.
     """
     if first == second:
-        raise InvalidInput(f"{first} cannot be paired with itself; name two datacenters")
+        raise InvalidInput(f"{first} can't be paired with itself; specify two datacenters")
     bandwidth_bps = values.parsed(parse_rate, bandwidth, "--bandwidth")
     if bandwidth_bps <= 0:
         raise InvalidInput("--bandwidth: must be above 0")
     if any_text(address, "--address"):
         found = _ADDRESS.fullmatch(address)
         if found is None or not 0 < int(found[1]) < 1 << 16:
-            raise InvalidInput(f"--address: {address!r} is not an address; write HOST:PORT")
+            raise InvalidInput(f"--address: {address!r} is not an address; expected HOST:PORT")
         directory.check_pair(first, second, address)
         request = pb.PairSiteRequest(site=second, address=address, bandwidth_bps=bandwidth_bps)
         await sites_call(directory, first, "PairSite", request)
@@ -141,7 +143,7 @@ async def pair_by_names(
         directory.check_pair(here, there)
         status = await site_status(directory, here)
         if status.groups and status.other != there:
-            raise Refused(f"{here} replicates groups with {status.other}; unprotect them first")
+            raise Refused(f"{here} is replicating groups with {status.other}; unprotect them first")
     for here, there in both:
         request = pb.PairSiteRequest(site=there, bandwidth_bps=bandwidth_bps)
         await sites_call(directory, here, "PairSite", request)
@@ -156,7 +158,7 @@ async def unpair(directory: SiteDirectory, named: str | None = None) -> list[str
     chosen = next((site for site in paired if site.site == named), paired[0])
     ours = [site for site in paired if {site.site, site.other} == {chosen.site, chosen.other}]
     if named is None and len(ours) < len(paired):
-        raise Refused("there are several pairs of sites; choose one with --datacenter NAME")
+        raise Refused("there are several site pairs; choose one with --datacenter NAME")
     # A site that still has groups refuses. It is asked first, so that a refusal changes nothing.
     for site in sorted(ours, key=lambda site: not site.groups):
         await sites_call(directory, site.site, "UnpairSite", pb.UnpairSiteRequest())

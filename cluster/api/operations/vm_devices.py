@@ -21,7 +21,7 @@ from fusion.spec import Vnic
 def check_one_device(nic: bool, gpu: bool) -> None:
     """Raise ``InvalidInput`` unless an order is about either a network card or a GPU."""
     if nic == gpu:
-        raise InvalidInput("give either --nic or --gpu, for example --nic production")
+        raise InvalidInput("specify either --nic or --gpu, for example --nic production")
 
 
 async def attach_nic(
@@ -58,8 +58,8 @@ async def explain_nic(connection: Connection, vm: str, network: str, port_group:
     if not misses_port_group(Vnic(network, port_group=port_group), groups):
         return ""
     return (
-        f"the network {network} doesn't select the port group {network}, so the new NIC of {vm} is "
-        f"in the port group {DEFAULT_GROUP}; use --port-group (port_group in Python) instead"
+        f"network {network} doesn't select the port group of the same name, so {vm}'s new NIC is "
+        f"in port group {DEFAULT_GROUP}; use --port-group (port_group in Python) instead"
     )
 
 

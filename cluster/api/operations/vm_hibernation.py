@@ -38,7 +38,7 @@ def set_plan(
         plan.idle_percent = percent(idle_load, "--idle-load")
         if not plan.idle_percent:
             raise InvalidInput(
-                "--idle-load: must be above 0; '--idle none' ends hibernation when idle"
+                "--idle-load: must be above 0; use '--idle none' to disable idle hibernation"
             )
         fields.append("idle_percent")
     if wake_on_request is not None:

@@ -17,7 +17,7 @@ Numbers: TypeAlias = int | str | Iterable[int]
 
 #: Value of each option that leaves the decision to the host.
 AUTO = "auto"
-COUNT_OF_VCPUS = "the number of vCPUs is --vcpus"
+COUNT_OF_VCPUS = "use --vcpus to set the number of vCPUs"
 
 
 def binding(
@@ -29,14 +29,16 @@ def binding(
     """
     seen = _numbers(virtual_nodes, "--virtual-nodes", MOST_NODES + 1)
     if len(seen) > 1 or seen == (0,):
-        raise InvalidInput(f"--virtual-nodes: {virtual_nodes!r} is not a number of nodes; write 2")
+        raise InvalidInput(
+            f"--virtual-nodes: {virtual_nodes!r} is not a number of nodes, such as 2"
+        )
     if None not in (pin_cpus, cpus):
-        raise InvalidInput("--pin-cpus, --cpus: both mean the same; give only --pin-cpus")
+        raise InvalidInput("--pin-cpus, --cpus: these are the same option; use only --pin-cpus")
     option, pinned = ("--pin-cpus", pin_cpus) if cpus is None else ("--cpus", cpus)
     found = VmNuma(_numbers(numa, "--numa", MOST_NODES), _numbers(pinned, option, MOST_CPUS), *seen)
     if found.nodes and found.cpus:
         raise InvalidInput(
-            f"--numa, {option}: give only one of them; pinning CPUs also pins their NUMA nodes"
+            f"--numa, {option}: use only one; pinning CPUs also pins their NUMA nodes"
         )
     return found
 

@@ -178,8 +178,8 @@ def vm_change(settings: ChangedVmSettings) -> VmChange:
     )
     if not paths:
         raise InvalidInput(
-            "nothing to change: give --cpu-shares, --vcpus or another option; "
-            "'fusion vm set --help' shows all"
+            "nothing to change: pass --cpu-shares, --vcpus or another option; see 'fusion vm set "
+            "--help'"
         )
     reserves_share_of_present_memory = (
         _is_share(settings.memory_reservation) and settings.memory is None
@@ -329,7 +329,7 @@ def _timeout_s(given: Duration, option: str) -> float:
         return 0.0
     timeout_s = values.duration(given, option)
     if not timeout_s:
-        raise InvalidInput(f"{option}: write a time above 0, such as 180s, or none")
+        raise InvalidInput(f"{option}: must be a time above 0, such as 180s, or none")
     return timeout_s
 
 
@@ -377,5 +377,5 @@ def _scale_bounds(given: tuple[int, int] | str) -> ScaleBounds | None:
 def _disk_load(name: str) -> DiskLoad | None:
     if name not in DISK_LOADS:
         names = ", ".join(DISK_LOADS)
-        raise InvalidInput(f"--disk: {name!r} is not a disk load; there are: {names}")
+        raise InvalidInput(f"--disk: {name!r} is not a disk load; choose from {names}")
     return DISK_PROFILES[name].load if name in DISK_PROFILES else None

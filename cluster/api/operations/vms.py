@@ -73,7 +73,7 @@ async def _sole_cluster(connection: Connection) -> str:
         raise NotFound("the datacenter has no cluster for the VM")
     if len(names) > 1:
         raise InvalidInput(
-            f"--cluster: the datacenter has several clusters; give one of {', '.join(names)}"
+            f"--cluster: the datacenter has several clusters; specify one of {', '.join(names)}"
         )
     return names[0]
 
@@ -90,7 +90,7 @@ async def stop_vm(
     if mode is None:
         mode = StopMode.FORCE if force else StopMode.SAFE
     elif force and values.word(StopMode, mode, "--mode") is not StopMode.FORCE:
-        raise InvalidInput(f"--force contradicts --mode {mode}; keep one")
+        raise InvalidInput(f"--force conflicts with --mode {mode}; use only one")
     return await _order(connection, VrmStub(connection.channel).StopVm, vm, mode)
 
 

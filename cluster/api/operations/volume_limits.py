@@ -59,11 +59,9 @@ def volume_load(
     sized = iops is not None or rate is not None
     if profile:
         if sized or reads is not None:
-            raise InvalidInput(
-                "--profile: cannot be combined with --iops, --rate or --reads a profile or figures"
-            )
+            raise InvalidInput("--profile: can't be combined with --iops, --rate or --reads")
         if profile not in DISK_PROFILES:
-            hint = suggestion(profile, DISK_PROFILES, f"there are {', '.join(DISK_PROFILES)}")
+            hint = suggestion(profile, DISK_PROFILES, f"choose from {', '.join(DISK_PROFILES)}")
             raise InvalidInput(f"--profile: {profile!r} is not a disk load; {hint}")
         return DISK_PROFILES[profile].load
     if sized:
@@ -71,7 +69,7 @@ def volume_load(
         operations = 0.0 if iops is None else number(iops, "--iops", 0, MOST_IOPS)
         return DiskLoad(DiskRate.of(operations, read_share, _rate(rate, "--rate")))
     if reads is not None:
-        raise InvalidInput("--reads: needs a load; give --iops or --rate too")
+        raise InvalidInput("--reads: requires --iops or --rate")
     return None
 
 

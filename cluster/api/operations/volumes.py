@@ -37,7 +37,9 @@ def name_and_size(words: Sequence[str], *, sized: bool) -> tuple[str, str | None
     """Return name and size of a new volume; one word may be its name unless it is ``sized``."""
     *names, last = words or [""]
     if len(names) > 1:
-        raise InvalidInput(f"NAME: give one name, and then the size; there are {len(names)} names")
+        raise InvalidInput(
+            f"NAME: expected one name followed by the size, but got {len(names)} names"
+        )
     if names:
         return names[0], last
     if not sized:
@@ -51,7 +53,7 @@ def name_and_size(words: Sequence[str], *, sized: bool) -> tuple[str, str | None
 def new_size(size: Size | None, source: str) -> int:
     """Return the bytes of a new volume; 0 for those of its source. Raises ``InvalidInput``."""
     if size is None and not source:
-        raise InvalidInput("SIZE: give the size of the volume, for example 100GiB")
+        raise InvalidInput("SIZE: specify the volume size, for example 100GiB")
     return 0 if size is None else values.size(size, "SIZE")
 
 

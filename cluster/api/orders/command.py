@@ -45,7 +45,7 @@ class Parameter:
     def value(self, written: Sequence[str], place: str) -> object:
         """Return the argument for the words that were ``written`` for it."""
         if len(written) > 1 and not self.is_list:
-            raise InvalidInput(f"{place}: given {len(written)} times; keep one")
+            raise InvalidInput(f"{place}: specified {len(written)} times; keep one")
         kinds = list(_kinds(self.hint))
         lists = [kind for kind in kinds if get_origin(kind) in (Iterable, Sequence)]
         if len(written) == 1 and (str in kinds or not lists):
@@ -107,11 +107,11 @@ class Command:
             option, equals, _ = word.partition("=")
             is_switch = self._option(option).is_switch
             if is_switch and equals:
-                raise InvalidInput(f"{option}: this is a switch; write it without a value")
+                raise InvalidInput(f"{option}: this flag doesn't take a value")
             if is_switch or equals:
                 options.append(word)
             elif (value := next(left, "--")).startswith("--"):
-                raise InvalidInput(f"{option}: write its value after it")
+                raise InvalidInput(f"{option}: needs a value")
             else:
                 options.append(f"{option}={value}")
         return arguments, options
@@ -125,7 +125,7 @@ class Command:
                 parts[parameter.part][parameter.name] = given[parameter.name]
             elif parameter.is_required:
                 place = word.upper() if word in self.positions else f"--{word}"
-                raise InvalidInput(f"{place}: missing; it takes {self.usage}")
+                raise InvalidInput(f"{place}: missing; the command takes {self.usage}")
         built = {part: build(**parts[part]) for part, build in self.built.items()}
         return await self.operation(connection, **parts[""], **built, **self.fixed)
 
@@ -140,7 +140,9 @@ class Command:
         opposite = options.get(option.replace("--no-", "--", 1))
         found = options.get(option) or (opposite if opposite and opposite.is_switch else None)
         if found is None:
-            known = f"there are {', '.join(options)}" if options else "it has none"
+            known = (
+                f"valid options: {', '.join(options)}" if options else "this command has no options"
+            )
             raise InvalidInput(f"{option}: unknown option; {suggestion(option, options, known)}")
         return found
 
@@ -154,14 +156,16 @@ class Command:
                 given[parameter.name] = parameter.value(arguments[:taken], word.upper())
             arguments = arguments[taken:]
         if arguments:
-            raise InvalidInput(f"{arguments[0]!r} is one word too many; it takes {self.usage}")
+            raise InvalidInput(
+                f"unexpected argument {arguments[0]!r}; the command takes {self.usage}"
+            )
         written: dict[str, list[str]] = {}
         for option, _, value in (each.partition("=") for each in options):
             written.setdefault(option, []).append(value)
         for option, texts in written.items():
             parameter = self._option(option)
             if parameter.name in given:
-                raise InvalidInput(f"{option}: its opposite is given too; keep one")
+                raise InvalidInput(f"{option}: conflicts with its opposite; keep one")
             is_on = option in self.options
             given[parameter.name] = is_on if parameter.is_switch else parameter.value(texts, option)
         return given

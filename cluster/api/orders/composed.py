@@ -60,11 +60,11 @@ async def attach(
     vm_devices.check_one_device(bool(nic or port_group), bool(gpu))
     if gpu:
         if address or kind:
-            raise InvalidInput("--address, --kind: these only go with --nic or --port-group")
+            raise InvalidInput("--address, --kind: only valid with --nic or --port-group")
         load = 50.0 if gpu_load is None else gpu_load
         return await vm_devices.attach_gpu(connection, vm, gpu, shared=shared, load=load)
     if shared or gpu_load is not None:
-        raise InvalidInput("--shared, --gpu-load: these only go with --gpu")
+        raise InvalidInput("--shared, --gpu-load: only valid with --gpu")
     return await vm_devices.attach_nic(
         connection,
         vm,
@@ -136,7 +136,7 @@ async def apply_recommendations(
 
 def port_group_state(up: bool = False, down: bool = False) -> bool | None:
     if up and down:
-        raise InvalidInput("--up and --down exclude each other; give one of them")
+        raise InvalidInput("--up and --down can't be used together")
     return up if up or down else None
 
 

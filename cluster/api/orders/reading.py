@@ -33,7 +33,7 @@ class ParsedOrder:
     async def send(self, connection: Connection) -> object:
         """Carry it out for its one target, or without any. Raises ``FusionError``."""
         if self.name not in COMMANDS:  # in a record of a later version
-            raise InvalidInput(f"this version has no order {self.name!r}")
+            raise InvalidInput(f"this version doesn't support the command {self.name!r}")
         return await self.command.run(connection, [*self.targets, *self.arguments])
 
 
@@ -45,7 +45,7 @@ def read_order(written: str | Sequence[str], *, selected: bool = False) -> Parse
     try:
         words = shlex.split(written) if isinstance(written, str) else list(written)
     except ValueError:
-        raise InvalidInput("a quotation mark is not closed") from None
+        raise InvalidInput("missing closing quote") from None
     name, words = _named(words[1:] if words[:1] == ["fusion"] else words)
     command = COMMANDS[name]
     arguments, options = command.split(words)
@@ -91,18 +91,18 @@ def _named(words: Sequence[str]) -> tuple[str, list[str]]:
         if name in COMMANDS:
             return name, list(words[length:])
         if name in LEFT_OUT:
-            raise InvalidInput(f"{name} is not possible here: {LEFT_OUT[name]}")
+            raise InvalidInput(f"{name} can't be used here: {LEFT_OUT[name]}")
     # The longest beginning that commands have, and the word that none of them has after it.
     known = next((n for n in (2, 1) if any(c.startswith(f"{heads[n]} ") for c in COMMANDS)), 0)
     known = min(known, len(words))
     group = f"{heads[known]} " if known else ""
     following = dict.fromkeys(c.split()[known] for c in COMMANDS if c.startswith(group))
-    listed = f"{f'after {group}' if known else ''}there are {', '.join(following)}"
+    listed = f"{f'after {group.strip()}, ' if known else ''}choose from {', '.join(following)}"
     wrong = heads[known + 1]
     if len(words) > known and (lacking := not_modelled(words[known])):
-        raise InvalidInput(f"{wrong!r} is no order; {lacking}")
+        raise InvalidInput(f"{wrong!r} is not a command; {lacking}")
     hint = suggestion(wrong, [group + word for word in following], listed)
-    raise InvalidInput(f"{wrong!r} is no order; {hint if len(words) > known else listed}")
+    raise InvalidInput(f"{wrong!r} is not a command; {hint if len(words) > known else listed}")
 
 
 def _spelled(words: Sequence[str]) -> str:

@@ -174,16 +174,18 @@ COMMANDS: Mapping[str, Command] = {
     "site unprotect": Command(composed.unprotect_group, "GROUP"),
 }
 
-_FILE = "it needs a file of this machine, so that a record could not repeat it"
-_FAULT = "write it as a fault"
+_FILE = "it needs a local file, so a recorded run couldn't replay it"
+_FAULT = "specify it as a fault"
 
 #: Commands that change something and are no orders, with the reason.
 LEFT_OUT = {
     "vm export": _FILE,
     "vm import": _FILE,
     "net capture": _FILE,
-    **dict.fromkeys(("exec", "vm exec"), "only a terminal or the library runs commands"),
-    "host crash": f"{_FAULT} of the kind host_crash",
+    **dict.fromkeys(
+        ("exec", "vm exec"), "commands can only be run in a VM from a terminal or the library"
+    ),
+    "host crash": f"{_FAULT} of kind host_crash",
     "chaos inject": _FAULT,
     "chaos heal": "give the fault a duration",
 }

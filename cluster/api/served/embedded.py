@@ -112,7 +112,7 @@ class Embedded(Serving):
         assert self.first.libvirt is not None
         if tcp and not self.first.libvirt.places.ports:
             raise Refused(
-                "tcp: libvirt is served without ports already; ask for them the first time"
+                "tcp: libvirt is already being served without ports; request them in the first call"
             )
         self.pacer.start()
         return self.first.libvirt.places

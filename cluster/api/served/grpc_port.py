@@ -167,4 +167,4 @@ def _is_request(method: MethodDescriptor, message: bytes) -> bool:
 
 
 def _taken(party: str, port: int) -> FusionError:
-    return FusionError(f"{party} cannot listen on {LOOPBACK}:{port}: the port is taken")
+    return FusionError(f"{party} cannot listen on {LOOPBACK}:{port}: the port is in use")

@@ -132,7 +132,7 @@ class LaunchedWorld:
         return self._simulation.world.loop.now_s
 
     def _note_failure(self, failure: SimulationFailed) -> None:
-        log.error("the simulation has failed", reason=str(failure), exc_info=failure.__cause__)
+        log.error("the simulation failed", reason=str(failure), exc_info=failure.__cause__)
         for _, _, record in self._sites:
             record.update(failures=[*record.state.failures, str(failure)][-_FAILURES_SHOWN:])
 

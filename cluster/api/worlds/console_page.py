@@ -25,7 +25,7 @@ def saved_page(run: RunState) -> bytes:
     address = urlsplit(run.console_url)
     token = parse_qs(address.query).get("token", [""])[0]
     if not token:
-        raise Refused(f"log in at {run.console_url}, and save the page in its view Runs")
+        raise Refused(f"log in at {run.console_url} and save the page from the Runs view")
     cookie = {"Cookie": f"fusion-{address.port}={token}"}
     try:
         answer = request(f"http://{address.netloc}/run.html", timeout_s=PATIENCE_S, headers=cookie)
@@ -35,7 +35,9 @@ def saved_page(run: RunState) -> bytes:
         if answer.status == HTTPStatus.OK:
             return answer.body
         reason = answer.summary()
-    raise Unreachable(f"the console does not answer ({reason}); see {run.folder}/logs/console.log")
+    raise Unreachable(
+        f"the console is not responding ({reason}); see {run.folder}/logs/console.log"
+    )
 
 
 def write_history(run: RunState, folder: Path) -> None:

@@ -29,8 +29,8 @@ def check_savable(run: RunState, *, ends: bool = False) -> None:
     if run.supervisor and not ends:
         where = "several machines" if run.tls else "an existing Ray cluster, with a standby"
         raise Refused(
-            f"datacenter {run.datacenter} runs on {where}, and cannot be saved while it runs; "
-            "'fusion down --keep' saves it at its end"
+            f"datacenter {run.datacenter} is running on {where}, so it can only be saved at "
+            "shutdown; use 'fusion down --keep'"
         )
     if lives and run.phase == "launching":
         raise NothingRuns(

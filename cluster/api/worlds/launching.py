@@ -50,7 +50,7 @@ def launched(
         if not message.startswith(UP_AFTER):  # the warning points to the caller of ``launch``
             warnings.warn(message, RuntimeWarning, stacklevel=3)
         if (run := launcher.run()) is None:
-            raise FusionError("the datacenter was shut down at the end of its launch")
+            raise FusionError("the datacenter was shut down just as its launch finished")
         if note_on_faults(run.datacenter) in run.notes:
             log_ignored_faults()
         return RemoteDriver(run, held.pop_all().close)

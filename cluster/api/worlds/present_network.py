@@ -32,7 +32,7 @@ class PresentNetwork:
         if peer in self._bmcs:
             served = self._bmcs[peer].fabric.services.get(BMC)
             if served is None:
-                raise Unreachable("this simulation takes no requests about faults or power")
+                raise Unreachable("this simulation doesn't accept fault or power requests")
             return DirectChannel(served.handlers, {})
         if peer == GATEWAY:
             return self._gateway()
@@ -42,7 +42,7 @@ class PresentNetwork:
         served = self._world.fabric.services.get(GATEWAY)
         process = self._world.gateway_process
         if not (served and process and process.alive) or process.party.frozen:
-            raise Unreachable(f"the gateway of {self._world.datacenter.name} does not answer")
+            raise Unreachable(f"the gateway of {self._world.datacenter.name} is not responding")
         return DirectChannel(served.handlers, {})
 
     async def serve(self, *_: Any, **__: Any) -> NoReturn:
@@ -66,7 +66,7 @@ class _PresentVrm(PresentVrm):
         def checked(request: Any, **options: Any) -> Any:
             world, process = self._world, self._world.vrm_process
             if not (process and process.alive and world.vrm_facts) or process.party.frozen:
-                raise Unreachable(f"the VRM of {world.datacenter.name} does not answer")
+                raise Unreachable(f"the VRM of {world.datacenter.name} is not responding")
             self.follow(world)
             return call(request, **options)
 

@@ -20,6 +20,6 @@ def write_record(
         raise FusionError(outcome.unwritten)
     if digest not in (None, outcome.digest):
         raise FusionError(
-            f"{folder} has a different run than this one, although both have the same seed and "
-            "calls; does a policy use the clock, or random numbers of its own?"
+            f"the run in {folder} differs from this one despite the same seed and calls; does a "
+            "policy use the clock or its own random numbers?"
         )

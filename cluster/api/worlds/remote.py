@@ -70,7 +70,7 @@ class RemoteConnection(connection.Connection):
         if self.run.phase == "launching":
             return NothingRuns(f"datacenter {name} is still being launched; try again in a moment")
         return Unreachable(
-            f"the VRM of {name} at {self.run.vrm_address} does not answer; "
+            f"the VRM of {name} at {self.run.vrm_address} is not responding; "
             f"{remedy_of_silence(self.run, VRM)}"
         )
 

@@ -149,8 +149,8 @@ class RemoteDriver(Driver):
             run = find_living(self.name)
             if machines_of(Path(run.folder)) is not None:
                 for machine, why in gather(run, stores_of_vrm(run), folder / GATHERED).items():
-                    raise FusionError(f"{folder} lacks a store of machine {machine}: {why}")
+                    raise FusionError(f"{folder} is missing a store from machine {machine}: {why}")
             if run.console_url:
                 write_history(run, folder)
         except OSError as error:
-            raise FusionError(f"{folder} is not complete: {error.strerror or error}") from error
+            raise FusionError(f"{folder} is incomplete: {error.strerror or error}") from error

@@ -51,22 +51,22 @@ class RunningSites(SiteDirectory):
         is_one_process = not address and ends[0].launcher == ends[1].launcher
         if not is_one_process and (run := next((it for it in ends if it.world != LIVE), None)):
             raise Refused(
-                f"{run.datacenter} is simulated, and cannot reach another datacenter; describe "
+                f"{run.datacenter} is simulated, so it can't reach another datacenter; describe "
                 "both sites in one file"
             )
         if address:
             if not is_loopback(address) and all(map(is_loopback, find(site).addresses.values())):
                 raise Refused(
-                    f"--address: {address} needs mutual TLS, which only datacenters on several "
-                    "machines have; open a tunnel to that address, and give the tunnel's port on "
-                    "127.0.0.1"
+                    f"--address: {address} requires mutual TLS, which only multi-machine "
+                    "datacenters use; open a tunnel to that address and specify the tunnel's port "
+                    "on 127.0.0.1"
                 )
             return
         for run in ends:
             if run.cabling is not None:
                 raise Refused(
-                    f"the processes of {run.datacenter} are in namespaces, from which they cannot "
-                    "reach another datacenter; launch it without --netns"
+                    f"{run.datacenter} is running in network namespaces, so it can't reach "
+                    "another datacenter; launch it without --netns"
                 )
 
     def record_pair(self, site: str, other: str, bandwidth_bps: float = 0.0) -> None:
@@ -84,6 +84,6 @@ class RunningSites(SiteDirectory):
         while gateway.poll() is None and not gateway_address(run):  # noqa: ASYNC110
             await asyncio.sleep(_POLL_S)
         if gateway_address(run):
-            self._note(f"the clients of {lost} keep running; see 'fusion client list -d {site}'")
+            self._note(f"{lost}'s clients are still running; see 'fusion client list -d {site}'")
         else:
-            self._warn(f"the clients of {lost} cannot keep running; see {run.folder}/logs")
+            self._warn(f"{lost}'s clients can't keep running; see {run.folder}/logs")

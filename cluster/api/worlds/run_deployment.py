@@ -134,7 +134,7 @@ class RunDeployment(Deployment):
             return await question(channel)
         except TimeoutError:
             raise Unreachable(
-                f"the gateway of {self._run.datacenter} at {address} does not answer; "
+                f"the gateway of {self._run.datacenter} at {address} is not responding; "
                 f"{remedy_of_silence(self._run, GATEWAY)}"
             ) from None
         finally:
@@ -180,7 +180,7 @@ class RunDeployment(Deployment):
             return
         with TemporaryDirectory() as folder:
             failures = gather(self._run, wanted, Path(folder)).items()
-            missing = [f"the {what} of machine {it} are missing: {why}" for it, why in failures]
+            missing = [f"the {what} from machine {it} are missing: {why}" for it, why in failures]
             yield Path(folder), ReadBlackBoxesReply(missing=missing)
 
     def machines(self) -> dict[str, str]:

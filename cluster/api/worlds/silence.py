@@ -18,8 +18,8 @@ def why_time_waits(run: RunState) -> str:
     status = status_of(clock_of(run))
     if status.paused and not status.waits_for_disk:
         if status.waits_for:
-            return "time is paused while the command of an experiment is stopped"
-        return f"time is paused; 'fusion time resume -d {run.datacenter}' resumes it"
+            return "time is paused because an experiment's command is suspended"
+        return f"time is paused; resume it with 'fusion time resume -d {run.datacenter}'"
     return status.hindrance
 
 
@@ -27,16 +27,16 @@ def killed(run: RunState) -> NothingRuns:
     """Return the error for a datacenter whose launcher was killed and could not clean up."""
     if run.supervisor:
         return NothingRuns(
-            f"datacenter {run.datacenter} has no relay on this machine; it gets one within seconds "
-            f"once a node of its Ray ({run.ray_address}) runs here; if that Ray has ended, clean "
-            f"up with 'fusion down -d {run.datacenter}'"
+            f"datacenter {run.datacenter} has no relay on this machine; one starts within seconds "
+            f"once a node of its Ray cluster ({run.ray_address}) is running here; if that cluster "
+            f"has stopped, clean up with 'fusion down -d {run.datacenter}'"
         )
-    full = "" if has_room(Path(run.folder)) else f", and the disk of {run.folder} is full"
+    full = "" if has_room(Path(run.folder)) else f", and the disk holding {run.folder} is full"
     cause = f"its launcher (pid {run.launcher.pid}) was killed"
     cause = "the machine has restarted" if run.earlier_boot else cause
     return NothingRuns(
-        f"datacenter {run.datacenter} is not running: {cause}{full}; clean up with 'fusion down -d "
-        f"{run.datacenter}', or continue it with 'fusion up {run.datacenter} --resume'"
+        f"datacenter {run.datacenter} is not running: {cause}{full}; clean up with 'fusion down "
+        f"-d {run.datacenter}', or resume it with 'fusion up {run.datacenter} --resume'"
     )
 
 

@@ -116,7 +116,7 @@ class _Deployment(Deployment):
         try:
             return [await question(self._network.channel(GATEWAY, Plane.SERVICE))]
         except TimeoutError:
-            raise Unreachable(f"the gateway of {self.spec().name} does not answer") from None
+            raise Unreachable(f"the gateway of {self.spec().name} is not responding") from None
 
     async def guest_record(self) -> GuestRecord:
         return self._world.guests.record
@@ -167,8 +167,8 @@ class _Sites(SiteDirectory):
     def check_pair(self, site: str, other: str, address: str = "") -> None:
         if address or other not in self._connections:
             raise Refused(
-                f"{site} is simulated, and cannot reach {address or other}; describe both sites in "
-                "one file"
+                f"{site} is simulated, so it can't reach {address or other}; describe both sites "
+                "in one file"
             )
 
     def record_pair(self, site: str, other: str, bandwidth_bps: float = 0.0) -> None:

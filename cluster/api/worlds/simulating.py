@@ -39,13 +39,13 @@ _STARTING = ("vm.deploy", "datacenter.resume")
 #: States of hosts that have started. An exported state can have hosts in maintenance.
 _UP = (HostState.NORMAL, HostState.MAINTENANCE)
 _UNFINISHED = {
-    LaunchStep.VRM: "the VRM does not answer",
+    LaunchStep.VRM: "the VRM is not responding",
     LaunchStep.HOSTS: "only {done} of {of} hosts are up",
-    LaunchStep.VMS: "only {done} of {of} VMs run",
+    LaunchStep.VMS: "only {done} of {of} VMs are running",
 }
 _TEXTS = {
     (LaunchStep.VRM, False): "starting the VRM and the storage arrays",
-    (LaunchStep.VRM, True): "the VRM answers",
+    (LaunchStep.VRM, True): "the VRM is responding",
 }
 
 
@@ -173,8 +173,8 @@ def _wait_for_services(simulation: Simulation) -> str:
 
 def _time_limit_text(site: SimulatedWorld, step: LaunchStep, done: int, of: int) -> str:
     return (
-        f"the launch of {site.datacenter.name} has reached its time limit of "
-        f"{format_duration(_limit_s(site))}: {_UNFINISHED[step].format(done=done, of=of)}"
+        f"launching {site.datacenter.name} timed out after {format_duration(_limit_s(site))}: "
+        f"{_UNFINISHED[step].format(done=done, of=of)}"
     )
 
 

@@ -224,7 +224,7 @@ class Simulation(Driver):
 
     def run_skipping(self, duration_s: float) -> SkippedTime:
         if self.run_folder is not None:
-            raise Refused("skip_quiet: real programs need real time; leave it out")
+            raise Refused("skip_quiet: real programs need real time; remove it")
         until_s = self.now() + duration_s
         match self._search:
             case quiet, from_s, to_s if from_s == self.now() and math.isclose(to_s, until_s):
@@ -313,8 +313,8 @@ class Simulation(Driver):
 
         if self.world.resumed:
             raise Refused(
-                f"datacenter {self.name} continues a saved state, and only a run from its launch "
-                "on can be repeated"
+                f"datacenter {self.name} was resumed from a saved state, and only runs that start "
+                "from a launch can be replayed"
             )
         datacenter = replace(as_recorded(self.world.launched), seed=self.world.seed, faults=None)
         until_s = math.nextafter(self.world.loop.now_s, math.inf)

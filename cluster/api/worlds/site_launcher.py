@@ -75,8 +75,8 @@ class SiteLaunchers(LauncherProcess):
         earlier = [each.name for each in await groups_at(other) if own.isdisjoint(each.vms)]
         if earlier:
             self._warn(
-                f"{other.datacenter} has {', '.join(earlier)} from before this launch, whose VMs "
-                f"{run.datacenter} does not create; see 'fusion site status'"
+                f"{other.datacenter} has {', '.join(earlier)} from before this launch, and "
+                f"{run.datacenter} doesn't create those VMs; see 'fusion site status'"
             )
         if launched is not None:
             update_site_record(launched.folder, second=True)

@@ -71,7 +71,7 @@ def _folder_of(datacenter: str, name: str | PathLike[str]) -> Path:
     is_free = not folder.exists() or (folder.is_dir() and not any(folder.iterdir()))
     if not (is_free or _is_state(folder)):
         raise Refused(
-            f"{folder}: this is not a saved state, and is not replaced; name another folder"
+            f"{folder}: not a saved state, so it won't be overwritten; choose another folder"
         )
     return folder
 
