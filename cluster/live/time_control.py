@@ -102,7 +102,7 @@ class TimeControl:
                     f"datacenter {name} is still being launched; try again in a moment"
                 ) from failure
             raise FusionError(
-                f"the launcher of {name} does not answer; 'fusion time' shows the present state"
+                f"{name}'s launcher is not responding; 'fusion time' shows the current state"
             ) from failure
         finally:
             await network.close()

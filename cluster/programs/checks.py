@@ -25,5 +25,5 @@ async def run_check(supervisor: Supervisor, request: Request) -> dict[str, Any]:
         finished = await clients.run([program, *rest], timeout_s)
     except Refused as error:
         return {"exit_code": None, "output": "", "problem": str(error)}
-    problem = f"it did not end within {timeout_s:g} s" if finished.code is None else ""
+    problem = f"it didn't finish within {timeout_s:g} s" if finished.code is None else ""
     return {"exit_code": finished.code, "output": finished.output, "problem": problem}

@@ -41,7 +41,7 @@ class Call:
             if sent < len(data):
                 self.connection.sendall(data[sent:])
         except OSError:
-            raise SupervisorGone("the program supervisor has ended") from None
+            raise SupervisorGone("the program supervisor has exited") from None
 
     def read(self, *, wait: bool = True) -> list[Any]:
         """Return the items that have come; with ``wait``, after anything has come."""
@@ -52,7 +52,7 @@ class Call:
         except OSError:
             data = b""
         if not data:
-            raise SupervisorGone("the program supervisor has ended")
+            raise SupervisorGone("the program supervisor has exited")
         *lines, self._unread = (self._unread + data).split(b"\n")
         items = []
         for message in map(json.loads, lines):
@@ -105,7 +105,7 @@ class SupervisorClient:
                 connection.connect(address)
         except OSError:
             connection.close()
-            raise SupervisorGone("no program supervisor runs for this datacenter") from None
+            raise SupervisorGone("no program supervisor is running for this datacenter") from None
         call = Call(connection)
         call.send({"request": request, "arguments": arguments}, streams)
         return call

@@ -50,7 +50,7 @@ async def _connect(contact: Contact, machine: Machine, addresses: Mapping[str, s
         path = (url.path or "/") + (f"?{url.query}" if url.query else "")
         writer.write(f"GET {path} HTTP/1.0\r\nHost: {url.netloc}\r\n\r\n".encode())
         if (status := _STATUS.match(await reader.readline())) is None:
-            return "no answer in HTTP"
+            return "no HTTP response"
         while await reader.read(1 << 16):
             pass
         return "" if int(status[1]) < 400 else f"status {int(status[1])}"

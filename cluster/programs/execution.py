@@ -75,6 +75,6 @@ async def _report_pauses(request: Request, guest: Guest, machine: Machine) -> No
 
 def _cause(supervisor: Supervisor, guest: Guest | None) -> str:
     if guest is None or supervisor.is_ending:
-        return "the command was killed, because the datacenter ends"
+        return "the command was killed because the datacenter is shutting down"
     because = f", because {guest.status.cause}" if guest.status.cause else ""
     return f"the command was killed with VM {guest.name}{because}"

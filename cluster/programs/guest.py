@@ -143,7 +143,7 @@ class Guest:
         before, status = self.status, self.facts.status
         self.status = status
         if self.machine and (status.life != self._life or not status.state.has_processes):
-            self.power_off(status.cause or "its VM has booted again")
+            self.power_off(status.cause or "its VM rebooted")
         if self.machine is not None:
             self._set_paused(self.machine, bool(self._pause_cause()))
             if status.state is GuestState.STOPPING and not self.is_paused:
@@ -193,7 +193,7 @@ class Guest:
         else:
             self.link.connect(True)
             machine.set_paused(False)
-            self.note("continued", "goes on")
+            self.note("continued", "resumed")
 
     async def _boot(self) -> None:
         supervisor, life = self._supervisor, self.status.life
@@ -219,7 +219,7 @@ class Guest:
         if self.status.life == life and self._may_boot():
             self.machine, self._life = machine, life
             self.link.connect(True)
-            self.note("booted", f"has booted on host {self.status.host}")
+            self.note("booted", f"booted on host {self.status.host}")
             self.program.start(machine)
             supervisor.spawn(self._watch(machine))
         else:
@@ -241,6 +241,6 @@ class Guest:
                 except FusionError as error:
                     if not self.spec.root:  # else it may have renamed or deleted its card
                         raise
-                    self.note("address", f"gets the address {address} at its next boot: {error}")
+                    self.note("address", f"will get address {address} at its next boot: {error}")
                 else:
-                    self.note("address", f"has the address {address}")
+                    self.note("address", f"has address {address}")

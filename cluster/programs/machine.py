@@ -258,7 +258,7 @@ class Machine:
         number = next(self._numbers)
         packet = json.dumps([number, order]).encode()
         if len(packet) > MOST_BYTES:
-            raise Refused(f"command and environment have more than {MOST_BYTES:,} bytes")
+            raise Refused(f"the command and environment exceed {MOST_BYTES:,} bytes")
         try:
             socket.send_fds(self._channel, [packet], streams)
         except OSError as error:

@@ -59,7 +59,7 @@ async def _run(
 
     async def answer(request: Request) -> object:
         if request.name not in REQUESTS:
-            raise InvalidInput(f"the program supervisor has no request {request.name!r}")
+            raise InvalidInput(f"the program supervisor doesn't support request {request.name!r}")
         return await REQUESTS[request.name](supervisor, request)
 
     datacenter = from_json(json.loads(places.datacenter.read_bytes()))
@@ -105,7 +105,7 @@ async def _end(supervisor: Supervisor) -> None:
     supervisor.places.socket.unlink(missing_ok=True)
     supervisor.is_ending = True
     for guest in guests:
-        guest.power_off("the datacenter ends")
+        guest.power_off("the datacenter is shutting down")
     supervisor.clients.kill()
     await asyncio.wait([asyncio.ensure_future(it.gone.wait()) for it in machines], timeout=_END_S)
     if supervisor.failure.done() and (error := supervisor.failure.exception()) is not None:

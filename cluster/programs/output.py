@@ -80,7 +80,7 @@ class Output:
             for start in range(0, len(line) or 1, LONGEST_LINE)
         ]
         if len(lines) > room:
-            texts.append(f"[more than {MOST_LINES_S:,} lines in a second; the others are left out]")
+            texts.append(f"[more than {MOST_LINES_S:,} lines in a second; the rest were dropped]")
         at_s = round(self._now(), 4)
         entries = [{"at_s": at_s, "text": text} for text in texts]
         self._log.write(entries)

@@ -90,7 +90,7 @@ def _ask(client: SupervisorClient, request: str) -> Any:
         waiting.register(call.connection, select.POLLIN)
         while not call.is_over:
             if not waiting.poll(1000 * ANSWER_S):
-                raise SupervisorGone("the program supervisor does not answer")
+                raise SupervisorGone("the program supervisor is not responding")
             call.read()
         return call.result
 

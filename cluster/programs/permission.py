@@ -40,11 +40,13 @@ def check_programs(datacenter: Datacenter, *, allowed: bool, option: str = OPTIO
     if not allowed:
         lines = "".join(f"\n  {line}" for line in command_lines(programs))
         raise Refused(
-            f"datacenter {datacenter.name} has programs, which would run with your rights; add "
-            f"{option} if you trust the file. It would run:{lines}"
+            f"datacenter {datacenter.name} includes programs that would run with your "
+            f"permissions; add {option} if you trust the file. It would run:{lines}"
         )
     if datacenter.speed != 1:
-        raise Refused(f"speed: real programs need real time; write 1, not {datacenter.speed:g}")
+        raise Refused(
+            f"speed: must be 1, not {datacenter.speed:g}, because real programs need real time"
+        )
     _check_installed(programs)
     check_machine()
 
@@ -70,7 +72,7 @@ def command_lines(programs: Programs) -> Iterator[str]:
         variables = [f"{name}={value}" for name, value in spec.environment]
         lines = [quoted([*variables, *spec.run])]
         if spec.root:
-            lines.append("(root) with rights over the network of its own VM")
+            lines.append("(root) with control over its own VM's network")
         if spec.ready is not None and spec.ready.run:
             lines.append(f"(ready) {quoted(spec.ready.run)}")
         lines += [f"(writes) {quoted([name])}" for name, _ in spec.files]
@@ -114,7 +116,7 @@ def _check_installed(programs: Programs) -> None:
     if missing:
         raise Refused(
             f"{'; '.join(missing.values())}, which is missing or not executable; install it, or "
-            "write its path"
+            "specify its path"
         )
 
 

@@ -102,10 +102,10 @@ class Probes:
     def _add(self, index: int, sent_s: float, failure: str) -> None:
         supervisor, figures, name = self._supervisor, self._figures[index], self._specs[index].name
         if failure and not figures.failure:
-            text = f"probe {name} fails: {failure}"
+            text = f"probe {name} is failing: {failure}"
             supervisor.log_event("probe-failed", "", text, probe=name, failure=failure)
         elif figures.failure and not failure:
-            supervisor.log_event("probe-answered", "", f"probe {name} has answers", probe=name)
+            supervisor.log_event("probe-answered", "", f"probe {name} is passing", probe=name)
         ended_s = supervisor.clock.now()
         figures.add(sent_s, ended_s, failure)
         self._attempts.append((index, sent_s, ended_s, not failure))

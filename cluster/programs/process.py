@@ -76,7 +76,9 @@ class SupervisorProcess:
         try:
             assert self._process.stdout is not None
             if (line := self._process.stdout.readline().strip()) != "ready":
-                raise Refused(f"the program supervisor cannot start: {line or self._last_error()}")
+                raise Refused(
+                    f"the program supervisor failed to start: {line or self._last_error()}"
+                )
             self._feed = self.client.open("owner")
         except BaseException:
             self._end()
@@ -134,7 +136,9 @@ class SupervisorProcess:
         """Raise ``SupervisorGone`` if the supervisor has ended."""
         if (code := self._process.poll()) is not None:
             how = f"signal {-code}" if code < 0 else self._last_error() or f"exit code {code}"
-            raise SupervisorGone(f"the program supervisor has ended ({how}), and all programs too")
+            raise SupervisorGone(
+                f"the program supervisor exited ({how}), and all programs stopped with it"
+            )
 
     def close(self) -> None:
         """End the supervisor, and return once all programs are gone."""

@@ -104,7 +104,7 @@ class Program:
                 guest.note("stopped", f"has a program that {outcome}", exit_code=code)
                 return
             again = spec.restart.follows(code)
-            text = f"has a program that {outcome}; it {'starts again' if again else 'stays off'}"
+            text = f"has a program that {outcome}; it {'is restarting' if again else 'stays off'}"
             guest.note("ended", text, exit_code=code)
             self._supervisor.report(guest, "program.ended", text, severe=code != 0)
             if not again:
@@ -122,8 +122,8 @@ class Program:
             guest.note("failed", f"cannot start its program: {error}")
             guest.output.add([f"[{error}]".encode(errors="replace")])
             return CANNOT_START, "cannot start"
-        guest.note("started", "has started its program")
-        self._supervisor.report(guest, "program.started", "has started its program")
+        guest.note("started", "started its program")
+        self._supervisor.report(guest, "program.started", "started its program")
         waiting = self._supervisor.spawn(self._wait_until_ready(machine))
         try:
             code = await process.wait()
@@ -131,7 +131,7 @@ class Program:
             waiting.cancel()
         if not self._stops:
             process.signal(signal.SIGKILL)  # its children would keep its ports
-        return code, f"has exited with code {code}" if code >= 0 else f"was ended by {_name(-code)}"
+        return code, f"exited with code {code}" if code >= 0 else f"was killed by {_name(-code)}"
 
     async def _spawn(self, machine: Machine) -> Process:
         guest = self._guest
@@ -161,11 +161,11 @@ class Program:
     async def _stop(self, machine: Machine) -> None:
         timeout_s = self._guest.spec.stop_timeout_s
         machine.signal(signal.SIGTERM)
-        self._guest.note("terminated", "shuts down, and has sent SIGTERM to its processes")
+        self._guest.note("terminated", "is shutting down and sent SIGTERM to its processes")
         await self._execute_for(timeout_s)
         machine.signal(signal.SIGKILL)
         if self._process is not None:
-            text = f"has killed its program {format_duration(timeout_s)} after SIGTERM"
+            text = f"killed its program {format_duration(timeout_s)} after SIGTERM"
             self._guest.note("killed", text)
 
     async def _execute_for(self, duration_s: float) -> None:

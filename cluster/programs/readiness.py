@@ -32,7 +32,7 @@ async def wait_until_ready(supervisor: Supervisor, request: Request) -> str:
     if not unready:
         return ""
     others = [guest["vm"] for guest in unready[1:]]
-    more = f"; nor are the programs of {some_of(others)}" if others else ""
+    more = f"; nor are the programs in {some_of(others)}" if others else ""
     return explain_unready(unready[0], supervisor.places) + more
 
 
@@ -42,7 +42,7 @@ def explain_unready(guest: GuestRow, places: ProgramPlaces) -> str:
     facts = [f"its state is {guest['state']}"]
     facts += [f"its last exit code was {guest['exit_code']}"] * (guest["exit_code"] is not None)
     facts += [f"its last line was {text[:200]!r}" for text in deque(filter(str.strip, lines), 1)]
-    return f"the program of {guest['vm']} is not ready: {', '.join(facts)}"
+    return f"{guest['vm']}'s program is not ready: {', '.join(facts)}"
 
 
 def _is_not_expected(guest: Guest) -> bool:

@@ -133,7 +133,7 @@ async def _serve_one(request: Request, answer: Callable[[Request], Awaitable[obj
             request.write({"error": str(error), "kind": type(error).__name__})
         except Exception as error:  # a wrong request must not end the programs
             traceback.print_exc()
-            request.write({"error": f"the program supervisor has failed: {error!r}", "kind": ""})
+            request.write({"error": f"the program supervisor failed: {error!r}", "kind": ""})
         finally:
             request.close()
 

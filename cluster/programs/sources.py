@@ -96,7 +96,7 @@ class Sources:
     def _lose(self, source: str) -> None:
         self._watched.pop(source, None)
         for guest in self._supervisor.guests.values():
-            guest.facts.lose(source, "its host has died")
+            guest.facts.lose(source, "its host died")
         self._follow_facts(time.monotonic())
 
     def _follow_facts(self, due_wall_s: float) -> None:

@@ -129,9 +129,9 @@ class Supervisor:
         """Return the guest of the VM with that name. Raises ``NotFound``."""
         if vm not in self.guests:
             hint = suggestion(
-                vm, self.guests, f"these have one: {', '.join(self.guests) or 'none'}"
+                vm, self.guests, f"VMs with programs: {', '.join(self.guests) or 'none'}"
             )
-            raise NotFound(f"no VM {vm!r} has a program; {hint}")
+            raise NotFound(f"there is no VM {vm!r} with a program; {hint}")
         return self.guests[vm]
 
     def guest_of(self, number: int, name: str) -> Guest | None:
@@ -156,7 +156,7 @@ class Supervisor:
         if self.clock.paused:
             self.log_event("time-paused", "", "the datacenter is paused")
         else:
-            self.log_event("time-resumed", "", "the datacenter goes on")
+            self.log_event("time-resumed", "", "the datacenter resumed")
         for guest in self.guests.values():
             guest.follow()
 
@@ -186,5 +186,5 @@ class Supervisor:
         delay_s = time.monotonic() - due_wall_s
         self.longest_delay_s = max(self.longest_delay_s, delay_s)
         if delay_s > LATE_S:
-            text = f"the network of the programs followed a change {1000 * delay_s:.0f} ms late"
+            text = f"the programs' network followed a change {1000 * delay_s:.0f} ms late"
             self.log_event("late", "", text, delay_s=round(delay_s, 4))

@@ -45,5 +45,5 @@ async def run_tool(command: Sequence[str], text: str = "", inside: Machine | Non
             process.wait()
         output.seek(0)
         if process.returncode:
-            raise FusionError(f"{name} has failed: {' '.join(output.read().split())}")
+            raise FusionError(f"{name} failed: {' '.join(output.read().split())}")
         return output.read()

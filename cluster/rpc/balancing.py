@@ -103,14 +103,12 @@ def rule_from_message(message: balancing_pb2.PlacementRule) -> Rule:
 def word(members: type[_Word], written: str, field: str) -> _Word:
     """Return the member of an enumeration that ``written`` is. Raises ``InvalidInput``."""
     if written not in list(members):
-        raise InvalidInput(
-            f"{field}: {written[:60]!r} is not possible; write {' or '.join(members)}"
-        )
+        raise InvalidInput(f"{field}: {written[:60]!r} is not valid; use {' or '.join(members)}")
     return members(written)
 
 
 def _levels(levels: Iterable[int]) -> tuple[int, ...]:
     checked = tuple(checked_level(level) for level in levels)
     if len(checked) != HOURS:
-        raise InvalidInput(f"levels: {len(checked)} are given; {HOURS} are needed, one an hour")
+        raise InvalidInput(f"levels: expected {HOURS}, one per hour, but got {len(checked)}")
     return checked

@@ -13,11 +13,11 @@ LARGEST = (1 << 63) - 1
 def check_numbers(field: str, numbers: Iterable[int]) -> None:
     """Raise ``InvalidInput`` where one of ``numbers`` is above ``LARGEST``."""
     if (largest := max(numbers, default=0)) > LARGEST:
-        raise InvalidInput(f"{field}: {largest} is too large; the largest there can be is 2^63 - 1")
+        raise InvalidInput(f"{field}: {largest} is too large; the maximum is 2^63 - 1")
 
 
 def check_lengths(rows: int, *columns: Sized) -> None:
     """Raise ``InvalidInput`` unless each of ``columns`` has this number of ``rows``."""
     for column in columns:
         if len(column) != rows:
-            raise InvalidInput("the columns of the request are not of one length")
+            raise InvalidInput("the request's columns have different lengths")

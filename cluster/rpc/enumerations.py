@@ -30,7 +30,7 @@ class Members(dict[int, Member]):
 
     def __missing__(self, number: int) -> NoReturn:
         known = ", ".join(map(str, sorted(self)))
-        raise InvalidInput(f"{self._field}: {number} stands for nothing here; there are {known}")
+        raise InvalidInput(f"{self._field}: {number} is not a valid value; choose from {known}")
 
 
 VM_STATES: dict[VmState, pb.VmState.ValueType] = {

@@ -57,7 +57,7 @@ _GRPC_FAILURES = {
     grpc.StatusCode.UNIMPLEMENTED: "doesn't support this request",
     grpc.StatusCode.UNAUTHENTICATED: "didn't accept the caller's credentials",
     grpc.StatusCode.UNKNOWN: "failed unexpectedly; its log has the details",
-    grpc.StatusCode.INTERNAL: "broke off the request",
+    grpc.StatusCode.INTERNAL: "aborted the request",
 }
 
 #: Entry of the trailing metadata by which our servers tell their UNAVAILABLE from that of gRPC.

@@ -52,9 +52,9 @@ def fault_from_message(message: pb.FaultSpec) -> Fault:
     """Return the fault of ``message``. Raises ``InvalidInput``."""
     kind = kind_of(message.kind, "kind")
     if not message.targets:
-        raise InvalidInput(f"targets: {kind} needs one; name a {kind.spec.targets[0]}")
+        raise InvalidInput(f"targets: {kind} needs a target; specify the {kind.spec.targets[0]}")
     if not SECONDS.allows(message.lasts_s):
-        raise InvalidInput(f"lasts_s: {message.lasts_s} is invalid; write {SECONDS.wanted}")
+        raise InvalidInput(f"lasts_s: {message.lasts_s} is invalid; expected {SECONDS.wanted}")
     numbers = sorted(message.numbers.items())
     given = {
         **{name: int(value) if value.is_integer() else value for name, value in numbers},
@@ -151,5 +151,5 @@ async def _call(
         return await method(request, timeout=limit_s)
     except grpc.aio.AioRpcError as failure:
         if failure.code() in NO_ANSWER:
-            raise FusionError("the datacenter does not answer requests about faults") from failure
+            raise FusionError("the datacenter is not responding to fault requests") from failure
         raise error_of(failure, "the datacenter") from failure

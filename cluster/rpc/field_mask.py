@@ -27,7 +27,7 @@ def check_paths(paths: Iterable[str]) -> None:
     for path in paths:
         if not FieldMask(paths=[path]).IsValidForDescriptor(common_pb2.VmSpec.DESCRIPTOR):
             known = ", ".join(field.name for field in common_pb2.VmSpec.DESCRIPTOR.fields)
-            raise InvalidInput(f"mask: {path!r} is no field of a VM; there are: {known}")
+            raise InvalidInput(f"mask: {path!r} is not a VM field; choose from {known}")
 
 
 def top_fields(mask: FieldMask) -> set[str]:

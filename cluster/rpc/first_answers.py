@@ -18,7 +18,7 @@ from fusion.base.names import format_names
 from fusion.spec import Datacenter
 
 #: Beginning of the warning about services without answers.
-SILENT = "services without an answer: "
+SILENT = "services not responding: "
 
 #: The time limit is ``_WAIT_S`` plus ``_INTERVALS`` heartbeat intervals.
 _WAIT_S, _INTERVALS = 10.0, 5

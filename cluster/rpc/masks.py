@@ -30,14 +30,14 @@ def check_paths(mask: FieldMask, known: Sequence[str]) -> None:
     """Raise ``InvalidInput`` if ``mask`` has a field that is not ``known``."""
     for path in mask.paths:
         if path.partition(".")[0] not in known:
-            raise InvalidInput(f"mask: {path!r} is not possible; there are: {', '.join(known)}")
+            raise InvalidInput(f"mask: {path!r} is not valid; choose from {', '.join(known)}")
 
 
 def _copy(source: Any, target: Any, path: Sequence[str]) -> None:
     name, *rest = path
     field = source.DESCRIPTOR.fields_by_name.get(name)
     if field is None:
-        raise InvalidInput(f"mask: there is no field {name!r}; leave it out")
+        raise InvalidInput(f"mask: there is no field {name!r}; remove it")
     if rest:
         _copy(getattr(source, name), getattr(target, name), rest)
         return

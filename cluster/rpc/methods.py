@@ -27,9 +27,9 @@ def method_of(name: str) -> Method:
     try:
         found = descriptor_pool.Default().FindServiceByName(service).methods_by_name[short]
     except KeyError:
-        raise InvalidInput(f"{name!r} is no method of the VRM") from None
+        raise InvalidInput(f"{name!r} is not a VRM method") from None
     if found.client_streaming or found.server_streaming:
-        raise InvalidInput(f"{name} has a stream of messages, which cannot be repeated")
+        raise InvalidInput(f"{name} is a streaming call, so it can't be replayed")
     return Method(
         name,
         message_factory.GetMessageClass(found.input_type),

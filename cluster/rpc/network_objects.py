@@ -30,8 +30,8 @@ def word(field: str, text: str, possible: Iterable[E]) -> E:
     words = {str(one): one for one in possible}
     if text not in words:
         close = closest(text, words)
-        hint = f"did you mean {close}?" if close else f"write {' or '.join(words)}"
-        raise InvalidInput(f"{field}: {text!r} is not possible; {hint}")
+        hint = f"did you mean {close}?" if close else f"use {' or '.join(words)}"
+        raise InvalidInput(f"{field}: {text!r} is not valid; {hint}")
     return words[text]
 
 
@@ -92,7 +92,7 @@ def mirror_from_message(message: pb.Mirror) -> Mirror:
     """Return the mirror in ``message``. Raises ``InvalidInput``."""
     given = [bool(message.to_port), bool(message.to_vlan), bool(message.to_address)]
     if sum(given) != 1:
-        raise InvalidInput("to: name one destination: a port, a VLAN or an address")
+        raise InvalidInput("to: specify one destination: a port, a VLAN or an address")
     to: ToPort | ToVlan | ToTunnel = ToPort(message.to_port)
     if message.to_vlan:
         to = ToVlan(message.to_vlan)

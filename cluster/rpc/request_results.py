@@ -50,7 +50,7 @@ def results_from_message(message: pb.Results, requests: int) -> ResultRows:
     highest = max(*message.latency_row, *message.gap_row, -1, -1)
     wrong_class = max(message.latency_class, default=0) >= CLASSES
     if highest >= rows or wrong_class or pair.max(initial=-1) >= requests:
-        raise InvalidInput("results: these are not those of requests of this datacenter")
+        raise InvalidInput("results: these don't match this datacenter's requests")
     latencies = np.zeros((rows, CLASSES), np.int64)
     latencies[message.latency_row, message.latency_class] = message.latency_count
     gaps: list[list[Gap]] = [[] for _ in range(rows)]

@@ -25,9 +25,9 @@ def command_to_message(command: ReservationCommand) -> pb.ReservationCommand:
 def command_from_message(message: pb.ReservationCommand) -> ReservationCommand:
     """Return the command in a message. Raises ``InvalidInput``."""
     if message.action not in _ACTION_OF:
-        raise InvalidInput(f"action: give one of {', '.join(Action)}")
+        raise InvalidInput(f"action: must be one of {', '.join(Action)}")
     if message.type not in TYPE_OF:
-        raise InvalidInput(f"type: give one of {', '.join(ReservationType)}")
+        raise InvalidInput(f"type: must be one of {', '.join(ReservationType)}")
     return ReservationCommand(_ACTION_OF[message.action], message.key, TYPE_OF[message.type])
 
 

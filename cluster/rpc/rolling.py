@@ -10,7 +10,7 @@ from fusion.units import format_count, format_duration
 #: Kind of its task.
 ROLL = "host.roll-maintenance"
 
-NO_HOSTS = "HOST: missing; name at least one, give a pattern such as 'cna-*', or use --cluster"
+NO_HOSTS = "HOST: missing; specify at least one host, a pattern such as 'cna-*', or --cluster"
 
 #: Stands for a pause or a throttle that was not measured.
 UNKNOWN = -1.0

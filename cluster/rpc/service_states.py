@@ -31,11 +31,11 @@ def changes_from_message(message: pb.ServiceChanges) -> HistoryPart:
     """Return the part of a history in ``message``. Raises ``InvalidInput``."""
     changes: dict[str, list[ServiceState]] = {}
     if not math.isfinite(message.now_s):
-        raise InvalidInput(f"now_s: {message.now_s} is no instant")
+        raise InvalidInput(f"now_s: {message.now_s} is not a valid time")
     for each in message.changes:
         is_finite = math.isfinite(each.at_s + each.since_s + each.lost_s + each.unmeasured_s)
         if not (is_finite and each.state in _STATE_OF and 0.0 <= each.share <= 1.0):
-            raise InvalidInput(f"changes: {each.service!r} has an impossible state")
+            raise InvalidInput(f"changes: {each.service!r} has an invalid state")
         values = {field: getattr(each, field) for field in _FIELDS}
         values.update(
             state=_STATE_OF[each.state],

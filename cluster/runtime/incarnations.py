@@ -32,7 +32,7 @@ class Incarnations:
     @staticmethod
     def open(stores: Stores) -> Incarnations:
         """Open the store. Raises ``FusionError`` if it is damaged, or of a newer version."""
-        with opening(stores, NAME, STEPS, title="the store of power control") as connection:
+        with opening(stores, NAME, STEPS, title="the power control store") as connection:
             return Incarnations(connection)
 
     def next(self, host: str) -> int:

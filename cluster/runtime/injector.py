@@ -53,10 +53,10 @@ def effect_of(fault: Fault) -> str:
 
 
 #: Reason why a fault has no effect on a VM.
-NO_WORKING_GUEST = "has no guest that works"
+NO_WORKING_GUEST = "has no working guest"
 
 #: Reason why a fault of ports has no effect on a VM.
-OLD_PORTS = "has no ports, or its host has not received their change"
+OLD_PORTS = "has no ports, or its host hasn't received the port change"
 
 #: Reasons why a fault of links has no effect on a party, and why a node is not lost entirely.
 NO_LINK = "has no link to these peers: it was removed, or runs in the same process"
@@ -64,7 +64,7 @@ KEEPS_DISK = "keeps its disk, because no other node has all records"
 
 
 #: Health of a fault that has taken management down in place of its usual effect.
-MANAGEMENT_IS_DOWN = Health(True, "management is down, and HA goes on")
+MANAGEMENT_IS_DOWN = Health(True, "management is down, but HA still works")
 MANAGEMENT_IS_UP = "still accepts changes"
 
 

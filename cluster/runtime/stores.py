@@ -55,7 +55,7 @@ def opening(
         if found > len(steps):
             connection.close()
             raise FusionError(
-                f"{title} has schema {found}, and this version supports at most {len(steps)}; "
+                f"{title} has schema {found}, but this version only supports up to {len(steps)}; "
                 "run the version that wrote it, or remove the store and launch again"
             )
         if found < len(steps):

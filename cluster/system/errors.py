@@ -8,7 +8,7 @@ import errno
 _OF_PEERS = (ConnectionError, TimeoutError)
 
 _ADVICE = {
-    errno.ENOSPC: "make room on the disk, or set TMPDIR and FUSION_HOME to folders on another one",
+    errno.ENOSPC: "free up disk space, or set TMPDIR and FUSION_HOME to folders on another disk",
     errno.EMFILE: "raise the limit with 'ulimit -n'",
 }
 
@@ -34,4 +34,4 @@ def explain_machine_error(error: OSError | MemoryError) -> str:
     if isinstance(error, MemoryError):
         return "this machine is out of memory"
     advice = _ADVICE.get(error.errno or 0)
-    return f"an error of this machine: {error}" + (f"; {advice}" if advice else "")
+    return f"system error: {error}" + (f"; {advice}" if advice else "")

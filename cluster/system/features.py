@@ -26,10 +26,10 @@ class Feature(Enum):
     REAL_PROGRAMS = Support("real programs", ("linux",))
     NETWORK_NAMESPACES = Support("network namespaces", ("linux",))
     RAY_CLUSTERS = Support("Ray clusters", ("linux",))
-    FORKS = Support("copies of a process", ("linux",))
-    LIBVIRT = Support("the sockets of libvirt", ("linux", "darwin"))
-    FILE_MODES = Support("modes of files", ("linux", "darwin"))
-    RELOAD_SIGNAL = Support("signals to reload", ("linux", "darwin"))
+    FORKS = Support("process forks", ("linux",))
+    LIBVIRT = Support("libvirt sockets", ("linux", "darwin"))
+    FILE_MODES = Support("file modes", ("linux", "darwin"))
+    RELOAD_SIGNAL = Support("reload signals", ("linux", "darwin"))
 
     @property
     def is_available(self) -> bool:
@@ -40,10 +40,10 @@ class Feature(Enum):
         if self.is_available:
             return
         systems = " or ".join(_TITLES[system] for system in self.value.platforms)
-        place = "WSL 2" if sys.platform == "win32" else "a VM with Linux"
-        problem = f"{self.value.title} need {systems}, and this is {system_title()}"
+        place = "WSL 2" if sys.platform == "win32" else "a Linux VM"
+        problem = f"{self.value.title} need {systems}, but this is {system_title()}"
         if option:
-            raise Refused(f"{option}: {problem}; leave it out, or run fusion in {place}")
+            raise Refused(f"{option}: {problem}; remove it, or run fusion in {place}")
         raise Refused(f"{problem}; run fusion in {place}")
 
 
@@ -57,19 +57,19 @@ def obstacle_to_ray() -> str:
     found = find_spec("ray")
     if found is None:
         return "Ray is not installed" + (
-            " (Intel Macs have none)" if sys.platform == "darwin" else ""
+            " (it isn't available for Intel Macs)" if sys.platform == "darwin" else ""
         )
     if sys.platform == "win32":
         for path in (sys.executable, found.origin or "", tempfile.gettempdir()):
             if not path_for_ray(path).isascii():
-                return f"Ray for Windows cannot use {path}, which has characters outside ASCII"
+                return f"Ray for Windows can't use {path} because it contains non-ASCII characters"
     return ""
 
 
 def require_ray() -> None:
     """Raise ``Refused`` unless Ray can run here."""
     if obstacle := obstacle_to_ray():
-        raise Refused(f"{obstacle}, and the live world needs Ray; choose --world simulated")
+        raise Refused(f"{obstacle}, and the live world needs Ray; use --world simulated")
 
 
 def path_for_ray(path: str) -> str:

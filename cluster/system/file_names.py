@@ -38,7 +38,7 @@ def backslash_hint(written: str) -> str:
     if "\\" not in written or sys.platform == "win32":
         return ""
     if PureWindowsPath(written).drive:
-        return "; this is a Windows path, so write a relative one with forward slashes (/)"
+        return "; this is a Windows path, so use a relative one with forward slashes (/)"
     return "; use forward slashes instead of backslashes: " + written.replace("\\", "/")
 
 
@@ -54,7 +54,7 @@ def check_output_path(path: Path) -> None:
     names = path.parts[1:] if path.anchor else path.parts
     for name in names:
         if name != ".." and (problem := _problem_of(name)):
-            raise InvalidInput(f"{path} cannot be written, since {problem}; choose another name")
+            raise InvalidInput(f"{path} can't be written because {problem}; choose another name")
 
 
 def check_file_names(folder: Path, owners: Iterable[tuple[str, str]]) -> None:
@@ -65,12 +65,12 @@ def check_file_names(folder: Path, owners: Iterable[tuple[str, str]]) -> None:
     first: dict[str, tuple[str, str]] = {}
     for owner, name in owners:
         if problem := _problem_of(name):
-            raise Refused(f"{owner} cannot have files, since {problem}; choose another name")
+            raise Refused(f"can't create files for {owner} because {problem}; choose another name")
         other, other_name = first.setdefault(name.lower(), (owner, name))
         if other_name != name and _ignores_case(folder):
             raise Refused(
-                f"{owner} and {other} would share their files, since this file system ignores "
-                "case; choose names that differ in more than that"
+                f"{owner} and {other} would share files because this file system is "
+                "case-insensitive; choose names that differ by more than case"
             )
 
 
@@ -88,9 +88,9 @@ def _problem_of(name: str) -> str:
         if device := _DEVICE.fullmatch(name):
             return f"{device[1]} is a device on {system_title()}"
         if forbidden := _FORBIDDEN.search(name):
-            return f"{system_title()} allows no {forbidden[0]} in a name"
+            return f"{system_title()} doesn't allow {forbidden[0]} in a name"
         if name.endswith("."):
-            return f"{system_title()} drops a dot at the end of a name"
+            return f"{system_title()} drops trailing dots from names"
     return ""
 
 

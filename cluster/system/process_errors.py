@@ -26,6 +26,6 @@ def asking_about(pid: int) -> Iterator[None]:
     try:
         yield
     except (psutil.NoSuchProcess, ProcessLookupError) as error:
-        raise ProcessLookupError(f"process {pid} has ended") from error
+        raise ProcessLookupError(f"process {pid} has exited") from error
     except Exception as error:
         raise UnknownProcessError(f"process {pid} cannot be inspected ({error!r})") from error

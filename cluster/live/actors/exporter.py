@@ -51,8 +51,8 @@ class Exporter:
             self._server = _Server((host, int(port)), handler)
         except OSError as error:
             raise FusionError(
-                f"metrics cannot be served on {address}: {error.strerror}; stop what uses the "
-                "port, or choose others with 'first_port' in the datacenter file"
+                f"can't serve metrics on {address}: {error.strerror}; free up the port, or choose "
+                "other ports with 'first_port' in the datacenter file"
             ) from error
         if tls is not None and host != "127.0.0.1":
             # The handshake runs in the request's thread, so a silent client does not block others.

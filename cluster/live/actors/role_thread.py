@@ -45,7 +45,7 @@ def start_role(
                 return
             structlog.get_logger().critical("the role crashed", role=name, exc_info=error)
         else:
-            structlog.get_logger().critical("the role ended unexpectedly", role=name)
+            structlog.get_logger().critical("the role exited unexpectedly", role=name)
         logs.flush()
         exit_at_once(1)  # as in a real crash, no finally block may run
 

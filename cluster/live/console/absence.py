@@ -15,12 +15,12 @@ def reason_of_absence(run: RunState) -> str:
     if run.phase != "up":
         return f"{run.datacenter} has no console yet; try again when it is up"
     if token.exists(Path(run.folder)):
-        return f"the console does not answer; see {run.folder}/logs/console.log"
+        return f"the console is not responding; see {run.folder}/logs/console.log"
     if run.tls:
         machine = f"machine {machine_of(run, BMC)}"  # the supervisor's
-        also = ", and on the machine of its launch" if run.nodes else ""
-        return f"the console of {run.datacenter} runs on {machine}{also}; use it there"
+        also = ", and on the machine it was launched from" if run.nodes else ""
+        return f"the console for {run.datacenter} runs on {machine}{also}; open it there"
     return (
-        f"{run.datacenter} has no console, since an older version of fusion launched it; end it "
-        "with 'fusion down' and launch it again"
+        f"{run.datacenter} has no console because it was launched by an older version of fusion; "
+        "stop it with 'fusion down' and relaunch it"
     )

@@ -44,7 +44,7 @@ def place_of(wanted: str | None) -> Place:
         family, *_, found = socket.getaddrinfo(wanted, None, type=socket.SOCK_STREAM)[0]
     except (OSError, UnicodeError):
         raise InvalidInput(
-            f"{option}: no such name or address; for all addresses of this machine, use 0.0.0.0"
+            f"{option}: no such name or address; to listen on all addresses, use 0.0.0.0"
         ) from None
     address = str(found[0])
     with socket.socket(family, socket.SOCK_STREAM) as probe:
@@ -52,8 +52,8 @@ def place_of(wanted: str | None) -> Place:
             probe.bind((address, 0))
         except OSError:
             raise Refused(
-                f"{option}: {address} is not an address of this machine; for all addresses, use "
-                "0.0.0.0"
+                f"{option}: {address} is not one of this machine's addresses; to listen on all "
+                "addresses, use 0.0.0.0"
             ) from None
     everywhere = ip_address(address.partition("%")[0]).is_unspecified
     return Place(address, socket.gethostname() if everywhere else wanted)

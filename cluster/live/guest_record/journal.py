@@ -49,7 +49,7 @@ class Header(NamedTuple):
         match json.loads(line):
             case [int(pid), str(started), str(space), alive_s, int(size_bytes)]:
                 return Header(pid, started, space, alive_s, size_bytes)
-        raise ValueError("it is no header of a journal")
+        raise ValueError("not a journal header")
 
 
 def note_strike(run: Path, process: RecordedProcess, cause: DownCause, at_s: float) -> None:

@@ -62,8 +62,8 @@ def check_port(program: Program) -> None:
     """Raise ``FusionError`` if another server has the port; it would answer in place of ours."""
     if not is_free(program.port, program.address):
         raise FusionError(
-            f"{program.name} does not start: another program has taken port {program.port}; "
-            "'fusion observe' chooses another port"
+            f"{program.name} failed to start: port {program.port} is in use; run 'fusion observe' "
+            "to pick another port"
         )
 
 
@@ -80,32 +80,32 @@ def wait_until_working(
         if not alive(process):
             raise unexpected_end(program.name, log)
 
-    silence = _Defect("it does not answer", _READY_WITHIN_S)
+    silence = _Defect("it is not responding", _READY_WITHIN_S)
     asking = _Asking(lambda: _defects_of_server(program), silence, _POLL_S)
     if defects := asking.lasting_defects(process, check_running):
-        raise FusionError(f"{program.name} does not work: {defects[0].text}; {_see(log)}")
+        raise FusionError(f"{program.name} is not working: {defects[0].text}; {_see(log)}")
     if program.name != GRAFANA:
         return
-    silence = _Defect("it answers no request for its data source", _PROVISIONED_WITHIN_S)
+    silence = _Defect("it doesn't respond to data source requests", _PROVISIONED_WITHIN_S)
     asking = _Asking(lambda: _defects_of_grafana(program.url), silence, _ASK_GRAFANA_EVERY_S)
     if defects := asking.lasting_defects(process, check_running):
         texts = ", and ".join(defect.text for defect in defects)
         remedy = defects[0].remedy or (
-            f"mend what {log} reports, or else {programs.how_to_get(GRAFANA)}"
+            f"fix the problem reported in {log}, or {programs.how_to_get(GRAFANA)}"
         )
         raise FusionError(f"grafana cannot show the dashboards: {texts}; {remedy}")
 
 
 def unexpected_end(name: str, log: Path) -> FusionError:
     """Return the error for the program ``name``, which has ended by itself."""
-    return FusionError(f"{name} has ended unexpectedly; {_see(log)}")
+    return FusionError(f"{name} exited unexpectedly; {_see(log)}")
 
 
 def problem_of(name: str, error: Exception) -> str:
     """Return the message for any ``error`` at the start of the program ``name``."""
     if isinstance(error, FusionError):
         return str(error)
-    return f"{name} does not start: {str(error) or type(error).__name__}"
+    return f"{name} failed to start: {str(error) or type(error).__name__}"
 
 
 class _Asking:
@@ -150,7 +150,7 @@ def _defects_of_server(program: Program) -> list[_Defect]:
     try:
         answer = request(program.url + READY_PATHS[program.name], timeout_s=_ANSWER_S)
     except NoAnswer as error:
-        return [_Defect(f"it does not answer ({error})", _READY_WITHIN_S)]
+        return [_Defect(f"it is not responding ({error})", _READY_WITHIN_S)]
     if answer.status != HTTPStatus.OK:
         return [_Defect(f"it is not ready ({answer.summary()})", _READY_WITHIN_S)]
     return []
@@ -165,11 +165,11 @@ def _defect_of_data_source(url: str) -> _Defect | None:
     try:
         answer = _ask_data_source(url)
     except NoAnswer as error:
-        return _Defect(f"{subject} does not answer ({error})", _PROVISIONED_WITHIN_S)
+        return _Defect(f"{subject} is not responding ({error})", _PROVISIONED_WITHIN_S)
     if _lacks_plugin(answer):
         command = programs.plugin_command(added_plugins())
-        remedy = f"install it with this command, and then run 'fusion observe':\n{command}"
-        return _Defect("it lacks the plugin for Prometheus data sources", _PLUGIN_WITHIN_S, remedy)
+        remedy = f"install it with this command, then run 'fusion observe':\n{command}"
+        return _Defect("the Prometheus data source plugin is missing", _PLUGIN_WITHIN_S, remedy)
     if answer.status != HTTPStatus.OK or answer.document().get("status") == "ERROR":
         text = f"{subject} cannot query Prometheus ({answer.summary()})"
         return _Defect(text, _PROVISIONED_WITHIN_S)
@@ -219,4 +219,4 @@ def _see(log: Path) -> str:
         return f"see {log}"
     errors = [line for line in lines if "error" in line.lower()]
     printable = "".join(filter(str.isprintable, (errors or lines)[-1]))
-    return f"see {log}, which has: {printable.strip()[:_QUOTED_LENGTH]}"
+    return f"see {log}, which says: {printable.strip()[:_QUOTED_LENGTH]}"

@@ -207,14 +207,14 @@ class PowerSupply:
     def check_present(self, host: str) -> None:
         """Raise ``NotFound`` if ``host`` was removed."""
         if host in self._removed:
-            raise NotFound(f"there is no host {host!r} to switch on or off")
+            raise NotFound(f"there is no host {host!r} to power on or off")
 
     def _slot(self, host: str) -> _Slot:
         if self._closed:
             raise Refused("the datacenter is being shut down")
         slot = self._slots.get(host)
         if slot is None:
-            raise NotFound(f"there is no host {host!r} to switch on or off")
+            raise NotFound(f"there is no host {host!r} to power on or off")
         return slot
 
     async def _still_on(self, slot: _Slot, host: str) -> bool:
@@ -263,7 +263,7 @@ class PowerSupply:
         process: ChassisProcess | None = None
         process = await self._start(slot.chassis, hosts, died)
         if lost:
-            raise FusionError("its process died at once; see its log")
+            raise FusionError("its process died immediately; see its log")
         slot.process = process
 
     def _switches_of(self, slot: _Slot) -> LivePower:

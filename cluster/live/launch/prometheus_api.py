@@ -66,7 +66,7 @@ class PrometheusServer:
         answer = self._post(path, urlencode(form).encode(), _FORM)
         data = answer.document().get("data")
         if not isinstance(data, dict) or data.get(key) is None:
-            raise FusionError(f"Prometheus answers {path} without a {key} ({answer.summary()})")
+            raise FusionError(f"Prometheus's response to {path} has no {key} ({answer.summary()})")
         return data[key]
 
     def _post(self, path: str, body: bytes, headers: Mapping[str, str]) -> HttpAnswer:
@@ -75,12 +75,12 @@ class PrometheusServer:
                 self._url + path, timeout_s=self._timeout_s, body=body, headers=headers
             )
         except NoAnswer as error:
-            raise FusionError(f"Prometheus does not answer: {error}") from error
+            raise FusionError(f"Prometheus is not responding: {error}") from error
         has_wrong_type = (
             answer.status == HTTPStatus.BAD_REQUEST and "expression type" in answer.summary()
         )
         if answer.status == HTTPStatus.UNPROCESSABLE_ENTITY or has_wrong_type:
             raise QueryFailed(answer.document().get("error") or answer.summary())
         if answer.status >= HTTPStatus.MULTIPLE_CHOICES:
-            raise FusionError(f"Prometheus refuses {path} ({answer.summary()})")
+            raise FusionError(f"Prometheus rejected {path} ({answer.summary()})")
         return answer

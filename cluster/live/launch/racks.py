@@ -88,9 +88,9 @@ class Racks(power_pb2_grpc.RacksServicer):
         state = self._record.state
         if state.cabling is not None:
             raise Refused(
-                f"datacenter {state.datacenter} has a network namespace for each host, made at its "
-                "launch, so its hosts cannot change; launch it with spare hosts that have "
-                "'start: false', and power them on later"
+                f"datacenter {state.datacenter} created each host's network namespace at launch, "
+                "so you can't add or remove hosts; launch it with spare hosts that have 'start: "
+                "false', and power them on later"
             )
 
     async def _reserve_spare(self) -> None:

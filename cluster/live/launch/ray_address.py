@@ -26,10 +26,10 @@ _NO_ANSWER = (
     grpc.StatusCode.UNIMPLEMENTED,  # a gRPC server that is not Ray
 )
 _GIVE_TOKEN = (
-    "put its token, which 'ray get-auth-token' prints on its head node, into RAY_AUTH_TOKEN or "
-    "~/.ray/auth_token"
+    "put its token in RAY_AUTH_TOKEN or ~/.ray/auth_token ('ray get-auth-token' on the head node "
+    "prints it)"
 )
-_REMEDY = "start the cluster, correct the address, or leave it out to use this machine alone"
+_REMEDY = "start the cluster, correct the address, or remove it to use only this machine"
 
 
 class RaySilent(Refused):
@@ -61,7 +61,7 @@ def resolve(option: str | None) -> RayAddress | None:
         return None
     Feature.RAY_CLUSTERS.require(origin)
     if obstacle := obstacle_to_ray():
-        raise Refused(f"{origin}: {obstacle}; leave it out")
+        raise Refused(f"{origin}: {obstacle}; remove it")
     found = given == "auto"
     if found:
         file = address_file()
@@ -72,12 +72,12 @@ def resolve(option: str | None) -> RayAddress | None:
                 f"{origin} is 'auto', but there is no record of a Ray cluster here ({file}); "
                 f"{_REMEDY}"
             ) from None
-        origin = f"{origin} 'auto', by way of {file}"
+        origin = f"{origin} 'auto', read from {file}"
     host, _, port = given.rpartition(":")
     if "://" in given or not host or not port.isdecimal() or not 0 < int(port) < 65536:
         raise InvalidInput(
-            f"{origin}: {given!r} is not the address of a Ray cluster; write host:port, for "
-            "example 10.0.0.1:6379"
+            f"{origin}: {given!r} is not a Ray cluster address; expected host:port, for example "
+            "10.0.0.1:6379"
         )
     return RayAddress(given, origin, found)
 
@@ -113,7 +113,7 @@ def probe(where: RayAddress) -> RayAddress:
     try:
         socket.create_connection((host.strip("[]"), int(port)), timeout=PROBE_S).close()
     except OSError as error:
-        reason = error.strerror or "no answer"
+        reason = error.strerror or "no response"
         raise _silent(where, reason.lower()) from error
     if os.environ.get("RAY_USE_TLS") == "1":
         # Further checks would need Ray's own certificates.
@@ -122,7 +122,7 @@ def probe(where: RayAddress) -> RayAddress:
     # The response shows whether the listening server is Ray, and whether it needs a token.
     answer = _answer(where, "")
     if answer in _NO_ANSWER:
-        raise _silent(where, "another program listens there")
+        raise _silent(where, "another program is listening there")
     if answer is not grpc.StatusCode.UNAUTHENTICATED:
         return where
     _check_token(where)
@@ -160,7 +160,7 @@ def _check_token(where: RayAddress) -> None:
         if not token:
             missing.append(f"{_GIVE_TOKEN}; there is none on this machine")
         elif not missing and _answer(where, token) is grpc.StatusCode.UNAUTHENTICATED:
-            missing.append(f"{_GIVE_TOKEN}; the one on this machine is not accepted")
+            missing.append(f"{_GIVE_TOKEN}; the one on this machine was rejected")
     if missing:
         raise Refused(
             f"the Ray cluster at {where.address} (from {where.origin}) requires a "
@@ -187,8 +187,8 @@ def is_loopback_only(where: RayAddress) -> bool:
 
 
 def _silent(where: RayAddress, reason: str) -> RaySilent:
-    stale = "; that file is stale, remove it or" if "by way of" in where.origin else ";"
+    stale = "; that file is stale, remove it or" if "read from" in where.origin else ";"
     return RaySilent(
-        f"no Ray cluster answers at {where.address} ({reason}), which came from "
+        f"no Ray cluster is responding at {where.address} ({reason}); the address came from "
         f"{where.origin}{stale} {_REMEDY}"
     )

@@ -31,8 +31,8 @@ def only_needed_processes() -> Iterator[None]:
     node, file = _node_class(), Path.home() / BOOTSTRAP_FILE
     if not _can_omit_dashboard(node) and not file.is_file():
         raise FusionError(
-            f"version {version('ray')} would send requests to the metadata services of clouds; "
-            f"to prevent that, run: echo '{{}}' > {file}"
+            f"version {version('ray')} would contact cloud metadata services; to prevent that, "
+            f"run: echo '{{}}' > {file}"
         )
     usual = {name: getattr(node, name) for name in _UNUSED if hasattr(node, name)}
     for name in usual:

@@ -81,7 +81,7 @@ class RayShortcuts:
 
         def remains() -> list[RecordedProcess]:
             found = (each for each in listed() if f"{self._folder}/" in each.command)
-            return [RecordedProcess(each.pid, each.started, "a process of Ray") for each in found]
+            return [RecordedProcess(each.pid, each.started, "a Ray process") for each in found]
 
         ray.shutdown()
         process_table.stop_all(remains, 0.0)  # Ray forgets the processes of a failed start

@@ -192,9 +192,9 @@ class RoleProcesses:
             raylet = actor.process and parent(actor.process, "raylet")
             self._record.add_actor(actor.start)
             self._served[actor.name].set()
-            log.info(f"{actor.name} serves", pid=actor.start and actor.start.process.pid)
+            log.info(f"{actor.name} is up", pid=actor.start and actor.start.process.pid)
             reason = await actor.wait_until_ended()
-            log.error(f"the process of {actor.name} died; Ray restarts it", reason=reason)
+            log.error(f"the {actor.name} process died; Ray is restarting it", reason=reason)
             self._record.remove_actor(actor.start)
             is_node_lost = raylet is not None and not alive(raylet)  # then no start is under way
             with nullcontext() if is_node_lost else self._starting(actor.name):
@@ -225,14 +225,14 @@ class RoleProcesses:
 
     def _start_timeout_message(self, name: str) -> str:
         """Return the message for a process that does not serve after ``_START_S``."""
-        late = f"{name} does not serve after {_START_S:.0f} s"
+        late = f"{name} is not up after {_START_S:.0f} s"
         log_file = self._record.folder / "logs" / f"{name}.jsonl"
         if log_file.exists():
-            return f"{late}, though its process runs; see {log_file}"
+            return f"{late}, though its process is running; see {log_file}"
         if self._record.state.ray_address:
             return (
-                f"{late}: Ray has not started its process; see the logs of Ray on that node (Ray "
-                "ends processes, for example, when the memory of a machine is nearly full)"
+                f"{late}: Ray has not started its process; see the Ray logs on that node (Ray "
+                "kills processes when a machine is low on memory, for example)"
             )
         complaint = last_ray_error(Path(self._record.state.ray_folder))
         return f"{late}: Ray has not started its process{complaint and f' ({complaint})'}"

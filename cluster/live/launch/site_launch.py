@@ -34,12 +34,12 @@ def site_to_launch(datacenter: Datacenter, *, second: bool, in_namespaces: bool)
     site = datacenter.second_site
     if site is not None and in_namespaces:
         raise Refused(
-            "second_site: processes in namespaces cannot reach another datacenter; leave out "
-            "--netns, or remove the key"
+            "second_site: processes in namespaces cannot reach another datacenter; remove --netns "
+            "or the key"
         )
     if second:
         if site is None:
-            raise Refused(f"{SECOND_SITE}: the file of {datacenter.name} has no 'second_site'")
+            raise Refused(f"{SECOND_SITE}: {datacenter.name}'s file has no 'second_site'")
         same_ports = site.datacenter.first_port == datacenter.first_port
         datacenter = replace(
             site.datacenter,
@@ -94,8 +94,8 @@ async def groups_at(run: RunState) -> list[pb.SiteGroup]:
         )
     except grpc.aio.AioRpcError as failure:
         raise Refused(
-            f"{run.datacenter} may run VMs of {other_site(run.folder)}, and does not answer; wait "
-            f"for it, or shut it down with 'fusion down -d {run.datacenter}'"
+            f"{run.datacenter} is not responding and may be running {other_site(run.folder)}'s "
+            f"VMs; wait for it, or shut it down with 'fusion down -d {run.datacenter}'"
         ) from failure
     finally:
         await network.close()

@@ -136,4 +136,4 @@ async def leave(ray: RayConnection) -> None:
         async with asyncio.timeout(_LEAVE_S):  # noqa: TID251 - time has ended
             await ray.leave()
     except TimeoutError:
-        log.error("leaving the Ray cluster takes too long; exiting without it")
+        log.error("disconnecting from the Ray cluster is taking too long; exiting anyway")

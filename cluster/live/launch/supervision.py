@@ -104,7 +104,7 @@ class Supervision:
         report(LaunchProgress(LaunchStep.VRM, 0, 1, "starting the VRM and the storage arrays"))
         await self.wait_for_pinned()
         where = self._record.state.vrm_address
-        report(LaunchProgress(LaunchStep.VRM, 1, 1, f"the VRM answers at {where}"))
+        report(LaunchProgress(LaunchStep.VRM, 1, 1, f"the VRM is responding at {where}"))
         watch = LaunchWatch(
             self._datacenter, self._placement.network(), self.supply, report, self._record.clock
         )

@@ -33,8 +33,8 @@ class Cables:
         """Create all namespaces and links; errors name ``option``. Raises ``FusionError``."""
         if len(layout.chassis) > _MOST_PORTS:
             raise InvalidInput(
-                f"{option}: a bridge has {_MOST_PORTS} ports, too few for the "
-                f"{len(layout.chassis)} processes of hosts; pack more hosts into a process with "
+                f"{option}: a bridge has only {_MOST_PORTS} ports, not enough for "
+                f"{len(layout.chassis)} host processes; pack more hosts into each process with "
                 "hosts_per_process"
             )
         netns.check(option)

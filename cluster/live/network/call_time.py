@@ -32,8 +32,8 @@ def measure_p99_s(port: int) -> float:
         return asyncio.run(_measured(f"{LOOPBACK}:{port}"))
     except grpc.aio.AioRpcError as failure:
         raise FusionError(
-            f"processes cannot call each other on this machine ({failure.details()}); allow "
-            f"connections to {LOOPBACK}, which a firewall may block"
+            f"processes on this machine can't connect to each other ({failure.details()}); check "
+            f"that no firewall is blocking connections to {LOOPBACK}"
         ) from failure
 
 
@@ -42,10 +42,10 @@ def check_lease(lease_s: float, speed: float, p99_s: float) -> None:
     least_wall_s = CALLS_PER_LEASE * p99_s
     if lease_s / speed < least_wall_s:
         raise InvalidInput(
-            f"speed: {speed:g} makes a lease of {format_duration(lease_s)} last "
-            f"{lease_s / speed:.3g} s of wall time, but it has to last {least_wall_s:.3g} s: "
-            f"{CALLS_PER_LEASE} calls of {1000 * p99_s:.1f} ms (p99 on this machine); use a speed "
-            f"up to {lease_s / least_wall_s:.3g}, or a longer storage.lease"
+            f"speed: at {speed:g}, a {format_duration(lease_s)} lease lasts {lease_s / speed:.3g} "
+            f"s of wall time, but it must last {least_wall_s:.3g} s: {CALLS_PER_LEASE} calls of "
+            f"{1000 * p99_s:.1f} ms (p99 on this machine); use a speed up to "
+            f"{lease_s / least_wall_s:.3g}, or a longer storage.lease"
         )
 
 

@@ -56,7 +56,7 @@ class Forwarder:
             self._server = await asyncio.start_server(self._accept, host, int(port))
         except OSError as error:
             raise FusionError(
-                f"port {port} is taken; stop what uses it, or choose others with 'first_port' in "
+                f"port {port} is in use; free it up, or choose other ports with 'first_port' in "
                 "the datacenter file"
             ) from error
 

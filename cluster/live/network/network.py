@@ -190,8 +190,8 @@ class LiveNetwork:
                 raise FusionError(f"{name} needs mutual TLS to listen on {address}")
         except RuntimeError as error:
             raise FusionError(
-                f"{name} cannot listen on {address}: the port is taken; stop what uses it, "
-                "or choose others with 'first_port' in the datacenter file"
+                f"{name} cannot listen on {address}: the port is in use; free it up, or choose "
+                "other ports with 'first_port' in the datacenter file"
             ) from error
 
     async def close(self) -> None:

@@ -68,7 +68,7 @@ class RunFilesService(RunFilesServicer):
     async def CopyFiles(self, request: CopyFilesRequest, context: Any) -> AsyncIterator[FilePart]:
         check_call(context, self._token)
         if request.only_ended and not self._have_roles_ended():
-            raise Refused("its processes have not ended")
+            raise Refused("its processes haven't exited")
         yield FilePart()
         parts = _parts_of(self._run, request.patterns)
         while (part := await asyncio.to_thread(next, parts, None)) is not None:
@@ -156,7 +156,7 @@ def keep_stores(run: RunState, wanted: Wanted) -> None:
     draft = target.with_suffix(".new")
     if not target.exists():
         target.mkdir(mode=0o700, parents=True)
-        unfinished = dict.fromkeys(wanted, "the copy had not ended at the shutdown")
+        unfinished = dict.fromkeys(wanted, "the copy hadn't finished at shutdown")
         write_private(target / _ABSENT, json.dumps(unfinished))
     write_private(draft / _ABSENT, json.dumps(gather(run, wanted, draft)))
     shutil.rmtree(target, ignore_errors=True)
@@ -182,7 +182,9 @@ def _parts_from(run: RunState, machine: str, request: CopyFilesRequest) -> Itera
             yield from stub.CopyFiles(request, metadata=token_metadata(Path(run.folder)))
         except grpc.RpcError as failure:
             is_silent = failure.code() is grpc.StatusCode.UNAVAILABLE
-            raise FusionError("it does not answer" if is_silent else failure.details()) from failure
+            raise FusionError(
+                "it is not responding" if is_silent else failure.details()
+            ) from failure
 
 
 def _parts_of(run: Path, patterns: Iterable[str]) -> Iterator[FilePart]:

@@ -31,7 +31,7 @@ def token_metadata(run: Path) -> tuple[tuple[str, str]]:
 def check_token(given: str, token: str) -> None:
     """Raise ``Refused`` unless ``given`` is the ``token`` of the run."""
     if not compare_digest(given.encode(), token.encode()):
-        raise Refused("the request does not have the token of this run")
+        raise Refused("the request doesn't include this run's token")
 
 
 def check_call(context: Any, token: str) -> None:

@@ -78,7 +78,7 @@ def check_token_beyond_this_machine(*, ray_asks_for_token: bool) -> None:
     """Raise ``Refused`` where a Ray on several machines has no token authentication."""
     if not ray_asks_for_token:
         raise Refused(
-            "the Ray cluster has nodes on other machines and no token authentication; start it "
+            "the Ray cluster spans several machines but has no token authentication; start it "
             "with RAY_AUTH_MODE=token, and set this variable here too"
         )
 
@@ -90,9 +90,9 @@ def from_environment() -> Tls:
         path = os.environ.get(variable, "")
         if not path:
             raise Refused(
-                f"the Ray cluster has nodes on other machines, which needs mutual TLS, but "
-                f"{variable} is not set; set {', '.join(_VARIABLES)} to PEM files that are on "
-                f"every node (the certificate names '{COMMON_NAME}')"
+                "the Ray cluster spans several machines, which requires mutual TLS, but "
+                f"{variable} is not set; set {', '.join(_VARIABLES)} to PEM files that exist on "
+                f"every node (the certificate must name '{COMMON_NAME}')"
             )
         if not Path(path).is_file():
             raise Refused(f"{variable}: there is no file {path}")

@@ -52,7 +52,7 @@ class _Turn:
         if self._waited_s == 0.0:
             asyncio.get_running_loop().call_soon(self._renew)
         if self._waited_s >= in_all_s:
-            raise NoAnswer("could not decide about so many VMs at once", blameless=True)
+            raise NoAnswer("couldn't handle that many VMs at once", blameless=True)
         try:
             yield min(most_s, in_all_s - self._waited_s)
         finally:

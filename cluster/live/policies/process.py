@@ -97,7 +97,7 @@ class PolicyProcess:
         self._is_behind = True
         if coming.cancel():
             raise NoAnswer(_BUSY, blameless=True)
-        raise NoAnswer("did not answer in time")
+        raise NoAnswer("did not respond in time")
 
     def stopwatch(self) -> ProcessStopwatch:
         """Return a watch of the time that the process takes; a busy machine does not add to it."""
@@ -146,7 +146,7 @@ class PolicyProcess:
                 process.wait()
             except Exception:  # a policy has written to the pipe, or its objects are in the answer
                 self._end()
-                raise self._failed("sent an answer that cannot be read") from None
+                raise self._failed("sent an unreadable response") from None
         raise self._failed(self._end(limit_s))
 
     def _load(self) -> None:
@@ -168,7 +168,7 @@ class PolicyProcess:
                 process.wait()
         if process.returncode is not None or loaded.mistake:
             why = self._end(self._setup.limit_s)
-            raise self._failed(loaded.mistake or f"{why} while it was loaded")
+            raise self._failed(loaded.mistake or f"{why} while loading")
         self.loaded = loaded
         self._ready.set()
         self._log.info("policies loaded", pid=process.pid)
@@ -177,7 +177,7 @@ class PolicyProcess:
     def _failed(self, why: str) -> NoAnswer:
         """Count a failure, and have the process started again, perhaps after a rest."""
         if self._is_over:
-            return NoAnswer("was ended together with the VRM", blameless=True)
+            return NoAnswer("was stopped along with the VRM", blameless=True)
         self._log.warning("policies failed", why=why)
         self._failures, self._why = self._failures + 1, why
         rests = self._failures >= PATIENCE
@@ -196,7 +196,7 @@ class PolicyProcess:
         """Return the reason why there is no process now."""
         if self._rests:
             return NoAnswer(f"{self._why}; {_RESTS}")
-        return NoAnswer("is being loaded", blameless=True)
+        return NoAnswer("is still loading", blameless=True)
 
     def _start_again(self) -> None:
         with suppress(RuntimeError):  # the VRM has ended
@@ -215,8 +215,8 @@ class PolicyProcess:
         if has_exceeded_processor_time(code) or late:
             return _too_slow(limit_s)
         if code < 0:
-            return f"was ended by signal {-code} ({signal.Signals(-code).name})"
-        return f"ended its process with exit code {code}"
+            return f"was killed by signal {-code} ({signal.Signals(-code).name})"
+        return f"exited with code {code}"
 
     @contextmanager
     def _limited(self, limit_s: float) -> Iterator[None]:
@@ -240,4 +240,4 @@ class PolicyProcess:
 
 
 def _too_slow(limit_s: float) -> str:
-    return f"did not answer within {limit_s:g} s"
+    return f"did not respond within {limit_s:g} s"

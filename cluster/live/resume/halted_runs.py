@@ -48,7 +48,7 @@ def halt_and_save(run: RunState, folder: Path) -> None:
     with tempfile.TemporaryDirectory(dir=own) as stores:
         needed = {} if is_halted else dict.fromkeys(_needed(run), ())
         if absent := _absent(run, gather(run, needed, Path(stores))):
-            raise Refused(f"--keep: {absent}; nothing has ended")
+            raise Refused(f"--keep: {absent}; nothing was stopped")
         try:
             if alive(run.launcher):
                 _halt(run)
@@ -59,17 +59,17 @@ def halt_and_save(run: RunState, folder: Path) -> None:
                 raise FusionError(absent)
             _drop_incomplete(run, failures, Path(stores))
             if lost := roles_without_data(load_datacenter(own), LiveStores(Path(stores))):
-                raise FusionError(f"no machine that answers has the data of {', '.join(lost)}")
+                raise FusionError(f"no responding machine has the data for {', '.join(lost)}")
             gather_record(run, Path(stores))
             # A machine whose folder had to be copied may have lost its power.
             save_run(own, folder, Path(stores), complete=not any(own.glob(f"{COPIES}/*")))
         except (FusionError, OSError, KeyboardInterrupt) as error:
             state = "may have stopped" if end_of(own) is None else "has stopped"
             raise FusionError(
-                f"{run.datacenter} {state}, but is not saved: "
-                f"{str(error) or 'the command was interrupted'}. Its stores stay on "
-                f"their machines, so try again with 'fusion down --keep -d {run.datacenter}', or "
-                f"discard them with 'fusion down'. If a machine's relay has ended, first copy its "
+                f"{run.datacenter} {state}, but wasn't saved: "
+                f"{str(error) or 'the command was interrupted'}. Its stores are still on their "
+                f"machines, so try again with 'fusion down --keep -d {run.datacenter}', or "
+                "discard them with 'fusion down'. If a machine's relay has exited, first copy its "
                 f"folder {own.name} to {own / COPIES}/ADDRESS"
             ) from error
         finally:
@@ -80,7 +80,7 @@ def absent_policies(run: Path) -> Iterator[str]:
     """Yield a sentence for each policy that a resume needs, and that only another machine has."""
     for file in policy_files(load_datacenter(run)):
         if not file.is_file() and (copy := stored_copy(run, file)).is_file():
-            yield f"a resume on this machine needs the policy {file}; copy it from {copy}"
+            yield f"to resume on this machine, you need the policy {file}; copy it from {copy}"
 
 
 def _holders(stores: Path) -> dict[str, str]:
@@ -112,10 +112,10 @@ def _halt(run: RunState) -> None:
     until_s = time.monotonic() + _HALT_S  # noqa: TID251 - time ends
     while halt_is_requested(folder):
         if time.monotonic() > until_s or not alive(run.launcher):  # noqa: TID251 - time ends
-            raise FusionError("the relay of this machine does not answer")
+            raise FusionError("this machine's relay is not responding")
         time.sleep(_POLL_S)
     if end_of(folder) is None:
-        raise FusionError("Ray does not end its processes")
+        raise FusionError("Ray failed to stop its processes")
 
 
 def _drop_incomplete(run: RunState, failures: dict[str, str], stores: Path) -> None:

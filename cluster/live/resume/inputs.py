@@ -41,15 +41,15 @@ def check_policies(datacenter: Datacenter) -> None:
     for file in policy_files(datacenter):
         if not file.is_file():
             raise Refused(
-                f"datacenter {datacenter.name} has the policy {file}, which is missing; put it "
-                "back there"
+                f"datacenter {datacenter.name} uses the policy {file}, which is missing; restore "
+                "that file"
             )
 
 
 def changes_since(inputs: LaunchInputs) -> Iterator[str]:
     """Yield a warning for each file that has changed since it was an input."""
     for files, effect in (
-        (inputs.source, "a resume continues the datacenter as it was launched"),
+        (inputs.source, "the datacenter resumes as it was launched"),
         (inputs.policies, "the current version of the policy is used"),
     ):
         for path, digest in digests_of(map(Path, files)).items():

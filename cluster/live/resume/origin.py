@@ -64,7 +64,7 @@ def find_origin(source: str, state: str, datasets: Path | None = None) -> Resume
     is_file = bool(source) and source not in known and (is_path(source) or source in scenarios())
     # The option defaults to this variable, which is no reason for a refusal.
     if datasets not in (None, Path(os.environ.get("FUSION_DATASETS", ""))) and not is_file:
-        raise Refused("--datasets: a saved state already includes its traces; leave the option out")
+        raise Refused("--datasets: a saved state already includes its traces; remove the option")
     began = present_date()
     written = load(source, datasets=datasets) if is_file else None
     name = written.name if written is not None else source or _only(known)
@@ -94,7 +94,7 @@ def _only(names: list[str]) -> str:
     if not names:
         raise NotFound("no datacenter has run yet; launch one without --resume")
     if len(names) > 1:
-        raise Refused(f"several datacenters can be resumed ({', '.join(names)}); name one of them")
+        raise Refused(f"several datacenters can be resumed ({', '.join(names)}); specify one")
     return names[0]
 
 
@@ -139,8 +139,8 @@ def _read(folder: Path) -> ResumeOrigin:
         return ResumeOrigin(folder, runs.datacenter_of(folder), launch_record(folder).inputs)
     except FusionError as error:
         raise Refused(
-            f"{file_of(folder)} is missing or damaged, or was written by a newer version of "
-            "fusion; use that one, or choose a saved state with --state"
+            f"{file_of(folder)} is missing, damaged or from a newer version of fusion; use that "
+            "version, or choose a saved state with --state"
         ) from error
 
 
@@ -156,7 +156,7 @@ def _check_unchanged(source: str, written: Datacenter, origin: ResumeOrigin) -> 
         return
     changed = f"{source} or its base" if len(digests) > 1 else source
     raise Refused(
-        f"{changed} has changed since {launched.name} was launched, and a resume cannot change a "
-        f"datacenter; continue it as it was with 'fusion up {launched.name} --resume', or launch "
-        "the file without --resume"
+        f"{changed} has changed since {launched.name} was launched, and a datacenter can't be "
+        f"changed when it's resumed; resume it as it was with 'fusion up {launched.name} "
+        "--resume', or launch the file without --resume"
     )

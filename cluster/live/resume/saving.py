@@ -26,8 +26,8 @@ def check_single_site(run: Path) -> None:
     """Raise ``Refused`` if the datacenter of a run is one of two sites."""
     if other := other_site(run):
         raise Refused(
-            f"the datacenter has a second site, {other}, and both states would have to match; "
-            "such a datacenter cannot be saved or resumed"
+            f"the datacenter can't be saved or resumed because it has a second site, {other}, and "
+            "both states would have to match"
         )
 
 
@@ -41,8 +41,8 @@ def make_room(run: Path, stores: Iterable[str], parent: Path) -> None:
     free, needed = free_bytes(parent), size_bytes + LEAST_FREE_BYTES
     if free is not None and free < needed:
         raise Unwritten(
-            f"the disk of {parent} is full: {format_size(free)} are free, and saving needs "
-            f"{format_size(needed)}; make room, and try again"
+            f"the disk holding {parent} is full: {format_size(free)} free, but saving needs "
+            f"{format_size(needed)}; free up space and try again"
         )
     with reported(parent):
         parent.mkdir(mode=0o700, exist_ok=True)

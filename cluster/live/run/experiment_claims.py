@@ -61,8 +61,8 @@ def check_unclaimed(datacenters: Iterable[str]) -> None:
 def in_use(datacenter: str, experiment: str, where: str) -> Refused:
     """Return the refusal of a second experiment; ``where`` locates the command of the first."""
     return Refused(
-        f"the experiment {experiment} ({where}) is using the datacenter {datacenter}, and two "
-        "experiments would disturb each other; try again when it has ended"
+        f"experiment {experiment} ({where}) is already using datacenter {datacenter}, and two "
+        "experiments would interfere with each other; try again when it has finished"
     )
 
 

@@ -33,8 +33,8 @@ def notes_on_former_rules(datacenter: str) -> list[str]:
     if former is None or not any(former.glob(OWN_RULES)):
         return []
     return [
-        "the last run had your own rules, which a resume doesn't keep; add them with "
-        f"'fusion observe {datacenter} --rules FILE'"
+        "the last run used your own rules, which aren't kept on resume; add them with 'fusion "
+        f"observe {datacenter} --rules FILE'"
     ]
 
 

@@ -144,13 +144,13 @@ def _role_of(node: str) -> str:
 
 
 def _metrics_of(name: str) -> str:
-    return f"the metrics of {name}"
+    return f"{name}'s metrics"
 
 
 def _check_names(hosts: Sequence[HostSpec], ours: AbstractSet[str]) -> None:
     for host in hosts:
         if host.name in ours:
             raise InvalidInput(
-                f"hosts: {host.name!r} is reserved for another component of the datacenter; "
-                "rename the host"
+                f"hosts: {host.name!r} is reserved for another datacenter component; rename the "
+                "host"
             )

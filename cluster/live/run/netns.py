@@ -27,9 +27,11 @@ def check(option: str) -> None:
     """Raise ``Refused``, naming ``option``, where this process cannot create namespaces."""
     Feature.NETWORK_NAMESPACES.require(option)
     if os.geteuid() != 0:
-        raise Refused(f"{option}: network namespaces need root; run it as root, or leave it out")
+        raise Refused(f"{option}: network namespaces need root; run as root, or remove the option")
     if shutil.which("ip") is None:
-        raise Refused(f"{option}: the program 'ip' is missing; install iproute2, or leave it out")
+        raise Refused(
+            f"{option}: the 'ip' program is missing; install iproute2, or remove the option"
+        )
 
 
 def new(option: str) -> int:
@@ -39,8 +41,8 @@ def new(option: str) -> int:
             _call("unshare", _CLONE_NEWNET)
         except OSError as error:
             raise Refused(
-                f"{option}: the kernel refuses a network namespace ({error.strerror}), as in a "
-                "container without CAP_SYS_ADMIN; leave it out"
+                f"{option}: the kernel refused to create a network namespace ({error.strerror}), "
+                "which happens in containers without CAP_SYS_ADMIN; remove the option"
             ) from error
         return os.open(_OF_THIS_THREAD, os.O_RDONLY)
 
@@ -83,7 +85,7 @@ def ip(namespace: str, lines: Sequence[str]) -> None:
         )
     if done.returncode != 0:
         errors = "; ".join(done.stderr.split("\n")).strip("; ")
-        raise FusionError(f"ip(8) failed in the commands from {lines[0]!r} on: {errors}")
+        raise FusionError(f"ip(8) failed in the commands starting with {lines[0]!r}: {errors}")
 
 
 def _call(name: str, *arguments: int) -> None:

@@ -41,7 +41,7 @@ def identify(pid: int, what: str) -> RecordedProcess:
     """
     found = status_of(pid)
     if found is None:
-        raise ProcessLookupError(f"process {pid} ({what}) has ended")
+        raise ProcessLookupError(f"process {pid} ({what}) has exited")
     return RecordedProcess(pid, found.started, what)
 
 
@@ -121,7 +121,7 @@ def stop_all(find: Callable[[], list[RecordedProcess]], grace_s: float) -> None:
         now = wall_clock.monotonic()
         if now > deadline:
             names = ", ".join(f"{process.what} ({process.pid})" for process in left)
-            raise TimeoutError(f"cannot end {names}")
+            raise TimeoutError(f"cannot stop {names}")
         if now > ask_until:
             for process in left:
                 send(process, signals.KILL)

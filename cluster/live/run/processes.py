@@ -114,7 +114,7 @@ def remove_leftovers(state: RunState) -> None:
     try:
         _stop_all(lambda: processes_of(state), _ASK_S)
     except TimeoutError as error:
-        raise FusionError(f"datacenter {state.datacenter}: {error}; end them by hand") from error
+        raise FusionError(f"datacenter {state.datacenter}: {error}; kill them manually") from error
     remove_ray_folder(state)
     if state.libvirt is not None:
         state.libvirt.remove()
@@ -167,8 +167,8 @@ def check_can_be_ended(state: RunState) -> None:
     _check_launcher_known(state)
     if state.embedded and alive(state.launcher):
         raise Refused(
-            f"datacenter {state.datacenter} is simulated within a Python program (pid "
-            f"{state.launcher.pid}); close it there, or end that program"
+            f"datacenter {state.datacenter} is simulated inside a Python program (pid "
+            f"{state.launcher.pid}); close it there, or stop that program"
         )
 
 
@@ -176,8 +176,8 @@ def _check_launcher_known(state: RunState) -> None:
     if presence_of(state.launcher) is Presence.UNKNOWN:
         raise Refused(
             f"datacenter {state.datacenter} may still be running, but its launcher (pid "
-            f"{state.launcher.pid}) cannot be inspected; try again, or check that process and end "
-            "it by hand"
+            f"{state.launcher.pid}) cannot be inspected; try again, or check that process and "
+            "kill it manually"
         )
 
 
@@ -193,8 +193,9 @@ def _shut_down_everywhere(state: RunState, grace_s: float) -> None:
     outcome, text = shut_down_by_ray(state.ray_address, "--namespace", state.supervisor)
     if outcome in (RayShutdown.FAILED, RayShutdown.REFUSED):
         raise FusionError(
-            f"datacenter {state.datacenter} runs on other machines, and cannot be ended from this "
-            f"one ({text}); start the Ray node here, or run 'fusion down' on another machine"
+            f"datacenter {state.datacenter} is running on other machines and can't be stopped "
+            f"from this one ({text}); start the Ray node here, or run 'fusion down' on another "
+            "machine"
         )
 
 
@@ -208,6 +209,6 @@ def shut_down_by_ray(address: str, *options: str) -> tuple[RayShutdown, str]:
         text=True,
         check=False,
     )
-    *_, last = ["Ray has ended the attempt", *done.stdout.splitlines()]
+    *_, last = ["Ray aborted the attempt", *done.stdout.splitlines()]
     known = done.stdout and done.returncode in set(RayShutdown)
     return RayShutdown(done.returncode) if known else RayShutdown.FAILED, last

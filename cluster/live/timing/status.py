@@ -13,16 +13,16 @@ from fusion.errors import Refused
 def follows_wall_clock(datacenter: str) -> Refused:
     """Return the error for a change of the time of a datacenter without a time keeper."""
     return Refused(
-        f"the time of {datacenter} follows the wall clock, since it runs on several machines; "
-        "a pause or another speed needs a datacenter on one machine"
+        f"{datacenter} runs on several machines, so its time follows the wall clock; you can only "
+        "pause or change speed on a single machine"
     )
 
 
 def cannot_advance(datacenter: str) -> Refused:
     """Return the error for a jump of the time of a live datacenter."""
     return Refused(
-        f"the time of {datacenter} cannot be advanced, since it runs in real processes; launch it "
-        "with a higher --speed, or on one machine with 'fusion up --world simulated'"
+        f"{datacenter} runs in real processes, so its time can't be advanced; launch it with a "
+        "higher --speed, or on one machine with 'fusion up --world simulated'"
     )
 
 

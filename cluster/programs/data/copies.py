@@ -64,7 +64,7 @@ class Copies:
             self._expected.setdefault(order.snapshot, _Expected(guest))
             self._use_pauses()
         elif why := await asyncio.shield(self._task_of(guest, order)):
-            raise Refused(f"the DATA of VM {order.vm} cannot be copied: {why}")
+            raise Refused(f"can't copy VM {order.vm}'s DATA: {why}")
 
     async def save(self, request: Request) -> None:
         """Write all folders, as they are at one instant, to an archive. Raises ``Unwritten``."""
@@ -135,7 +135,7 @@ class Copies:
             guest.data.mkdir(mode=0o700, parents=True, exist_ok=True)
             await _prepare(guest.data, kept)
         took_s = time.monotonic() - began_s
-        text = f"has a copy of its DATA, which took {1000 * took_s:.0f} ms"
+        text = f"had its DATA copied in {1000 * took_s:.0f} ms"
         guest.note("copied", text, took_s=round(took_s, 4))
         if guest.machine is not None and guest.status.state.executes:
             self._supervisor.note_delay(guest, began_s)
@@ -159,7 +159,7 @@ class Copies:
         ancestor = self._owners.ancestor_of(source)
         for number, vm in new:
             clone = await self._owners.add_clone(number, vm, ancestor)
-            clone.note("cloned", f"has the program of {source.name}, and a copy of its DATA")
+            clone.note("cloned", f"got {source.name}'s program and a copy of its DATA")
 
     async def _wait_for_deletion(self, guest: Guest) -> None:
         try:
@@ -167,7 +167,7 @@ class Copies:
                 await guest.until(lambda: guest in self._owners.deleted)
         except TimeoutError:
             raise Refused(
-                f"the name {guest.name} belongs to the program of another VM; choose another"
+                f"the name {guest.name} is used by another VM's program; choose another"
             ) from None
 
 
@@ -197,10 +197,10 @@ async def _restore(guest: Guest, kept: Path, prepared: Path) -> None:
         await _prepare(kept, prepared)
     former = kept.with_name(".former")
     await _remove(former)
-    guest.power_off("it returns to a snapshot")
-    async with guest.held("it returns to a snapshot"):
+    guest.power_off("it is reverting to a snapshot")
+    async with guest.held("it is reverting to a snapshot"):
         _replace(guest.data, prepared, former)
-    guest.note("restored", "has the DATA of a snapshot again")
+    guest.note("restored", "had its DATA restored from a snapshot")
     await _remove(former)
 
 

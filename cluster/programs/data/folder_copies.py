@@ -25,7 +25,7 @@ def check_room(folder: Path, needed_bytes: int) -> None:
     """Raise ``OSError`` if a copy into ``folder`` would fill its disk."""
     free = shutil.disk_usage(folder).free
     if free < (needed := needed_bytes + RESERVE_BYTES):
-        sizes = f"{format_size(free)} are free, and {format_size(needed)} are needed"
+        sizes = f"{format_size(free)} free, {format_size(needed)} needed"
         raise OSError(errno.ENOSPC, f"the disk is full: {sizes}")
 
 

@@ -48,13 +48,13 @@ def check_effect(what: str, effect: Parameters) -> None:
         return
     if (effect.latency_s or effect.jitter_s) and not has_netem():
         raise Refused(
-            f"{what}: this kernel has no netem, so it cannot delay the packets of real programs; "
-            f"load the module sch_netem, or name only other planes ({_OTHER_PLANES})"
+            f"{what}: this kernel has no netem, so it can't delay real programs' packets; load "
+            f"the sch_netem module, or limit the fault to other planes ({_OTHER_PLANES})"
         )
     if effect.duplication and not _works("nft", "-f", "-", text=copy_rules(["lo"])):
         raise Refused(
-            f"{what}: this kernel cannot duplicate the packets of real programs; use Linux 5.16 "
-            f"or later, or name only other planes ({_OTHER_PLANES})"
+            f"{what}: this kernel can't duplicate real programs' packets; use Linux 5.16 or "
+            f"later, or limit the fault to other planes ({_OTHER_PLANES})"
         )
 
 

@@ -155,6 +155,6 @@ class Switch:
             await self._bridge.limit_sending(guest.link.name, machine, limit)
         except FusionError as error:
             if guest.spec.root:  # it may have renamed or deleted its card
-                guest.note("unlimited", f"sends without the limit of its port: {error}")
+                guest.note("unlimited", f"is sending without its port's rate limit: {error}")
             elif machine.is_on:  # otherwise it has just ended, and needs no limit
                 raise

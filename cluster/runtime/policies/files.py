@@ -51,8 +51,8 @@ def used() -> PolicyFiles:
     size = sum(path.stat().st_size for path in _models)
     if size > MOST_BYTES:
         raise Refused(
-            f"policies have {size / 2**30:.1f} GiB of models beside them, and other machines get "
-            "at most 1 GiB; use this machine alone, without --ray-address"
+            f"the policies come with {size / 2**30:.1f} GiB of models, but at most 1 GiB can be "
+            "sent to other machines; run on this machine only, without --ray-address"
         )
     models = {path: path.read_bytes() for path in sorted(_models)}
     return PolicyFiles(dict(_texts), models, Path.cwd(), Path("~").expanduser())

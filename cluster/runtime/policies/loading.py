@@ -84,7 +84,9 @@ class PolicySource:
         """
         placement, _ = self.make_for_cluster()
         if placement is None:
-            raise InvalidInput(f"policy {self.title}: {self.name} plans, and places no VMs")
+            raise InvalidInput(
+                f"policy {self.title}: {self.name} makes plans but doesn't place VMs"
+            )
         return placement
 
     def make_for_cluster(self) -> tuple[PlacementPolicy | None, PlanningAgent | None]:
@@ -101,8 +103,8 @@ class PolicySource:
             return None, planner
         if not callable(place):
             raise InvalidInput(
-                f"policy {self.title}: {self.name} has no method place(request, hosts); "
-                "give it one, or name a function"
+                f"policy {self.title}: {self.name} has no method place(request, hosts); add one, "
+                "or specify a function"
             )
         built_in = POLICIES[self.built_in] if isinstance(policy, PlacementAgent) else None
         adapted = _Adapted(place, patience)
@@ -195,10 +197,10 @@ def read(reference: str) -> PolicySource:
         raise InvalidInput(f"policy {path} cannot be read: {error.strerror}") from None
     except (SyntaxError, ValueError) as error:
         line = f", line {error.lineno}" if isinstance(error, SyntaxError) else ""
-        raise InvalidInput(f"policy {path}{line}: this is not Python: {error}") from None
+        raise InvalidInput(f"policy {path}{line}: not valid Python: {error}") from None
     names = _names(tree)
     if name not in names:
-        has = f"it has {', '.join(names)}" if names else "it has no class and no function"
+        has = f"it has {', '.join(names)}" if names else "it has no classes or functions"
         raise InvalidInput(f"policy {path} has no {name}; {has}")
     sha256, models = hashlib.sha256(text).hexdigest(), models_of(path, tree)
     return PolicySource(path, name, sha256, code, text, models)
@@ -296,7 +298,7 @@ def explained(error: BaseException, path: Path) -> str:
 def _parts(written: str) -> tuple[Path, str]:
     path, colon, name = written.rpartition(":")
     if not colon or not path.endswith(".py") or not name.isidentifier():
-        raise InvalidInput(f"{written!r} names no policy; write for example best_fit.py:BestFit")
+        raise InvalidInput(f"{written!r} doesn't name a policy; for example, best_fit.py:BestFit")
     return expanded(path), name
 
 

@@ -26,14 +26,14 @@ _ANSWER_S = 60.0
 
 async def _attach(address: str, wanted: str, *known: str) -> str:
     """Return why a datacenter gives no relay. Raises ``FusionError`` if Ray cannot be asked."""
-    where = ray_address.probe(ray_address.RayAddress(address, "the Ray node of this machine"))
+    where = ray_address.probe(ray_address.RayAddress(address, "this machine's Ray node"))
     async with joined_ray(where, "fusion-attach") as ray:
         for namespace, name in (await supervised_runs(ray)).items():
             is_wanted = wanted in ("", name) and namespace not in known
             if is_wanted and (reason := await _ask_supervisor(ray, namespace)):
                 return (
-                    f"datacenter {name} runs elsewhere, and has no relay here: {reason}; use one "
-                    "of its machines, or end it with 'fusion down --ray-address auto'"
+                    f"datacenter {name} is running elsewhere and has no relay here: {reason}; use "
+                    "one of its machines, or stop it with 'fusion down --ray-address auto'"
                 )
         return ""
 
@@ -43,12 +43,12 @@ async def _ask_supervisor(ray: RayConnection, namespace: str) -> str:
     own, *_ = await ray.nodes()
     actors = {actor.name: actor for actor in await ray.find(namespace)}
     if SUPERVISOR not in actors:
-        return "its supervisor has ended"
+        return "its supervisor has exited"
     try:
         async with asyncio.timeout(_ANSWER_S):  # noqa: TID251 - a relay is elsewhere
             failure = await actors[SUPERVISOR].insist("attach", own.id)
     except TimeoutError:
-        return f"its supervisor does not answer within {_ANSWER_S:.0f} s"
+        return f"its supervisor didn't respond within {_ANSWER_S:.0f} s"
     except Exception as error:
         return error_summary(error)
     return "" if failure is None else str(failure)

@@ -82,7 +82,11 @@ class FaultBook:
                 try:
                     self._healed.keep(written.name, written.fault, min(until_s), struck)
                 except OSError as error:  # a full disk must not keep a fault active
-                    log.error("replays will lack a fault", fault=written.name, reason=str(error))
+                    log.error(
+                        "a fault will be missing from replays",
+                        fault=written.name,
+                        reason=str(error),
+                    )
             self._records.remove(written.name)
         self._marks = self._records.marks()
         if healed:
@@ -181,10 +185,10 @@ class FaultBookService(FaultBookServicer):
         try:
             unnamed = written_of("", json.loads(request.record))
         except (ValueError, TypeError, KeyError, AssertionError) as error:
-            raise InvalidInput(f"this is not the record of a fault ({error!r})") from error
+            raise InvalidInput(f"not a valid fault record ({error!r})") from error
         # A supervisor that has hung finds requests whose commands have given up.
         if self._clock.now() - unnamed.fault.at_s > ANSWER_S / 2 * self._clock.speed:
-            raise Refused("the supervisor has received the fault too late; try again")
+            raise Refused("the supervisor received the fault too late; try again")
         try:
             name = self._book.write(unnamed)
         except OSError as error:

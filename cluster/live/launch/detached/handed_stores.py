@@ -22,7 +22,7 @@ def take_stores(run: RunState, machine: str, pattern: str) -> None:
     except OSError as error:
         failure = str(error)
     if failure:
-        raise FusionError(f"the stores of the resume cannot be copied from {machine}: {failure}")
+        raise FusionError(f"the stores needed to resume can't be copied from {machine}: {failure}")
     for file in folder.glob(pattern):
         if file.stem == node_state_store.NAME:
             # Otherwise the node would take this machine for its own after a power failure.

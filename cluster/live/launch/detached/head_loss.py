@@ -14,7 +14,7 @@ def too_old(version: str) -> str:
     if tuple(map(int, re.findall(r"\d+", version)[:2])) >= _FIRST_WITH_FOLDER:
         return ""
     needed = ".".join(map(str, _FIRST_WITH_FOLDER))
-    return f"Ray {version} is too old to keep its tables in a folder, which needs {needed} or later"
+    return f"Ray {version} is too old to keep its tables in a folder (that needs {needed} or later)"
 
 
 def note_on_head(version: str, variables: Mapping[str, str]) -> str:
@@ -24,8 +24,8 @@ def note_on_head(version: str, variables: Mapping[str, str]) -> str:
     reason = too_old(version)
     if not reason and variables.get("RAY_gcs_storage") != "rocksdb":
         reason = "Ray keeps its tables in memory"
-    remedy = "'fusion docs ray-clusters' has the remedy"
+    remedy = "see 'fusion docs ray-clusters' for the fix"
     return (
         reason
-        and f"the datacenter cannot survive the loss of Ray's head, because {reason}; {remedy}"
+        and f"the datacenter won't survive losing the Ray head node, because {reason}; {remedy}"
     )

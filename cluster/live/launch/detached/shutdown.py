@@ -43,7 +43,7 @@ async def end_datacenter(ray: RayConnection, namespace: str, last: str = "") -> 
             for actor in sorted(later, key=lambda actor: actor.name == last):
                 await actor.kill()
     except TimeoutError:
-        log.error("Ray does not end the processes of the datacenter", within_s=_ALL_S)
+        log.error("Ray failed to stop the datacenter's processes", within_s=_ALL_S)
 
 
 async def halt_datacenter(ray: RayConnection, namespace: str) -> None:
@@ -52,7 +52,7 @@ async def halt_datacenter(ray: RayConnection, namespace: str) -> None:
         async with asyncio.timeout(_ALL_S):  # noqa: TID251 - time has ended
             await _halt(ray, namespace, "")
     except TimeoutError:
-        log.error("Ray does not end the roles of the datacenter", within_s=_ALL_S)
+        log.error("Ray failed to stop the datacenter's roles", within_s=_ALL_S)
 
 
 async def supervised_runs(ray: RayConnection) -> dict[str, str]:
@@ -69,7 +69,7 @@ async def machines_with_relays(ray: RayConnection, datacenter: str) -> set[str]:
     try:
         actors = await ray.actor_names()
     except Exception as error:
-        log.error("Ray does not list its actors", reason=error_summary(error))
+        log.error("Ray failed to list its actors", reason=error_summary(error))
         return set()
     machines = set()
     for namespace, name in actors:
@@ -84,7 +84,7 @@ async def has_supervisor(ray: RayConnection, namespace: str) -> bool:
     try:
         return any(actor.name == SUPERVISOR for actor in await ray.find(namespace))
     except Exception as error:
-        log.error("Ray does not list its actors", reason=error_summary(error))
+        log.error("Ray failed to list its actors", reason=error_summary(error))
         return True
 
 
@@ -117,7 +117,7 @@ async def _answering(relays: list[LiveActor], method: str) -> list[LiveActor]:
             async with asyncio.timeout(_RELAY_S):  # noqa: TID251 - time has ended
                 await relay.ask(method)
         except Exception as error:  # its machine is lost
-            log.error("a relay does not answer", relay=relay.name, reason=error_summary(error))
+            log.error("a relay is not responding", relay=relay.name, reason=error_summary(error))
             return False
         return True
 
@@ -134,7 +134,7 @@ def main() -> int:
     try:
         where = ray_address.resolve(options.address)
         if where is None:
-            raise InvalidInput("--ray-address: write the host:port of a Ray cluster, or 'auto'")
+            raise InvalidInput("--ray-address: expected a Ray cluster's host:port, or 'auto'")
         print(asyncio.run(_shut_down(ray_address.probe(where), options.name, options.namespace)))
     except ray_address.RaySilent as error:
         print(error)
@@ -152,7 +152,7 @@ def main() -> int:
 
 async def _shut_down(where: ray_address.RayAddress, name: str | None, wanted: str | None) -> str:
     if not raylets():
-        raise Refused("no node of Ray runs on this machine")  # Ray would try for a minute
+        raise Refused("no Ray node is running on this machine")  # Ray would try for a minute
     async with joined_ray(where, "fusion-down") as ray:
         running = {
             namespace: datacenter
@@ -160,15 +160,15 @@ async def _shut_down(where: ray_address.RayAddress, name: str | None, wanted: st
             if name in (None, datacenter) and wanted in (None, namespace)
         }
         if not running:
-            which = f"datacenter {name} does not run" if name else "no datacenter runs"
+            which = f"datacenter {name} is not running" if name else "no datacenter is running"
             raise NothingRuns(f"{which} with a supervisor on the Ray cluster at {where.address}")
         names = sorted(set(running.values()))
         if len(names) > 1:
-            raise Refused(f"several datacenters are running ({', '.join(names)}); name one")
+            raise Refused(f"several datacenters are running ({', '.join(names)}); specify one")
         for namespace in running:
             await end_datacenter(ray, namespace)
             if left := await ray.find(namespace):
-                raise FusionError(f"Ray does not end {', '.join(actor.name for actor in left)}")
+                raise FusionError(f"Ray failed to stop {', '.join(actor.name for actor in left)}")
         return names[0]
 
 

@@ -62,7 +62,7 @@ class ForkServer:
         if self.path.exists():
             return ""
         lines = self._output.read_text(encoding="utf-8", errors="replace").splitlines()
-        return lines[-1] if lines else "see raylet.err in the logs of Ray"
+        return lines[-1] if lines else "see raylet.err in the Ray logs"
 
     def close(self) -> None:
         """End the server; its copies go on."""
