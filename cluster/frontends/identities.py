@@ -48,7 +48,7 @@ class Urns:
         """Return the identity in the URN or URI of an object of ``kind``, such as ``hosts``."""
         parts = self.parts(written)
         if len(parts) < 2 or parts[-2] != kind:
-            raise not_found(f"{written} is none of the {kind}")
+            raise not_found(f"{written} is not one of the {kind}")
         return parts[-1]
 
 

@@ -33,7 +33,7 @@ async def read_body(request: Request) -> bytes:
             elif received > _DISCARDED_BYTES:
                 break
     except ClientDisconnect:
-        raise invalid("the connection ended within the body") from None
+        raise invalid("the connection closed before the body was complete") from None
     if received > LIMIT_BYTES:
         raise _too_large()
     return b"".join(kept)

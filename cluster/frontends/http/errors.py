@@ -61,7 +61,7 @@ def unavailable(text: str) -> HttpError:
 
 
 def internal() -> HttpError:
-    return HttpError(500, "10000010", "internal error; see the log of the REST interface")
+    return HttpError(500, "10000010", "internal error; see the REST API log")
 
 
 def http_error_of(error: FusionError | grpc.aio.AioRpcError, *, written: bool = True) -> HttpError:
@@ -73,9 +73,9 @@ def http_error_of(error: FusionError | grpc.aio.AioRpcError, *, written: bool = 
         if refusal := management_refusal(error):
             return unavailable(refusal)
         if error.code() in NO_ANSWER:
-            return unavailable("the VRM does not answer; try again later")
+            return unavailable("the VRM is not responding; try again later")
         if error.code() is grpc.StatusCode.ALREADY_EXISTS:
-            return refused(error.details() or "it exists already")
+            return refused(error.details() or "it already exists")
         error = error_of(error, "the VRM")
     if isinstance(error, InvalidInput) and not written:
         return refused(str(error))

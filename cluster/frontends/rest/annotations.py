@@ -75,5 +75,5 @@ def refuse_changes(
             continue
         if not body.equals(key, present.get(name)):
             raise unsupported(
-                f"{key}: the emulator changes only {', '.join(changeable)} of a {noun}"
+                f"{key}: the emulator can only change a {noun}'s {', '.join(changeable)}"
             )

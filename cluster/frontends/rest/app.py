@@ -191,9 +191,11 @@ def _authorise(context: Context, route: Route, request: Request, user: str | Non
     if route.right is None:
         return
     if user is None:
-        raise not_logged_in(f"log in first: the header {_TOKEN} has no token of an open session")
+        raise not_logged_in(
+            f"log in first: the {_TOKEN} header doesn't contain a valid session token"
+        )
     if route.right not in context.accounts.rights_of(user):
-        raise forbidden(f"{user} lacks the right {route.right}")
+        raise forbidden(f"{user} doesn't have the {route.right} permission")
     site = request.path_params.get("site", context.urns.site_id)
     if site not in (context.urns.site_id, context.urns.site):  # some clients write the URN here
         raise not_found(f"there is no site {site}")
@@ -218,7 +220,7 @@ async def _answer_unrouted(request: Request, error: Exception) -> Response:
     path, method = request.url.path, request.method
     if isinstance(error, HTTPException) and error.status_code == 405:
         return error_response(wrong_method(f"{path} does not support {method}"))
-    return error_response(not_found(f"the emulator has no {method} {path}"))
+    return error_response(not_found(f"the emulator doesn't support {method} {path}"))
 
 
 def error_response(error: HttpError) -> Response:

@@ -111,7 +111,7 @@ class Call:
         """The JSON object that the client sent; empty if there is none."""
         value = self.json
         if not isinstance(value, dict):
-            raise invalid("the body has to be a JSON object")
+            raise invalid("the body must be a JSON object")
         return Fields(value)
 
     @cached_property

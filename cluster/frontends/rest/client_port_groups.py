@@ -27,7 +27,7 @@ async def client_port_groups(call: Call) -> list[network_pb2.PortGroup]:
 async def keep_port_group(call: Call, group: network_pb2.PortGroup) -> network_pb2.PortGroup:
     """Store a port group. Raises ``FusionError`` if it cannot exist."""
     if group.subnet:
-        raise Refused("subnetUrn: this datacenter has no subnets; write 'networks' into its file")
+        raise Refused("subnetUrn: this datacenter has no subnets; add 'networks' to its file")
     parse_vlans(group.vlans)
     settings = json_format.MessageToJson(group, indent=None)
     await annotate(call, (_KIND, group.name), {_SETTINGS: settings})

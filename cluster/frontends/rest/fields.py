@@ -56,7 +56,7 @@ class Fields:
             return "true" if value else "false"
         if isinstance(value, int | float):
             return str(value)
-        raise invalid(f"{self._place}{name}: expected a text")
+        raise invalid(f"{self._place}{name}: expected a string")
 
     def name(self, name: str = "name") -> str | None:
         """Return a text that names an object, with the limits of the product."""
@@ -65,8 +65,8 @@ class Fields:
             return None
         if not value.strip() or len(value) > LONGEST_NAME or _BREAKS.search(value):
             raise invalid(
-                f"{self._place}{name}: use 1 to {LONGEST_NAME} characters, without line breaks and "
-                "not only spaces"
+                f"{self._place}{name}: must have 1 to {LONGEST_NAME} characters, with no line "
+                "breaks, and can't be blank"
             )
         return value
 
@@ -122,7 +122,7 @@ class Fields:
         found = []
         for number, value in enumerate(self._list(name)):
             if isinstance(value, bool) or not isinstance(value, str | int):
-                raise invalid(f"{self._place}{name}[{number}]: expected a text")
+                raise invalid(f"{self._place}{name}[{number}]: expected a string")
             found.append(str(value))
         return found
 

@@ -84,7 +84,7 @@ async def store_image(
         if labels_of_volume(volume).get(IMAGE) == address
     ]
     if before and not overwrite:
-        raise refused(f"there is an image {address} already; set isOverwrite to replace it")
+        raise refused(f"image {address} already exists; set isOverwrite to replace it")
     for volume in before:
         order = volumes_pb2.VolumeOrder(request_id=call.request_id(), volume=volume.id)
         await ended(call, await call.ask(call.stub(VolumesStub).DeleteVolume, order))

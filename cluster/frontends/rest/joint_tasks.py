@@ -44,7 +44,7 @@ def joint_view(call: Call, identity: str, views: Mapping[str, Json]) -> Json:
     parts = [views[part] for part in parts_of(identity)]
     refused = [part for part in words[3:] if not part.startswith("t-")]
     reasons = [part["reason"] for part in parts if part["status"] == "failed"]
-    reasons += [f"VM {vm} stayed: it cannot migrate" for vm in refused]
+    reasons += [f"VM {vm} was not moved: it cannot migrate" for vm in refused]
     under_way = any(part["status"] not in ("success", "failed") for part in parts)
     ended = "failed" if reasons else "success"
     reason = "; ".join(filter(None, reasons)) or None

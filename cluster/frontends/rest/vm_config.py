@@ -37,7 +37,7 @@ def given_name(body: Fields) -> str:
     """Return the name in the body of a request that needs one."""
     name = body.name()
     if name is None:
-        raise invalid("name: missing; give the VM a name")
+        raise invalid("name: missing; the VM needs a name")
     return name
 
 
@@ -84,7 +84,7 @@ def changed_size(spec: common_pb2.VmSpec, config: Fields) -> list[str]:
 
     quantity = cpu.integer("quantity")
     if quantity is not None and not 0 < quantity < 1 << 16:
-        raise invalid(f"cpu.quantity: {quantity} vCPUs are not possible")
+        raise invalid(f"cpu.quantity: {quantity} is not a valid number of vCPUs")
     put("vcpus", quantity, lambda value: setattr(spec, "vcpus", int(value)))
     put("memory_bytes", _bytes(memory, "quantityMB"), lambda v: setattr(spec, "memory_bytes", v))
     put(
@@ -162,7 +162,7 @@ def size_of(disk: Fields) -> int:
     """Return the bytes of a disk or volume."""
     size_gb = disk.number("quantityGB")
     if size_gb is None or not 0 < size_gb < math.ldexp(1, 32):
-        raise invalid("quantityGB: give a size in GB")
+        raise invalid("quantityGB: specify a size in GB")
     return round(size_gb * GIB)
 
 

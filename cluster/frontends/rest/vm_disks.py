@@ -190,7 +190,7 @@ async def clone_disks(call: Call, source: common_pb2.VmSpec, count: int) -> Clon
             disk = await _wanted_disk(call, fields, number, usual_bytes=usual_bytes)
             found.added.append(disk)
             if urn and count > 1:
-                raise invalid("volumeUrn: several clones cannot have the same volume")
+                raise invalid("volumeUrn: clones can't share the same volume")
             continue
         copied.add(place)
         volume, store = source.volumes[place], datastore_of(call, fields)

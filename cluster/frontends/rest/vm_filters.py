@@ -222,7 +222,7 @@ def _by_scope(call: Call, value: str) -> Test:
         "portgroups": lambda row: identity in _port_groups(row),
     }
     if kind not in tests:
-        raise invalid(f"scope: {value} has no VMs; give a {', '.join(tests)} URN")
+        raise invalid(f"scope: {value} has no VMs; use a {', '.join(tests)} URN")
     return tests[kind]
 
 

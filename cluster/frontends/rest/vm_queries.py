@@ -151,7 +151,7 @@ async def location(call: Call, written: str | None) -> tuple[str, str]:
         raise invalid("location: expected the URN of a cluster or host")
     clusters = (await call.ask(call.vrm.ListClusters, vrm_pb2.ListClustersRequest())).clusters
     if len(clusters) != 1:
-        raise invalid("location: there are several clusters; give the URN of one, or of a host")
+        raise invalid("location: there are several clusters; specify a cluster or host URN")
     return clusters[0].name, ""
 
 

@@ -140,7 +140,8 @@ class DomainAnswers:
     def _affected(self, domain: Domain, flags: int) -> Machine:
         if flags & LIVE and flags & CONFIG:
             raise LibvirtError(
-                Code.INVALID_ARGUMENT, "ask for the running VM or for its next start, not for both"
+                Code.INVALID_ARGUMENT,
+                "request either the live or the persistent configuration, not both",
             )
         return self._found.affected(domain, flags)
 

@@ -68,7 +68,7 @@ class EventAnswers:
     def _register(self, event: int, uuid: bytes | None) -> int:
         if len(self._callbacks) >= _MOST_CALLBACKS:
             raise LibvirtError(
-                Code.OPERATION_INVALID, f"a client has at most {_MOST_CALLBACKS} callbacks"
+                Code.OPERATION_INVALID, f"a client can have at most {_MOST_CALLBACKS} callbacks"
             )
         number = next(self._numbers)
         self._callbacks[number] = _Callback(event, uuid)

@@ -48,7 +48,8 @@ class Found:
         machine = self.running(domain) if flags & LIVE else self.known(domain)
         if flags & CONFIG and machine.transient:
             raise LibvirtError(
-                Code.OPERATION_INVALID, f"{machine.name} is transient, and has no next start"
+                Code.OPERATION_INVALID,
+                f"{machine.name} is transient, so it has no persistent configuration",
             )
         return machine
 

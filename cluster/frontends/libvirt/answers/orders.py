@@ -14,7 +14,8 @@ from cluster.frontends.libvirt.protocol.xdr import Parameter
 
 def _client_migrates() -> LibvirtError:
     return LibvirtError(
-        Code.INVALID_ARGUMENT, "the VRM moves VMs, not the client: use virsh migrate --live --p2p"
+        Code.INVALID_ARGUMENT,
+        "only the VRM can move VMs, not the client: use virsh migrate --live --p2p",
     )
 
 
@@ -78,7 +79,9 @@ class OrderAnswers:
     async def domain_set_vcpus_flags(self, domain: Domain, count: int, flags: int) -> None:
         machine = self._resizable(domain, flags)
         if flags & MAXIMUM and count > (await self._host.at_next_start(machine)).vcpus:
-            raise _unsupported("give a VM a limit above its vCPUs, and needs none: omit --maximum")
+            raise _unsupported(
+                "set a vCPU maximum above the current count, and doesn't need one: omit --maximum"
+            )
         await self._resize(machine, Size.VCPUS, count, flags)
 
     async def domain_set_memory(self, domain: Domain, kib: int) -> None:
@@ -93,7 +96,7 @@ class OrderAnswers:
     def _resizable(self, domain: Domain, flags: int) -> Machine:
         machine = self._found.affected(domain, flags)
         if flags & MAXIMUM and _is_for_now(machine, flags):
-            raise _unsupported("change the maximum of a running VM: give --config alone")
+            raise _unsupported("change a running VM's maximum: use only --config")
         return machine
 
     async def _resize(self, machine: Machine, size: Size, value: int, flags: int) -> None:
@@ -125,7 +128,7 @@ class OrderAnswers:
         if machine.active:  # a host would have nothing left of it but the running guest
             raise LibvirtError(
                 Code.OPERATION_INVALID,
-                f"cannot undefine {machine.name} while it runs: stop it first",
+                f"cannot undefine {machine.name} while it is running: stop it first",
             )
         await self._host.delete(machine)
 

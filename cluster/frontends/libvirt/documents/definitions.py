@@ -113,7 +113,7 @@ def _disks(root: Element, pools: Sequence[Pool]) -> Iterator[str]:
         elif path := names.get("file") or names.get("dev"):
             yield path
         else:
-            raise bad_document(f"disk {number} names no file or volume")
+            raise bad_document(f"disk {number} doesn't specify a file or volume")
 
 
 def _is_emulated(disk: Element) -> bool:

@@ -41,7 +41,7 @@ def parsed(text: str) -> Element:
     """
     size = len(text.encode(errors="replace"))
     if size > LONGEST:
-        raise bad_document(f"{size} bytes are more than {LONGEST}")
+        raise bad_document(f"{size} bytes exceeds the limit of {LONGEST}")
     builder, parser = TreeBuilder(), expat.ParserCreate()
     parser.buffer_text = True
     parser.StartElementHandler = builder.start
@@ -58,7 +58,7 @@ def parsed(text: str) -> Element:
         level = [child for parent in level for child in parent]
         if not level:
             return root
-    raise bad_document(f"more than {DEEPEST} elements within each other")
+    raise bad_document(f"elements are nested more than {DEEPEST} deep")
 
 
 def _refuse_types(*_: object) -> None:

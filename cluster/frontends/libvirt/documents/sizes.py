@@ -14,7 +14,7 @@ def whole_number(text: str | None, what: str, most: int, least: int = 1) -> int:
     stripped = (text or "").strip()[:30]
     # Python reads more forms of numbers than the documents have.
     if not (stripped.isascii() and stripped.isdigit() and least <= int(stripped) <= most):
-        raise bad_document(f"{what}: {stripped!r} is no number from {least} to {most}")
+        raise bad_document(f"{what}: {stripped!r} is not a number from {least} to {most}")
     return int(stripped)
 
 

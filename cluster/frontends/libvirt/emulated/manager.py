@@ -130,7 +130,7 @@ class Manager:
             return await asyncio.wrap_future(asyncio.run_coroutine_threadsafe(work, self.loop))
         except grpc.aio.AioRpcError as failure:
             if failure.code() in NO_ANSWER:
-                why = management_refusal(failure) or "the VRM does not answer"
+                why = management_refusal(failure) or "the VRM is not responding"
                 raise Unreachable(why) from failure
             text = failure.details() or failure.code().name
             if failure.code() in _CODES:

@@ -118,7 +118,7 @@ class Orders:
     async def create_running(self, wanted: Wanted) -> Machine:
         """Create a VM and start it. One that does not start is deleted."""
         if wanted.name in self._busy:
-            raise Refused(f"another client creates or deletes a VM {wanted.name}")
+            raise Refused(f"another client is creating or deleting VM {wanted.name}")
         self._busy.add(wanted.name)
         try:
             number = self._number_of(await self.create(wanted))

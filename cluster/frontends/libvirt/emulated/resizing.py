@@ -34,8 +34,8 @@ async def resize(
     if more and not accepts(vm_from_message(before.spec), field, grows=more > 0):
         # The VRM would put the change off until the next start.
         raise Refused(
-            f"the guest of {before.spec.name} does not accept this change while it runs; give "
-            "--config alone, and restart it"
+            f"{before.spec.name}'s guest doesn't accept this change while it is running; use only "
+            "--config, then restart it"
         )
     await _order(manager, vm, size, value, at_restart=False)
     if not lasting and next_size(before, size) != value:
@@ -56,4 +56,4 @@ async def _order(manager: Manager, vm: str, size: Size, value: int, *, at_restar
     try:
         await manager.do(lambda vrm: vrm.vms.ReconfigureVm, order)
     except Refused as refusal:
-        raise Refused(str(refusal).replace("add --at-restart", "give --config alone")) from None
+        raise Refused(str(refusal).replace("add --at-restart", "use only --config")) from None

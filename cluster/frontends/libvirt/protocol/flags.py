@@ -52,10 +52,10 @@ OBEYED = {
 
 _STARTS = {
     0x1: "start a VM paused",
-    0x2: "start a VM for as long as you stay",
+    0x2: "destroy a VM when you disconnect",
     0x8: "start a VM without its stored memory",
 }
-_BY_AGENT = {0x2: "ask an agent in the guest"}
+_BY_AGENT = {0x2: "query a guest agent"}
 
 #: What refused flags ask for, where users are likely to give them.
 _WISHES = {
@@ -69,10 +69,10 @@ _WISHES = {
         0x20: "leave a VM paused at its destination",
         0x40: "copy volumes, which all hosts share",
         0x400: "move a VM that is off",
-        0x800: "choose the compression, which 'fusion vm migrate' can",
-        0x2000: "choose how a migration converges, which 'fusion vm migrate' can",
+        0x800: "choose the compression; use 'fusion vm migrate'",
+        0x2000: "choose how a migration converges; use 'fusion vm migrate'",
     },
-    "StorageVolDelete": {0x1: "overwrite a volume", 0x2: "delete the snapshots of a volume"},
+    "StorageVolDelete": {0x1: "overwrite a volume", 0x2: "delete a volume's snapshots"},
 }
 
 _VALIDATE = 1

@@ -53,7 +53,7 @@ _OWN = re.compile(r"uuid|\.ip$|\.mac$|\.portId$", re.IGNORECASE)
 async def clone_vm(call: Call) -> Json:
     if call.body.boolean("isTemplate"):
         if await find_template(call, call.path["vm"]) is not None:
-            raise unsupported("the emulator makes templates of VMs only")
+            raise unsupported("the emulator can only make templates from VMs")
         return await make_template(call, await find_vm(call))
     (vm,), (task,) = await _cloned(call, 1)
     return call.started(task, "vms", vm.id)
@@ -93,7 +93,7 @@ async def _source(call: Call) -> common_pb2.VmSpec:
 async def clone_many(call: Call) -> Json:
     count = call.body.integer("vmSize") or 1
     if not 0 < count < 1 << 31:
-        raise invalid(f"vmSize: {count} clones are not possible")
+        raise invalid(f"vmSize: can't create {count} clones")
     _, tasks = await _cloned(call, count)
     return joint(call, "vm.clone", ("vms", call.path["vm"]), [task.id for task in tasks])
 

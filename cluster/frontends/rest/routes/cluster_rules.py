@@ -149,7 +149,7 @@ async def _rules(call: Call) -> dict[str, pb.PlacementRule]:
 def _vm_name(call: Call, vm: Fields, names: Mapping[str, str]) -> str:
     urn = vm.text("urn") or vm.text("vmUrn")
     if urn is None:
-        raise invalid("vms: each needs the urn of a VM")
+        raise invalid("vms: each entry needs a VM urn")
     identity = call.urns.identity(urn, "vms")
     if identity not in names:
         raise not_found(f"cluster {call.path['cluster']} has no VM {urn}")

@@ -59,7 +59,7 @@ async def get_use_of_all_vms(call: Call) -> Json:
 @routes.post(f"{SITE}/clusters", Right.MANAGE_HOSTS)
 @routes.delete(CLUSTER, Right.MANAGE_HOSTS)
 async def refuse_changes(call: Call) -> Json:
-    raise unsupported("the clusters of the emulator are those of its datacenter file")
+    raise unsupported("clusters can only be defined in the datacenter file")
 
 
 async def cluster_of(call: Call) -> vrm_pb2.Cluster:

@@ -58,7 +58,7 @@ async def get_customization(call: Call) -> Json:
 @routes.post(f"{SITE}/{KIND}", Right.MANAGE_VMS)
 async def create_customization(call: Call) -> Json:
     if call.body.name() is None:
-        raise invalid("name: give the customization a name")
+        raise invalid("name: the customization needs a name")
     parts = await add_object(call, KIND, labels=_packed(_without_passwords(call.json)))
     return joint(call, "customization.create", (KIND, parts[-1])) | call.urns.both(*parts)
 

@@ -98,7 +98,7 @@ async def _views_in_scope(call: Call, stores: Sequence[vrm_pb2.Datastore]) -> li
         case ("hosts" | "clusters" as kind, name):
             hosts = await hosts_in(call, kind, name)
             return await _views(call, [store for store in stores if is_reached(store, hosts)])
-    raise invalid("scope: give the URN of a cluster, host or datastore")
+    raise invalid("scope: expected a cluster, host or datastore URN")
 
 
 @routes.get(DATASTORE)
@@ -140,7 +140,7 @@ async def create_datastore(call: Call) -> Json:
     """Create a datastore on a free device. All hosts reach it, whichever the client names."""
     name = call.body.name()
     if not name:
-        raise invalid("name: missing; give the datastore a name")
+        raise invalid("name: missing; the datastore needs a name")
     if host := call.body.text("hostUrn"):
         query = vrm_pb2.ListHostsQuery(names=[call.urns.identity(host, "hosts")])
         await call.ask(call.vrm.ListHosts, query)
@@ -158,8 +158,8 @@ async def expand_datastore(call: Call) -> Json:
     (store,), unit = await datastores(call, call.path["datastore"]), await _free_unit(call)
     if unit.array != store.array:
         raise invalid(
-            f"storageUnitUrn: {unit.name} is on array {unit.array}, and datastore {store.name} on "
-            f"{store.array}; the devices of a datastore are on one array"
+            f"storageUnitUrn: {unit.name} is on array {unit.array}, but datastore {store.name} is "
+            f"on {store.array}; a datastore's devices must all be on one array"
         )
     order = DatastoreOrder(
         request_id=call.request_id(), datastore=store.name, devices=[unit.device]
@@ -170,11 +170,11 @@ async def expand_datastore(call: Call) -> Json:
 async def _free_unit(call: Call) -> Unit:
     urn = call.body.text("storageUnitUrn")
     if not urn:
-        raise invalid("storageUnitUrn: missing; give the URN of a free storage unit")
+        raise invalid("storageUnitUrn: missing; specify the URN of a free storage unit")
     unit = await find_unit(call, urn)
     if unit.parts:
         raise refused(
-            f"storage unit {unit.name} belongs to {', '.join(unit.parts)}; give a free one"
+            f"storage unit {unit.name} belongs to {', '.join(unit.parts)}; choose a free one"
         )
     return unit
 

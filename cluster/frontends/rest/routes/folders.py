@@ -83,11 +83,11 @@ async def vms_in_folder(call: Call, identity: str) -> list[vrm_pb2.Vm]:
 async def create_folder(call: Call) -> Json:
     name, kind = call.body.name(), call.body.integer("type") or 0
     if name is None:
-        raise invalid("name: give the folder a name")
+        raise invalid("name: the folder needs a name")
     parent = await _parent(call)
     for labels in (await annotations_below(call, "folders")).values():
         if (labels["name"], labels.get("parentObjUrn", call.urns.site)) == (name, parent):
-            raise refused(f"name: there is a folder {name} already")
+            raise refused(f"name: folder {name} already exists")
     labels = {"name": name, "type": str(kind), "parentObjUrn": parent}
     parts = await add_object(call, "folders", labels=labels)
     return joint(call, "folder.create", ("folders", parts[-1])) | _urns(call, parts[-1])
@@ -110,7 +110,7 @@ async def modify_folder(call: Call) -> Json:
     if call.body.text("parentObjUrn") is not None:
         labels["parentObjUrn"] = await _parent(call)
         if labels["parentObjUrn"] in await folder_and_below(call, identity):
-            raise refused("parentObjUrn: a folder cannot be in itself")
+            raise refused("parentObjUrn: a folder cannot contain itself")
     await annotate(call, ("folders", identity), labels)
     return joint(call, "folder.modify", ("folders", identity))
 
@@ -128,13 +128,13 @@ async def delete_folder(call: Call) -> Json:
 async def move_into_folder(call: Call) -> Json:
     """Move VMs into a folder, or out of all if it is the site."""
     if call.body.integer("elementType") not in (None, _OF_VMS):
-        raise unsupported("elementType: folders take VMs only (1)")
+        raise unsupported("elementType: folders can only contain VMs (type 1)")
     parts = call.urns.parts(call.body.text("parentFolderUrn") or call.urns.site)
     if parts:
         await find_object(call, "folders", call.urns.identity(call.urns.of(*parts), "folders"))
     ids = [call.urns.identity(urn, "vms") for urn in call.body.listed("elementUrns")]
     if not ids:
-        raise invalid("elementUrns: give the URNs of VMs")
+        raise invalid("elementUrns: expected VM URNs")
     vms = (await call.ask(call.vrm.ListVms, vrm_pb2.ListVmsQuery(vms=ids))).vms
     folder = {"parentObjUrn": call.urns.of(*parts) if parts else ""}
     tasks = [(await relabel(call, vm, folder)).id for vm in vms]

@@ -104,7 +104,7 @@ async def _inside(call: Call, found: list[Json], scope: str) -> list[Json]:
         inside = {host.spec.name for host in hosts if [host.spec.cluster] == identity}
         return [gpu for gpu in found if gpu["hostName"] in inside]
     if kind:
-        raise invalid("scope: give the URN of a cluster, host or VM")
+        raise invalid("scope: expected a cluster, host or VM URN")
     return found
 
 

@@ -57,7 +57,7 @@ async def page_of_hosts(call: Call, found: list[vrm_pb2.Host]) -> Json:
     if status is not None:
         found = [host for host in found if STATUS.get(host.state, "unknown") == status.lower()]
     if call.query.integer("resourceGroupFlag") not in (None, 1):
-        raise invalid("resourceGroupFlag: expected 1 (in no group), as all hosts are")
+        raise invalid("resourceGroupFlag: expected 1, because hosts are never in a group")
     return call.page(
         "hosts",
         found,
@@ -155,7 +155,7 @@ async def add_host(call: Call) -> Json:
     """Add a host with the hardware of another in its cluster. Passwords are not kept."""
     name, cluster = call.body.text("name"), call.body.text("clusterUrn")
     if not name:
-        raise invalid("name: the new host needs one")
+        raise invalid("name: the new host needs a name")
     texts = {key: text for key in _GIVEN if (text := call.body.text(key))}
     for violation in label_violations([*texts.items()]):
         raise invalid(violation.sentence)
@@ -190,10 +190,12 @@ async def _check_address(call: Call, written: str) -> None:
     try:
         address = ip_address(written)
     except ValueError:
-        raise invalid(f"ip: {written!r} is no IP address") from None
+        raise invalid(f"ip: {written!r} is not an IP address") from None
     texts = await annotations_below(call, "hosts")
     if is_assigned(address) or any(labels.get("ip") == written for labels in texts.values()):
-        raise invalid(f"ip: {written} is taken, or kept for other hosts; give another, or none")
+        raise invalid(
+            f"ip: {written} is in use or reserved for other hosts; choose another, or omit it"
+        )
 
 
 async def host_of(call: Call) -> vrm_pb2.Host:
@@ -218,7 +220,7 @@ async def hosts_in_scope(call: Call) -> list[vrm_pb2.Host]:
         return []  # hosts outside clusters
     kind, *identity = call.urns.parts(scope) or ("",)
     if len(identity) != 1 and kind:
-        raise invalid("scope: give the URN of a cluster, host, switch or datastore")
+        raise invalid("scope: expected a cluster, host, switch or datastore URN")
     if kind == "clusters":
         request.cluster = identity[0]
     elif kind == "hosts":
@@ -231,7 +233,7 @@ async def hosts_in_scope(call: Call) -> list[vrm_pb2.Host]:
         if uplinks and not request.names:
             return []
     elif kind:
-        raise invalid("scope: give the URN of a cluster, host, switch or datastore")
+        raise invalid("scope: expected a cluster, host, switch or datastore URN")
     return await _ask(call, request)
 
 

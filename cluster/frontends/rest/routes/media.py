@@ -20,7 +20,7 @@ routes = Routes()
 async def insert_disc(call: Call) -> Json:
     path = call.body.text("devicePath")
     if path is None:
-        raise invalid("devicePath: give the path of an ISO file")
+        raise invalid("devicePath: specify the path of an ISO file")
     now = call.date(await recorder_of(call.context).now_s()) or ""
     return await _relabelled(call, {"cdRom.path": path, "cdRom.time": now})
 
@@ -52,7 +52,7 @@ async def eject_tools(call: Call) -> Json:
 async def accept_data(call: Call) -> Json:
     """Accept a file for the guest, which has no files."""
     if call.body.text("fileName") is None:
-        raise invalid("fileName: give the path of the file")
+        raise invalid("fileName: specify the file's path")
     call.body.text("vmData")
     return joint(call, "vm.upload", ("vms", (await find_vm(call)).id))
 

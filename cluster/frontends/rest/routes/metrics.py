@@ -70,7 +70,7 @@ async def get_past_metrics(call: Call) -> Json:
     spans = [_span(each) for _, each in asked]
     if sum(map(len, spans)) > MOST_VALUES:
         raise invalid(
-            f"more than {MOST_VALUES} values; ask for a shorter time or a longer interval"
+            f"more than {MOST_VALUES} values; request a shorter time range or a longer interval"
         )
     recorder = recorder_of(call.context)
     await recorder.sample()
@@ -160,10 +160,10 @@ async def get_time(call: Call) -> Json:
 def _object(call: Call, each: Fields) -> Wanted:
     urn = each.text("urn")
     if urn is None:
-        raise invalid("urn: give the URN of a cluster, host, VM or datastore")
+        raise invalid("urn: expected a cluster, host, VM or datastore URN")
     kind, *rest = call.urns.parts(urn) or ("",)
     if kind not in KINDS or len(rest) != 1:
-        raise not_found(f"{urn} is no cluster, host, VM or datastore")
+        raise not_found(f"{urn} is not a cluster, host, VM or datastore")
     return Wanted(kind, rest[0], urn)
 
 
@@ -193,7 +193,7 @@ def _span(each: Fields) -> range:
     if interval not in INTERVALS:
         raise invalid(f"interval: expected one of {', '.join(map(str, INTERVALS))}")
     if start is None or end is None or not 0 <= start <= end < 1 << 40:
-        raise invalid("startTime and endTime: expected seconds since 1970, in this order")
+        raise invalid("startTime and endTime: expected seconds since 1970, with the start first")
     step = int(interval)
     return range(math.ceil(start / step) * step, math.ceil(end), step)
 

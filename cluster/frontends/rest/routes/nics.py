@@ -85,7 +85,7 @@ async def _nic(call: Call) -> tuple[vrm_pb2.Vm, Json]:
     for nic in view["vmConfig"]["nics"]:
         if str(nic["sequenceNum"]) == call.path["nic"]:
             return vm, nic
-    raise not_found(f"VM {vm.id} has no network card {call.path['nic']}")
+    raise not_found(f"VM {vm.id} has no NIC {call.path['nic']}")
 
 
 @routes.put(NIC, Right.MANAGE_VMS)
@@ -94,7 +94,7 @@ async def modify_nic(call: Call) -> Json:
     (vm, nic), body, index = await _nic(call), call.body, call.path["nic"]
     mac = body.text("mac")
     if mac is not None and mac.lower() != nic["mac"].lower():
-        raise unsupported("mac: the emulator chooses the addresses of network cards")
+        raise unsupported("mac: the emulator assigns MAC addresses itself")
     urn = body.text("portGroupUrn")
     if urn is not None and urn != nic["portGroupUrn"]:
         group = call.urns.identity(urn, "portgroups")
@@ -114,7 +114,7 @@ async def modify_nics(call: Call) -> Json:
     (view,) = await vm_views(call, [vm])
     wanted = call.body.integer("virtIo")
     if wanted is not None and any(nic["virtIo"] != wanted for nic in view["vmConfig"]["nics"]):
-        raise unsupported("virtIo: network cards of the emulator keep their kind")
+        raise unsupported("virtIo: the emulator can't change a NIC's type")
     return joint(call, "vm.modify-nics", ("vms", vm.id))
 
 
@@ -123,7 +123,7 @@ async def bind_address(call: Call) -> Json:
     """Give a network card an address, and let it send with no other."""
     address = call.body.text("netAddr")
     if address is None:
-        raise invalid("netAddr: give an address")
+        raise invalid("netAddr: specify an address")
     vm, nic = await _nic(call)
     changes = ["ip_mac_binding"] if address == nic["ip"] else ["ip_mac_binding", "address"]
     await _set_port(call, vm, *changes, ip_mac_binding=True, address=address)

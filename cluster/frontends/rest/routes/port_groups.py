@@ -117,15 +117,15 @@ async def get_port_group(call: Call) -> Json:
 async def create_port_group(call: Call) -> Json:
     name = call.body.name()
     if name is None:
-        raise invalid("name: give the port group a name")
+        raise invalid("name: the port group needs a name")
     network, texts = await find_switch(call, "port_groups"), await port_group_texts(call)
     present = {group.name: group.switch for group in network.port_groups}
     switch = call.path["switch"]
     if any((port_group_name(texts, one), at) == (name, switch) for one, at in present.items()):
-        raise invalid(f"name: switch {switch} has a port group {name} already")
+        raise invalid(f"name: switch {switch} already has a port group {name}")
     group = network_pb2.PortGroup(switch=switch)
     if "vlans" not in _change(call, group) and not group.subnet:
-        raise invalid("give vlanId, vlanRange or subnetUrn")
+        raise invalid("specify vlanId, vlanRange or subnetUrn")
 
     async def order(own_name: str) -> network_pb2.PortGroup:
         group.name = own_name
@@ -179,7 +179,7 @@ def _change(call: Call, group: network_pb2.PortGroup) -> list[str]:
     """Write the settings in the body into ``group``. Returns the fields that it names."""
     body, paths = call.body, []
     if body.integer("vxlanId"):
-        raise unsupported("vxlanId: the emulator has VLANs only")
+        raise unsupported("vxlanId: the emulator only supports VLANs")
     if (kind := body.integer("portType")) is not None:
         if kind not in (0, 1):
             raise invalid("portType: expected 0 (access) or 1 (trunk)")
@@ -227,5 +227,5 @@ def _change_limits(body: Fields, shaping: network_pb2.PortShaping) -> list[str]:
 
 def _whole(key: str, value: int) -> int:
     if not 0 <= value < 1 << 31:
-        raise invalid(f"{key}: expected a number from 0 on")
+        raise invalid(f"{key}: must be 0 or more")
     return value

@@ -70,7 +70,7 @@ async def create_group(call: Call) -> Json:
     cluster, body = (await cluster_of(call)).name, call.body
     name, policies = body.name(), body.texts("policies")
     if name is None:
-        raise invalid("name: give the group a name")
+        raise invalid("name: the group needs a name")
     unknown = [policy for policy in policies if policy not in _POLICIES]
     if unknown or len(policies) > 1:
         raise invalid(f"policies: expected one of {', '.join(_POLICIES)}")

@@ -70,7 +70,7 @@ async def create_snapshot(call: Call) -> Json:
     vm, body = await find_vm(call), call.body
     shown = body.name()
     if shown is None:
-        raise invalid("name: missing; give the snapshot a name")
+        raise invalid("name: missing; the snapshot needs a name")
     name = _free_name(shown.strip(), {each.name for each in await _snapshots(call, vm.id)})
     order = snapshots_pb2.SnapshotOrder(
         request_id=call.request_id(),

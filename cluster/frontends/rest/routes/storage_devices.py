@@ -51,8 +51,10 @@ async def list_resources(call: Call) -> Json:
 async def add_resource(call: Call) -> Json:
     name = call.body.text("name")
     if any(array.array == name for array in await layouts(call)):
-        raise HttpError(409, EXISTS, f"there is a storage resource {name} already")
-    raise unsupported("the emulator does not have arrays besides those of its datacenter file")
+        raise HttpError(409, EXISTS, f"storage resource {name} already exists")
+    raise unsupported(
+        "the emulator does not support arrays other than those in its datacenter file"
+    )
 
 
 @routes.get(f"{RESOURCES}/{{resource}}/querystorageresourcehosts")

@@ -68,9 +68,9 @@ async def _present(call: Call) -> network_pb2.Subnet:
 async def create_subnet(call: Call) -> Json:
     shown, subnet = call.body.name(), network_pb2.Subnet()
     if shown is None:
-        raise invalid("name: give the subnet a name")
+        raise invalid("name: the subnet needs a name")
     if not {"vlan", "network"} <= set(_change(call, subnet)):
-        raise invalid("give vlanId, netAddr and netMask")
+        raise invalid("specify vlanId, netAddr and netMask")
     present = {one.name for one in (await read_network(call, "subnets")).subnets}
 
     async def order(name: str) -> network_pb2.Subnet:
@@ -128,7 +128,7 @@ def _change(call: Call, subnet: network_pb2.Subnet) -> list[str]:
         try:
             subnet.network = str(IPv4Network(written, strict=False))
         except ValueError:
-            raise invalid(f"netAddr, netMask: {written} is no IPv4 network") from None
+            raise invalid(f"netAddr, netMask: {written} is not an IPv4 network") from None
     if "gateway" in body:
         subnet.gateway = body.text("gateway") or "none"
     if "reserveIps" in body:

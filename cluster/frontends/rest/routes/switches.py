@@ -211,9 +211,7 @@ def _given_identities(vms: Iterable[vrm_pb2.Vm]) -> dict[tuple[int, int], str]:
 @routes.post(f"{SWITCH}/vsps", Right.MANAGE_NETWORKS)
 @routes.delete(f"{SWITCH}/vsps/{{vsp}}", Right.MANAGE_NETWORKS)
 async def refuse_ports(call: Call) -> Json:
-    raise unsupported(
-        "ports of the emulator come and go with the network cards of VMs; use virtualNics"
-    )
+    raise unsupported("the emulator creates and deletes ports along with VM NICs; use virtualNics")
 
 
 # Security groups

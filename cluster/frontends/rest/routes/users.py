@@ -43,7 +43,7 @@ async def add_user(call: Call) -> Json:
     if password is None:
         raise invalid("password: missing")
     if name == call.context.accounts.first.name:
-        raise refused(f"there is already a user {name}")
+        raise refused(f"user {name} already exists")
     user = pb.User(name=name)
     _apply(call, user)
     set_password(user, password, _new_salt(call))
@@ -85,7 +85,7 @@ async def modify_password(call: Call) -> Json:
     name = call.body.text("userId") or call.user
     old = call.body.text("oldPassword") or ""
     if name != call.user or not call.context.accounts.accepts(name, old):
-        raise invalid("oldPassword: wrong, or not the password of the user who is logged in")
+        raise invalid("oldPassword: incorrect, or not the logged-in user's password")
     return await _change_password(call, name)
 
 
@@ -135,7 +135,7 @@ async def _stored_user(call: Call, name: str) -> pb.User:
     await read_accounts(call)
     accounts = call.context.accounts
     if name == accounts.first.name:
-        raise refused(f"{name} is the first user, whose login comes with the launch")
+        raise refused(f"{name} is the first user, whose login is set at launch")
     user = accounts.find(name)
     if user is None:
         raise not_found(f"there is no user {name}")
@@ -172,7 +172,9 @@ async def _save_role(call: Call, *, added: bool) -> Json:
     rights = call.body.texts("popedom")
     for right in rights:
         if right not in [*Right]:
-            raise invalid(f"popedom: there is no right {right}; there are {', '.join(Right)}")
+            raise invalid(
+                f"popedom: there is no permission {right}; choose from {', '.join(Right)}"
+            )
     role = pb.Role(
         name=_own_role(call), rights=rights, description=_short_text(call.body, "description")
     )
@@ -196,8 +198,8 @@ def _name(body: Fields, key: str) -> str:
         raise invalid(f"{key}: missing")
     if len(name) > _LONGEST_NAME or not name.isprintable() or "/" in name or name != name.strip():
         raise invalid(
-            f"{key}: use at most {_LONGEST_NAME} printable characters, without a slash and without "
-            "spaces around them"
+            f"{key}: use at most {_LONGEST_NAME} printable characters, with no slashes and no "
+            "leading or trailing spaces"
         )
     return name
 

@@ -33,7 +33,7 @@ def _volume(call: Call) -> str:
 def _volume_in(call: Call, fields: Fields) -> str:
     urn = fields.text("volUrn") or fields.text("volumeUrn")
     if urn is None:
-        raise invalid("volUrn: missing; give the URN of a volume")
+        raise invalid("volUrn: missing; specify a volume URN")
     return call.urns.identity(urn, "volumes")
 
 
@@ -96,7 +96,7 @@ async def _attached(call: Call) -> tuple[str, str]:
 async def resize_volume(call: Call, volume: str) -> Json:
     size_mb = call.body.integer("size")
     if size_mb is None or not 0 < size_mb < 1 << 40:
-        raise invalid("size: give the new size in MB")
+        raise invalid("size: specify the new size in MB")
     order = volumes_pb2.ResizeVolumeOrder(
         request_id=call.request_id(), volume=volume, size_bytes=size_mb * MIB
     )
@@ -113,9 +113,9 @@ async def move_volumes(call: Call) -> Json:
     moves = [(_volume_in(call, disk), datastore_of(call, disk)) for disk in disks]
     for volume, store in moves:
         if volume not in volumes_of(vm) or not store:
-            raise invalid("disks: give volumes of the VM, each with a volumeUrn and datastoreUrn")
+            raise invalid("disks: specify the VM's volumes, each with a volumeUrn and datastoreUrn")
     if not moves:
-        raise invalid("disks: missing; give the volumes that move")
+        raise invalid("disks: missing; specify the volumes to move")
     places = dict(zip(volumes_of(vm), (one.datastore for one in vm.spec.volumes), strict=True))
     query = volumes_pb2.CheckMovesQuery()
     for volume, store in moves:
@@ -139,7 +139,7 @@ async def export_vm(call: Call) -> Json:
     body, template = call.body, await find_template(call, call.path["vm"])
     address = exported_image(body)
     if not address:
-        raise invalid("name, url: missing; give the image a name")
+        raise invalid("name, url: missing; the image needs a name")
     if template is not None:
         there = {
             place + 1: f"template:{template.name}/{one.index or place}"

@@ -204,7 +204,7 @@ def _converted(call: Call, vm: vrm_pb2.Vm, labels: Mapping[str, str]) -> dict[st
     if wanted is None or wanted == (IS_TEMPLATE in labels):
         return {}
     if wanted and vm.state != common_pb2.VM_STATE_STOPPED:
-        raise refused(f"VM {vm.id} becomes a template only while it is stopped")
+        raise refused(f"VM {vm.id} must be stopped before it can become a template")
     return {IS_TEMPLATE: "true" if wanted else ""}
 
 
@@ -214,7 +214,7 @@ async def _modify_template(call: Call, template: clones_pb2.Template) -> Json:
     if changed_size(
         common_pb2.VmSpec(), body if "vmConfig" not in body else body.fields("vmConfig")
     ):
-        raise unsupported("templates of the emulator keep their size; give each clone another one")
+        raise unsupported("the emulator can't resize templates; set the size on each clone instead")
     labels |= given_labels(body, body.fields("vmConfig"))
     if (name := body.name()) is not None:
         labels |= name_label(name, template.name)
@@ -226,7 +226,9 @@ async def _moved(call: Call, vm: vrm_pb2.Vm, spec: common_pb2.VmSpec) -> list[st
     """Bind a VM to the host in the body, or to none. Returns the changed fields."""
     cluster, host = await location(call, call.body.text("location"))
     if cluster != vm.spec.cluster:
-        raise unsupported("VMs of the emulator stay in their cluster; clone the VM there instead")
+        raise unsupported(
+            "the emulator can't move VMs between clusters; clone the VM there instead"
+        )
     spec.pinned_to = host if call.body.boolean("isBindingHost") else ""
     return ["pinned_to"] if spec.pinned_to != vm.spec.pinned_to else []
 
@@ -243,7 +245,7 @@ async def delete_vm(call: Call) -> Json:
     vm = await find_vm(call)
     if vm.state not in (common_pb2.VM_STATE_STOPPED, common_pb2.VM_STATE_HIBERNATED):
         if vm.state == common_pb2.VM_STATE_CREATING:
-            raise invalid(f"VM {vm.spec.name} is being created; wait")
+            raise invalid(f"VM {vm.spec.name} is still being created; try again later")
         stop = vrm_pb2.VmOrder(
             request_id=call.request_id(), vm=vm.id, mode=common_pb2.STOP_MODE_FORCE
         )

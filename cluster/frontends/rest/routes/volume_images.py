@@ -23,7 +23,7 @@ async def export_volume(call: Call) -> Json:
     image = call.body.fields("imagePara")
     address = exported_image(image)
     if urn is None or not address:
-        raise invalid("volumePara.urn, imagePara: give a volume, and the id or url of the image")
+        raise invalid("volumePara.urn, imagePara: specify a volume and the image's id or url")
     volume = await find_volume(call, call.urns.identity(urn, "volumes"))
     (task,) = await store_image(call, address, {1: volume.id}, overwrite=True)
     return call.started(task)
@@ -48,7 +48,7 @@ async def import_volume(call: Call) -> Json:
         return call.started(task, "volumes", task.entity)
     urn = wanted.text("urn")
     if urn is None:
-        raise invalid("volumePara.urn: missing; give the URN of a volume")
+        raise invalid("volumePara.urn: missing; specify a volume URN")
     volume = await find_volume(call, call.urns.identity(urn, "volumes"))
     return await fill_volume(call, volume, image)
 

@@ -69,11 +69,11 @@ async def create_volume_snapshot(call: Call) -> Json:
     """Take a snapshot of a volume, whether or not a VM has it."""
     urn = call.body.text("volumeUrn")
     if urn is None:
-        raise invalid("volumeUrn: missing; give the URN of a volume")
+        raise invalid("volumeUrn: missing; specify a volume URN")
     volume = await find_volume(call, call.urns.identity(urn, "volumes"))
     uuid = call.body.text("snapshotUuid") or call.request_id()
     if any(_digits(each.name) == _digits(uuid) for each in await _snapshots(call)):
-        raise invalid(f"snapshotUuid: there is a snapshot {uuid} already")
+        raise invalid(f"snapshotUuid: snapshot {uuid} already exists")
     order = volumes_pb2.VolumeSnapshotOrder(
         request_id=call.request_id(), volume=volume.id, name=uuid
     )
@@ -86,7 +86,7 @@ async def enable_snapshots(call: Call) -> Json:
     """Confirm snapshots of several volumes, which exist since they were ordered."""
     uuids = call.body.texts("snapshotUuidList")
     if not uuids:
-        raise invalid("snapshotUuidList: missing; give the UUIDs of snapshots")
+        raise invalid("snapshotUuidList: missing; specify snapshot UUIDs")
     found = [await _find(call, uuid) for uuid in uuids]
     return joint(call, "volume.snapshot-enable", ("volumes", found[0].volume))
 
@@ -106,7 +106,7 @@ async def create_volume_from_snapshot(call: Call) -> Json:
     body = call.body
     uuid, size_gb = body.text("snapshotUuid"), body.integer("volumeSize") or 0
     if uuid is None or not 0 <= size_gb < 1 << 32:
-        raise invalid("snapshotUuid, volumeSize: give a snapshot, and a size in GB or none")
+        raise invalid("snapshotUuid, volumeSize: specify a snapshot, and optionally a size in GB")
     source = await _find(call, uuid)
     order = volumes_pb2.CreateVolumeOrder(
         source=f"volume:{source.volume}/{source.name}", size_bytes=size_gb * GIB

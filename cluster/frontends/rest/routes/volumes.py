@@ -120,14 +120,14 @@ async def _in_scope(
         return [volume for volume in volumes if identity in vms_of(volume)]
     if kind == "volumes":
         return [volume for volume in volumes if volume.id == identity]
-    raise invalid("scope: give the URN of a cluster, host, datastore, VM or volume")
+    raise invalid("scope: expected a cluster, host, datastore, VM or volume URN")
 
 
 @routes.get(f"{SITE}/volumes/querydatastorevolumes")
 async def list_datastore_volumes(call: Call) -> Json:
     urn = call.query.text("dsUrn")
     if urn is None:
-        raise invalid("dsUrn: missing; give the URN of a datastore")
+        raise invalid("dsUrn: missing; specify a datastore URN")
     store = call.urns.identity(urn, "datastores")
     return await _page(
         call, [volume for volume in await all_volumes(call) if volume.datastore == store]
@@ -139,7 +139,7 @@ async def find_by_property(call: Call) -> Json:
     condition = call.body.fields("condition")
     name, value = condition.text("name"), condition.text("value")
     if name is None or value is None:
-        raise invalid("condition: give the name and the value of a custom property")
+        raise invalid("condition: specify a custom property's name and value")
     label = f"{CUSTOM}{name}"
     found = [
         volume
@@ -167,7 +167,7 @@ async def _named(call: Call, fields: Fields) -> volumes_pb2.VolumeEntry:
     """Return the volume whose URN is in an object of the body."""
     urn = fields.text("volumeUrn") or fields.text("urn")
     if urn is None:
-        raise invalid("volumeUrn: missing; give the URN of a volume")
+        raise invalid("volumeUrn: missing; specify a volume URN")
     return await find_volume(call, call.urns.identity(urn, "volumes"))
 
 
@@ -199,7 +199,7 @@ async def create_volumes(call: Call) -> Json:
     count, size_gb = body.integer("numberOfVolumes") or 1, body.integer("volumeSize") or 0
     if not 0 < count <= MOST_AT_ONCE or not 0 < size_gb < 1 << 32:
         raise invalid(
-            f"numberOfVolumes, volumeSize: give 1 to {MOST_AT_ONCE} volumes, and their size in GB"
+            f"numberOfVolumes, volumeSize: specify 1 to {MOST_AT_ONCE} volumes and their size in GB"
         )
     near = [
         volume.datastore
@@ -252,7 +252,7 @@ async def register_volume(call: Call) -> Json:
     body = call.body
     address = body.text("volInfoUrl")
     if address is None:
-        raise invalid("volInfoUrl: missing; give that of a volume")
+        raise invalid("volInfoUrl: missing; specify a volume's info URL")
     identity = address.rstrip("/").rpartition("/")[2]
     volume = await find_volume(call, identity, hidden=True)
     name = body.name() or volume.name
@@ -272,7 +272,7 @@ async def copy_volume(call: Call) -> Json:
     """Replace the content of another volume by that of this one."""
     source, urn = await find_volume(call), call.body.text("dstVolUrn")
     if urn is None:
-        raise invalid("dstVolUrn: missing; give the URN of the volume that gets the content")
+        raise invalid("dstVolUrn: missing; specify the destination volume's URN")
     order = volumes_pb2.CopyVolumeOrder(
         request_id=call.request_id(),
         volume=(await find_volume(call, call.urns.identity(urn, "volumes"))).id,
@@ -303,7 +303,7 @@ async def migrate_volume(call: Call) -> Json:
     """Move a volume to another datastore."""
     volume, store = await find_volume(call), datastore_of(call, call.body)
     if not store:
-        raise invalid("datastoreUrn: missing; give the URN of a datastore")
+        raise invalid("datastoreUrn: missing; specify a datastore URN")
     if store == volume.datastore:
         return joint(call, "volume.migrate", ("volumes", volume.id))
     return call.started(await move_volume(call, volume.id, store))
@@ -318,7 +318,7 @@ async def can_migrate_volumes(call: Call) -> Json:
     for wanted in call.body.objects("volumes"):
         written, target = wanted.text("volumeId") or "", wanted.text("dstDs") or ""
         if not (written and target):
-            raise invalid("volumes: give each a volumeId and a dstDs")
+            raise invalid("volumes: each entry needs a volumeId and a dstDs")
         volume = await find_volume(call, last_part(written))
         results.append({"result": True, "volumeId": written, "dstDs": target})
         if last_part(target) != volume.datastore:
