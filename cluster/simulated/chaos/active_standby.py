@@ -46,7 +46,7 @@ class NodeFaults:
             if self._pair.paired:
                 self._pair.lose(node)
             else:
-                self._record_missed(f"{node} keeps its disk, for no other node has all records")
+                self._record_missed(f"{node} keeps its disk, because no other node has all records")
         async with self.crashed(nodes):
             yield
 

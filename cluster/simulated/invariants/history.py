@@ -32,10 +32,10 @@ class History:
         scene = self._scene
         if scene.vrm_up is not self._vrm_up:
             self._vrm_up = scene.vrm_up
-            self._note((), f"the VRM {'answers' if scene.vrm_up else 'does not answer'}")
+            self._note((), f"the VRM {'is responding' if scene.vrm_up else 'is not responding'}")
         if scene.answers_changed:
             for row in places(scene.answers != grown(self._answers, len(scene.answers))).tolist():
-                does = "answers" if scene.answers[row] else "does not answer"
+                does = "answers" if scene.answers[row] else "is not responding"
                 self._note((scene.names[row],), f"host {scene.names[row]} {does}")
             self._answers = scene.answers
         for process, before in scene.moved.items():

@@ -96,7 +96,7 @@ class ArrayAnswers:
         known = [each.name for each in answer.datastores]
         for name in request.names:
             if name not in known:
-                text = f"there is no datastore {name!r}; there are: {', '.join(known) or 'none'}"
+                text = f"there is no datastore {name!r}; available: {', '.join(known) or 'none'}"
                 raise failure(grpc.StatusCode.NOT_FOUND, text)
         wanted = (each for each in answer.datastores if each.name in (request.names or known))
         return vrm_pb2.ListDatastoresAnswer(datastores=wanted)
@@ -130,7 +130,7 @@ class ArrayAnswers:
             raise failure(status_of(error), str(error)) from None
         facts = dict(self._answering()).get(found.spec.array)
         if facts is None:
-            raise failure(grpc.StatusCode.ABORTED, f"storage {found.spec.array} does not answer")
+            raise failure(grpc.StatusCode.ABORTED, f"storage {found.spec.array} is not responding")
         shared = facts.shared().get(found.id)
         return service.entry(found, Reservation() if shared is None else shared.reservation)
 

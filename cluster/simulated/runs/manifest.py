@@ -109,7 +109,8 @@ def read_manifest(folder: Path) -> Manifest:
     try:
         if tree["format"] != FORMAT:
             raise InvalidInput(
-                f"{path}: format {tree['format']} is not supported by this version, but {FORMAT} is"
+                f"{path}: format {tree['format']} is not supported; this version reads format "
+                f"{FORMAT}"
             )
         origin = Provenance.from_json(tree)
         request = RunRequest(
@@ -159,13 +160,13 @@ def _tree(path: Path) -> dict[str, Any]:
         tree = json.loads(path.read_text(encoding="utf-8"))
     except (FileNotFoundError, NotADirectoryError):
         raise InvalidInput(
-            f"{path.parent}: not a recorded run, since it has no {MANIFEST}; record one with "
-            "fusion sim --out"
+            f"{path.parent}: not a recorded run ({MANIFEST} is missing); record one with fusion "
+            "sim --out"
         ) from None
     except OSError as error:
         raise InvalidInput(f"{path} cannot be read: {error.strerror}") from None
     except ValueError as error:
-        raise InvalidInput(f"{path}: this is not JSON ({error})") from None
+        raise InvalidInput(f"{path}: not valid JSON ({error})") from None
     if not isinstance(tree, dict):
-        raise InvalidInput(f"{path}: this is not a manifest")
+        raise InvalidInput(f"{path}: not a manifest")
     return tree

@@ -27,7 +27,7 @@ class PresentGateway(DirectChannel):
     def _attempts(self, request: service_pb2.ReadAttemptsRequest) -> service_pb2.ReadAttemptsReply:
         gateway = self.world.gateway if self.world is not None else None
         if gateway is None or gateway.facts is None:
-            raise failure(grpc.StatusCode.UNAVAILABLE, "the gateway does not run")
+            raise failure(grpc.StatusCode.UNAVAILABLE, "the gateway is not running")
         return attempts_answer(gateway.facts, request)
 
     def _services(
@@ -36,5 +36,5 @@ class PresentGateway(DirectChannel):
         assert self.world is not None
         gateway, process = self.world.living_gateway, self.world.gateway_process
         if not (gateway and gateway.measurement and process) or process.party.frozen:
-            raise failure(grpc.StatusCode.UNAVAILABLE, "the gateway does not answer")
+            raise failure(grpc.StatusCode.UNAVAILABLE, "the gateway is not responding")
         return gateway.measurement.read_history(request)

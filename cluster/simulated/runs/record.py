@@ -23,14 +23,14 @@ def new_folder(folder: Path) -> None:
     """Create ``folder``. Raises ``Refused`` where it is not empty: nothing is overwritten."""
     check_output_path(folder)
     if folder.exists() and not folder.is_dir():
-        raise InvalidInput(f"{folder}: not a folder; name an empty or new folder")
+        raise InvalidInput(f"{folder}: not a folder; choose an empty or new folder")
     if folder.is_dir() and any(folder.iterdir()):
-        raise Refused(f"{folder}: not empty, and nothing is overwritten; name another folder")
+        raise Refused(f"{folder}: not empty, and won't be overwritten; choose another folder")
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as error:
         raise InvalidInput(
-            f"{folder}: cannot be created: {error.strerror}; name another folder"
+            f"{folder}: cannot be created: {error.strerror}; choose another folder"
         ) from error
 
 

@@ -51,16 +51,15 @@ def differences(then: Provenance, now: Provenance) -> list[str]:
         )
         sentences.append(f"recorded by another version, {code}; this one has {now.code!s:.12}")
     if then.commit != now.commit:
-        sentences.append(f"recorded {_code(then.commit)}, repeated {_code(now.commit)}")
+        sentences.append(f"recorded {_code(then.commit)}, replayed {_code(now.commit)}")
     elif not (then.clean and now.clean) and then.commit is not None:
         sentences.append(
-            f"the code of commit {then.commit} has uncommitted changes, or had them when the run "
-            "was recorded"
+            f"commit {then.commit} has uncommitted changes, or had them when the run was recorded"
         )
     for library, version in then.versions.items():
         present = now.versions.get(library, "unknown")
         if present != version:
-            sentences.append(f"recorded with {library} {version}, this is {present}")
+            sentences.append(f"recorded with {library} {version}, now using {present}")
     return sentences
 
 

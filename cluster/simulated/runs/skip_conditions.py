@@ -22,7 +22,7 @@ from fusion.chaos.faults.kinds import FailureMode
 NON_PERIODIC_MODES = (FailureMode.DEGRADED_NETWORK, FailureMode.EXTRA_LOAD)
 
 #: Cause that users read for time after a change, where no role has named another one.
-CHANGES = "the datacenter changes, or has just changed"
+CHANGES = "the datacenter was changing or had just changed"
 
 
 def silence_s(world: SimulatedWorld) -> float:
@@ -50,7 +50,7 @@ def conditions_of_world(
         # The messages that a partition holds back arrive at its end, and cannot be counted.
         spoils_counts = counts_messages and spec.cuts_links
         if span.ended_s is None and (spec.mode in NON_PERIODIC_MODES or spoils_counts):
-            conditions.cannot_skip(f"a fault {span.fault.kind} lasts")
+            conditions.cannot_skip(f"fault {span.fault.kind} was active")
     # Before that, no role can tell that the last change has silenced a peer.
     conditions.is_too_early = unchanged_s < math.ceil(OVERDUE) * heartbeat_s
     return conditions
@@ -111,4 +111,4 @@ def add_conditions_of_timers(
         elif is_non_periodic(timer, longest_interval_s) and not is_exempt:
             party = context[PARTY]
             assert party is not None
-            conditions.busy_with(f"{party.name} waits for the end of some work")
+            conditions.busy_with(f"{party.name} was waiting for work to finish")

@@ -366,7 +366,7 @@ class VirtualLoop(asyncio.AbstractEventLoop):
         most = "; ".join(f"{count} x {what}" for what, count in ran.most_common(5))
         self.fail(
             Stuck(
-                f"time stands still at {self.now_s:.6f} s after "
+                f"time is stuck at {self.now_s:.6f} s after "
                 f"{self.callbacks - self._instant_began} callbacks; of the next {SAMPLE}: {most}"
             )
         )

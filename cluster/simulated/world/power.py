@@ -147,13 +147,13 @@ class SimulatedPowerSupply:
     def check_present(self, host: str) -> None:
         """Raise ``NotFound`` unless ``host`` exists, and was not removed."""
         if host not in self._present:
-            raise NotFound(f"no host is called {host}")
+            raise NotFound(f"there is no host {host}")
 
     def chassis(self, host: str) -> Chassis:
         """Return the chassis of ``host``. Raises ``NotFound``."""
         chassis = self._chassis.get(host)
         if chassis is None:
-            raise NotFound(f"no host is called {host}")
+            raise NotFound(f"there is no host {host}")
         return chassis
 
     def living_agents(self) -> list[Agent]:
@@ -186,7 +186,7 @@ class SimulatedPowerSupply:
                 await self._request_switch(host, lambda stub: stub.On)
             self._check_power(host, cuts)
             if not process.alive:
-                raise FusionError(f"host {host}: its process died as it came on")
+                raise FusionError(f"host {host}: its process died while powering on")
             self.powered[host] = True
             self._crashed.discard(host)
             self._losses.note_power_on(host, self.incarnations[host], self._clock.now())
@@ -269,7 +269,7 @@ class SimulatedPowerSupply:
 
     def _check_power(self, host: str, cuts: int) -> None:
         if self._cuts[host] != cuts:
-            raise Refused(f"host {host} lost its power as it came on")
+            raise Refused(f"host {host} lost power while powering on")
 
     async def _start(self, chassis: Chassis, host: str) -> SimulatedProcess:
         process = self._processes[chassis.name] = self._make_process(chassis.name)

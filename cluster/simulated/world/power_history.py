@@ -68,4 +68,6 @@ class SimulatedPowerHistory:
 
     def add_skip_conditions(self, conditions: SkipConditions) -> None:
         for name, powered_s in self._powered_s.items():
-            conditions.expect(f"{name} boots", powered_s + self._boot_s[name] - self._clock.now())
+            conditions.expect(
+                f"{name} is booting", powered_s + self._boot_s[name] - self._clock.now()
+            )

@@ -53,8 +53,8 @@ class Watchdog:
     def _stuck_calls(self) -> list[str]:
         opened_before_s = self._world.loop.now_s - self._call_s
         return [
-            f"{call.outward[0]} waits for an answer of {call.outward[1]} to {call.method} "
-            f"since {call.opened_s:.3f} s, without a time limit"
+            f"{call.outward[0]} has been waiting for {call.outward[1]} to respond to "
+            f"{call.method} since {call.opened_s:.3f} s, without a time limit"
             for call in self._world.fabric.open_calls
             if call.unary and call.deadline_s is None and call.opened_s < opened_before_s
         ]
@@ -73,7 +73,8 @@ class Watchdog:
         )
         self._since_s = {task.id: self._since_s.get(task.id, now_s) for task in running}
         return [
-            f"task {task.id} ({task.kind} of {task.entity}) is running since {task.started_s:.3f} s"
+            f"task {task.id} ({task.kind} of {task.entity}) has been running since "
+            f"{task.started_s:.3f} s"
             for task in running
             if now_s - self._since_s[task.id] >= self._task_s
         ]

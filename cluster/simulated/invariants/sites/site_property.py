@@ -83,10 +83,10 @@ def differences(original: VmSpec, copy: VmSpec) -> Iterator[str]:
     cards = by_number(original.vnics), by_number(copy.vnics)
     for number, card in cards[0].items():
         if number not in cards[1]:
-            yield f"network card {number}"
+            yield f"NIC {number}"
             continue
         for field in _differing(card, cards[1][number], _OF_CARD):
-            yield f"{field} of network card {number}"
+            yield f"{field} of NIC {number}"
 
 
 def _differing(one: VolumeSpec | Vnic, other: VolumeSpec | Vnic, but: tuple[str, ...]) -> list[str]:
