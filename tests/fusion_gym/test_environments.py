@@ -185,7 +185,7 @@ def test_a_closed_environment_keeps_no_study():
     environment.close()
     gc.collect()
     assert study() is None
-    with pytest.raises(FusionError, match="closed; make another one"):
+    with pytest.raises(FusionError, match="closed; create a new one"):
         environment.reset()
 
 
@@ -193,11 +193,11 @@ def test_a_closed_environment_keeps_no_study():
     ("settings", "problem"),
     [
         ({"file": "nightss"}, "nightss"),
-        ({"until_s": 0}, "until_s: 0 is not possible; write seconds above 0"),
+        ({"until_s": 0}, "until_s: 0 is not valid; must be a number of seconds above 0"),
         ({"interval_s": "5m"}, "interval_s: '5m' is not possible"),
         ({"policy": "vmr"}, "there is no policy 'vmr'; write vrm, static"),
-        ({"reward": 1}, "reward: 1 is no function"),
-        ({"among": (0.7, 0.2)}, r"among: \(0.7, 0.2\) is no part of VMs"),
+        ({"reward": 1}, "reward: 1 is not a reward function"),
+        ({"among": (0.7, 0.2)}, r"among: \(0.7, 0.2\) is not a valid range of VMs"),
     ],
 )
 def test_wrong_settings_are_refused(settings, problem):
@@ -235,5 +235,5 @@ def test_hosts_without_power_are_named_unless_the_reward_is_another(kind, tmp_pa
 
 def test_an_episode_without_a_vm_to_place_is_refused(tmp_path):
     environment = made("Placement", plain(tmp_path, vm="initial_host: h"), reward=lambda _: 0.0)
-    with pytest.raises(FusionError, match="has no VM to place"):
+    with pytest.raises(FusionError, match="has no VMs to place"):
         environment.reset(seed=0)

@@ -135,7 +135,7 @@ def test_what_a_fault_killed_stays_dead_until_it_is_healed(
     told = up.told("chaos", "inject", kind, name)
     assert (told["acting"], told["detail"]) == (True, f"{name} is dead")
     log = Path(up.state.folder) / "logs" / f"{name}.jsonl"
-    eventually("Ray restarts it", lambda: "start delayed" in log.read_text(encoding="utf-8"))
+    eventually("Ray is restarting it", lambda: "start delayed" in log.read_text(encoding="utf-8"))
     assert is_free(port)
     (listed,) = up.told("chaos", "status")["faults"]
     assert (listed["acting"], listed["detail"]) == (True, f"{name} is dead")

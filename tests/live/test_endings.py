@@ -157,6 +157,6 @@ def test_hosts_that_cannot_start_fail_the_whole_launch(launch: Launch) -> None:
         failure = launched.failure()
     assert not failure.refused
     assert "cna-02" in failure.text
-    assert f"{port}: the port is taken" in failure.text
+    assert f"{port}: the port is in use" in failure.text
     assert launched.process.returncode == 1
     assert_nothing_is_left(launched, last)

@@ -212,7 +212,7 @@ def test_ports_of_another_datacenter_are_taken(up: Launched, folder: Path) -> No
     file = datacenter_file(folder, "neighbour", f"first_port: {port}")
     failure = Launched(folder / "home", file).failure()
     assert failure.refused
-    assert f"port {port}, needed for vrm, is taken" in failure.text
+    assert f"port {port}, needed for vrm, is in use" in failure.text
 
 
 @pytest.mark.processes
@@ -290,7 +290,7 @@ def test_a_taken_port_is_named_and_nothing_started(folder: Path) -> None:
         launched = Launched(folder / "home", file)
         failure = launched.failure()
     assert failure.refused
-    assert f"port {first}, needed for vrm, is taken" in failure.text
+    assert f"port {first}, needed for vrm, is in use" in failure.text
     assert launched.process.returncode == 2
     assert_nothing_is_left(launched, None)
 

@@ -43,7 +43,7 @@ REFUSED = (
     ("start web-01", "Domain is already active"),
     ("resume web-01", "resume is refused: web-01 is running"),
     ("start web-04 --paused", "cannot start a VM paused"),
-    ("shutdown web-01 --mode agent", "cannot ask an agent"),
+    ("shutdown web-01 --mode agent", "cannot query a guest agent"),
     ("setvcpus web-01 8 --maximum --config", "omit --maximum"),
     ("setvcpus web-04 4 --live", "domain is not running"),
     ("migrate --live --p2p --suspend web-01 qemu+tcp://cna-02/system", "paused at its destination"),

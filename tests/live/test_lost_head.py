@@ -70,7 +70,7 @@ def test_the_datacenter_goes_on_without_the_head_and_is_whole_after_its_return(
     cluster, launch_output
 ):
     head, other = cluster[0], cluster[1]
-    assert "cannot survive the loss of Ray's head" not in launch_output
+    assert "won't survive losing the Ray head node" not in launch_output
     wait_until_whole(other)
     wait_until_clients_are_answered(head)
     run = state_on(head)["folder"]

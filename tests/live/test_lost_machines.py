@@ -36,7 +36,7 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[Machine]]
         (launching.folder / "spread.yaml").write_text(FILE)
         launched = launching.fusion("up", f"{DISK}/spread.yaml", "--detach", "--ray-address=auto")
         assert launched.returncode == 0, launched.stderr
-        assert "the datacenter cannot survive the loss of Ray's head" in launched.stderr
+        assert "the datacenter won't survive losing the Ray head node" in launched.stderr
         yield machines
 
 

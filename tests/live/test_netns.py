@@ -237,7 +237,7 @@ def test_a_vrm_that_is_restarted_is_where_the_hosts_find_it(wired: Launched) -> 
         processes = wired.state.processes
         return [each.pid for each in processes if each.what == "vrm" and each.pid != before]
 
-    eventually("Ray has restarted it", again)
+    eventually("Ray restarted it", again)
     becomes(wired.host_states, ["normal"] * 3)
 
 

@@ -86,7 +86,7 @@ def test_a_resume_takes_rules_or_says_that_it_has_none(tmp_path, monkeypatch):
         assert own_alerts(resumed.document["prometheus_url"]) == ["MyA"]
         assert "your own rules" not in resumed.err
         run_command("down")
-        assert "your own rules, which a resume doesn't keep" in run_command(*UP, "--resume").err
+        assert "your own rules, which aren't kept on resume" in run_command(*UP, "--resume").err
 
 
 def test_a_bad_file_launches_nothing(tmp_path, monkeypatch):

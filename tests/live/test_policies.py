@@ -172,8 +172,8 @@ def names(decisions: list[Decision]) -> list[str | None]:
     [
         ("Raises", "failed: IndexError: no idea (line 15)"),
         ("Leaves", "failed: SystemExit: enough (line 18)"),
-        ("Ends", "ended its process with exit code 3"),
-        ("Garbles", "sent an answer that cannot be read"),
+        ("Ends", "exited with code 3"),
+        ("Garbles", "sent an unreadable response"),
         ("Eats", "failed: MemoryError"),
         ("Wonders", "failed: TypeError: 'the best one' is no action, which is a whole number"),
         ("Overshoots", "failed: ValueError: action 1000, but there are 0 to 6"),
@@ -207,7 +207,7 @@ def test_an_agent_that_hangs_holds_up_nobody(
         assert asked.now(1).host == "other-3"
         assert not hanging.done()
         assert names(await hanging) == PACKAGED
-        assert asked.failures == ["policy agents.py:Hangs did not answer within 2 s"]
+        assert asked.failures == ["policy agents.py:Hangs did not respond within 2 s"]
 
     asyncio.run(run())
 
@@ -239,7 +239,7 @@ def test_a_process_that_was_killed_is_replaced(ask: Callable[..., Asked]) -> Non
         for pid in asked.pids:
             kill(pid)
         assert names(await asked.start()) == BY_AGENT
-        assert asked.failures == ["policy agents.py:Last was ended by signal 9 (SIGKILL)"]
+        assert asked.failures == ["policy agents.py:Last was killed by signal 9 (SIGKILL)"]
 
     asyncio.run(run())
 
@@ -275,7 +275,7 @@ def test_vms_do_not_start_by_a_plain_policy_that_hangs(
     monkeypatch.setattr(decider, "DECISION_S", 1.0)
 
     async def run() -> None:
-        why = "policy agents.py:plain did not answer within 1 s"
+        why = "policy agents.py:plain did not respond within 1 s"
         assert await ask("plain").start() == [Decision(None, why)] * 2
 
     asyncio.run(run())
@@ -306,7 +306,7 @@ CROWDED = Scene([Host(cores=4), Host(cores=4), Host(cores=4)], [Vm(0, 1.5)] * 3)
     ("agent", "why"),
     [
         ("Moves", "1 move by the trained agent"),
-        ("MovesNothing", "policy agents.py:MovesNothing did not answer within 1 s; planned wi"),
+        ("MovesNothing", "policy agents.py:MovesNothing did not respond within 1 s; planned wi"),
     ],
 )
 def test_an_agent_plans_or_the_planner_does(
@@ -337,7 +337,7 @@ def test_nothing_is_moved_by_a_policy_of_balancing_that_hangs(
     async def run() -> None:
         state = replace(CROWDED.state(), name="one", balancing=settings)
         found = await policies.plan(cluster, state)
-        assert found == Plan(why="policy agents.py:limits did not answer within 1 s", failed=True)
+        assert found == Plan(why="policy agents.py:limits did not respond within 1 s", failed=True)
         policies.check(BalancingSettings())
         with pytest.raises(FusionError):
             policies.check(BalancingSettings(overload="unknown.py:Mine"))

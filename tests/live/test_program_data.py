@@ -142,7 +142,7 @@ def test_an_order_whose_copy_fails_changes_nothing(peers: Peers) -> None:
         snapshot.restore,
         lambda: vm.clone("none", from_snapshot="good"),
     ):
-        with pytest.raises(FusionError, match="the DATA of VM db-2 cannot be copied"):
+        with pytest.raises(FusionError, match="can't copy VM db-2's DATA"):
             order()
     copy.parent.unlink()
     aside.rename(copy.parent)

@@ -114,7 +114,7 @@ def test_a_simulation_fails_without_its_supervisor():
             connected.run("100ms")
         os.kill(supervisor_of(a.client.places.run_folder), signal.SIGKILL)
         a.wait_until_gone()
-        with pytest.raises(SimulationFailed, match=r"supervisor has ended \(signal 9\)"):
+        with pytest.raises(SimulationFailed, match=r"supervisor exited \(signal 9\)"):
             dc.run("1m")
 
 

@@ -276,7 +276,7 @@ def test_its_policy_decides_after_its_own_end(dc, vm, code, again):
     token, ended = witness.ask()["token"], len(witness.events("ended"))
     with pytest.raises(ConnectionError):
         witness.ask(f"exit {code}")
-    text = f"has exited with code {code}; it {'starts again' if again else 'stays off'}"
+    text = f"exited with code {code}; it {'starts again' if again else 'stays off'}"
     until(lambda: [it for it in dc.events if f"({vm})" in it.message and text in it.message])
     assert len(witness.events("ended")) == ended + 1
     if not again:

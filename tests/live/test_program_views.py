@@ -142,7 +142,7 @@ def test_refusals_name_their_cause(dc: Datacenter, fusion: Fusion) -> None:
         dc.vms["model"].exec(["true"])
     with pytest.raises(NotFound, match="cannot start in web-1"):
         dc.vms["web-1"].exec(["absent"])
-    with pytest.raises(CommandFailed, match="'sh' has exited with code 3; it wrote: why"):
+    with pytest.raises(CommandFailed, match="'sh' exited with code 3; last output: why"):
         dc.exec(["sh", "-c", "echo why >&2; exit 3"], check=True)
     wrong: Any
     for wrong in ("ls -l", [], ["ls", 1], ["a\0"]):

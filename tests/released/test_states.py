@@ -119,7 +119,7 @@ def test_pools_of_a_saved_state_take_new_volumes_and_are_saved_again(tmp_path: P
 
 def test_a_state_after_a_power_cut_keeps_its_keys_its_copies_and_a_given_up_start() -> None:
     """Version 0.5.0 saved ``cold-start.yaml`` three minutes after a power cut."""
-    with pytest.warns(RuntimeWarning, match="services without an answer: shop"):
+    with pytest.warns(RuntimeWarning, match="services not responding: shop"):
         dc = Datacenter.simulate(DATA / "state-after-a-power-cut")
     with dc:
         dc.run(30)

@@ -9,7 +9,7 @@ from tests.systems.estates import HOST_DIES, TINY
 
 pytestmark = pytest.mark.live
 
-WAY_OUT = "run fusion in WSL 2" if WINDOWS else "run fusion in a VM with Linux"
+WAY_OUT = "run fusion in WSL 2" if WINDOWS else "run fusion in a Linux VM"
 
 ARRAYS = [
     {"name": name, "datastores": [{"name": datastore, "capacity": "1TiB"}]}

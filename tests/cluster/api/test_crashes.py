@@ -96,7 +96,7 @@ def test_each_site_heals_its_own_hosts() -> None:
         dc.hosts["h1"].crash()
         other.hosts["h2"].crash()
         loss = dc.fault("site_loss", "other")
-        with pytest.raises(FusionError, match="h2 stays off until the power cut of its site"):
+        with pytest.raises(FusionError, match="h2 stays off until the power cut at its site"):
             other.faults.heal()
         loss.heal()
         other.faults.heal()

@@ -75,10 +75,10 @@ def test_the_digest_depends_on_the_seed_alone():
     [
         (7, {}, "source: 7 is not a path"),
         ("", {}, "source: '' is not a path"),
-        ("hosts:\n  - name: a", {}, "source: give the path of the file"),
+        ("hosts:\n  - name: a", {}, "source: pass the file's path"),
         ("dmeo", {}, "did you mean demo"),
         (Path("demo"), {}, "cannot be read"),
-        ({"hosts": {1, 2}}, {}, "source: write strings, numbers, lists and dictionaries"),
+        ({"hosts": {1, 2}}, {}, "source: only strings, numbers, lists and dictionaries"),
         ({**FILE, "host": []}, {}, "did you mean hosts"),
         (FILE, {"seed": -1}, "seed: -1 is not a whole number"),
         (FILE, {"seed": True}, "seed: True is not a whole number"),
@@ -136,7 +136,7 @@ def test_wait_until_says_what_it_has_seen_last(dc):
 
 
 def test_wait_until_needs_a_function(dc):
-    with pytest.raises(InvalidInput, match="write a function"):
+    with pytest.raises(InvalidInput, match="pass a function"):
         dc.wait_until(dc.vms["web-1"].state == "running")
 
 

@@ -82,6 +82,8 @@ def test_a_launch_warns_when_it_reaches_its_time_limit(monkeypatch: pytest.Monke
             pass
 
     launch(7)
-    with pytest.warns(RuntimeWarning, match="time limit of 10 ?s: only 0 of 1 VMs run") as warned:
+    with pytest.warns(
+        RuntimeWarning, match="timed out after 10 ?s: only 0 of 1 VMs are running"
+    ) as warned:
         launch(13)
     assert warned[0].filename == __file__

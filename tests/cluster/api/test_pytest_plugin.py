@@ -127,7 +127,7 @@ def test_marks_merge_and_workers_take_turns_at_a_name(tmp_path):
     output = run_pytest(tmp_path, "-n2", "test_merged.py")
     cases = sorted(re.findall(r"PASSED \S+test_cases\[seed=(\S+)\]", output))
     assert cases == ["1-a", "5-b", "6-b"], output
-    assert "seeds: they are needed when tests are collected" in output
+    assert "seeds: must be known at collection time" in output
     assert "1 failed, 7 passed" in output
 
 
@@ -149,4 +149,4 @@ def test_a_project_may_have_a_cluster_of_its_own(tmp_path):
     tests = "def test_own(): from cluster import OWN\ndef test_fixture(datacenter): pass"
     (tmp_path / "test_own.py").write_text(tests)
     output = run_pytest(tmp_path, "test_own.py")
-    assert ("1 passed, 1 error" in output, "hides the emulator" in output) == (True, True)
+    assert ("1 passed, 1 error" in output, "shadows the emulator" in output) == (True, True)

@@ -286,7 +286,7 @@ def test_commands_find_it_and_cannot_end_its_program(paused, told):
     assert told("time advance 1m")["now_s"] == paused.now
     assert told("time advance 30d --skip-quiet")["skipped_s"] > 29 * 86_400
     assert told("time").keys() == paused.time.to_dict().keys()
-    assert "within a Python program" in told("down", code=2)
+    assert "inside a Python program" in told("down", code=2)
     with Datacenter.simulate(FILE) as twin, pytest.raises(Refused, match="running already"):
         twin.serve_commands()
     paused.vms["web-2"].stop()
@@ -387,7 +387,7 @@ def test_a_state_outlives_its_datacenter(dc, told):
     with Datacenter.simulate(state) as resumed:
         assert resumed.now > state.at_s == before[0]
         assert [vm.name for vm in resumed.vms if vm.state != "running"] == ["web-2"]
-        with pytest.raises(Refused, match="continues a saved state"):
+        with pytest.raises(Refused, match="was resumed from a saved state"):
             resumed.write_run(Path(state).with_name("run"))
     state.delete()
     with pytest.raises(NotFound):

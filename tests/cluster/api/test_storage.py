@@ -137,7 +137,7 @@ def test_figures_of_a_silent_array_are_unknown(dc: Datacenter, printed: Printed)
 
 
 MISTAKES: dict[str, Callable[[Datacenter, Volume], object]] = {
-    "SIZE: give the size": lambda dc, it: dc.volumes.create("other"),
+    "SIZE: specify the volume size": lambda dc, it: dc.volumes.create("other"),
     "SIZE: True is not a size": lambda dc, it: dc.volumes.create("other", True),
     "--thick: 1 is neither": lambda dc, it: dc.volumes.create("other", GIB, thick=1),
     "size: -1 is not a size": lambda dc, it: it.resize(-1),
@@ -146,8 +146,8 @@ MISTAKES: dict[str, Callable[[Datacenter, Volume], object]] = {
     "--total-iops: nan is not a number": lambda dc, it: it.limit(total_iops=nan),
     "--weight: 0 is not": lambda dc, it: it.limit(weight=0),
     "--read-rate: '1Gbit/s'": lambda dc, it: it.limit(read_rate="1Gbit/s"),
-    "--reads: needs a load": lambda dc, it: it.set_load(reads=70),
-    "--profile: cannot be combined": lambda dc, it: it.set_load(profile="desktop", iops=1),
+    "--reads: requires --iops or --rate": lambda dc, it: it.set_load(reads=70),
+    "--profile: can't be combined": lambda dc, it: it.set_load(profile="desktop", iops=1),
     "either --device": lambda dc, it: dc.datastores.create("other", GIB, device="lun-2"),
     "device: 2 is not a name": lambda dc, it: dc.datastores["gold"].expand(device=2),
     "to: None is not a name": lambda dc, it: dc.datastores["gold"].evacuate(None),
@@ -166,7 +166,7 @@ def test_only_a_shared_volume_has_a_reservation(dc: Datacenter, volume: Volume) 
     with pytest.raises(InvalidInput, match="is not shared"):
         volume.reservation.to_dict()
     reservation = dc.volumes.create("quorum", GIB, shared=True).reservation
-    with pytest.raises(InvalidInput, match="--key: give a number from 1"):
+    with pytest.raises(InvalidInput, match="--key: must be a number from 1"):
         reservation.register("web-1", key=True)
 
 

@@ -295,7 +295,7 @@ MISTAKES: dict[str, Callable[[Datacenter, Vm], object]] = {
     "--memory: '4G' is not a size": lambda dc, vm: vm.set(memory="4G"),
     "--cpu-limit: a limit must be above 0": lambda dc, vm: vm.set(cpu_limit=0),
     "--cpu-reservation: nan": lambda dc, vm: vm.set(cpu_reservation=nan),
-    "--numa, --pin-cpus: give only one": lambda dc, vm: vm.set(numa=0, pin_cpus=[1]),
+    "--numa, --pin-cpus: use only one": lambda dc, vm: vm.set(numa=0, pin_cpus=[1]),
     "--pin-cpus: -1 is not": lambda dc, vm: vm.set(pin_cpus=[-1]),
     "--auto-scale: 4..2 is not a valid range": lambda dc, vm: vm.set(auto_scale=(4, 2)),
     "--hibernate-at: '20' is not a time": lambda dc, vm: vm.set(hibernate_at=20),
@@ -303,7 +303,7 @@ MISTAKES: dict[str, Callable[[Datacenter, Vm], object]] = {
     "--guest: 'False' is not one of": lambda dc, vm: vm.set(guest=False),
     "either --nic or --gpu": lambda dc, vm: vm.attach(nic="default", gpu="a40"),
     "port_group: <Vm web-1> is no PortGroup": lambda dc, vm: vm.attach(port_group=vm),
-    "only go with gpu": lambda dc, vm: vm.attach(nic="default", shared=True),
+    "only valid with gpu": lambda dc, vm: vm.attach(nic="default", shared=True),
     "--downtime: 0 leaves no time": lambda dc, vm: vm.migrate(downtime=0),
     "--threads: 0 is not": lambda dc, vm: vm.migrate(threads=0),
     "--interval: 0 is too short": lambda dc, vm: vm.protect(interval=0),
@@ -311,10 +311,10 @@ MISTAKES: dict[str, Callable[[Datacenter, Vm], object]] = {
     "--memory: 1 is neither": lambda dc, vm: vm.snapshot("first", memory=1),
     "--count: '2' is not": lambda dc, vm: vm.clone("copy", count="2"),
     "file: None is not a path": lambda dc, vm: vm.export(None),
-    "only commands write to standard output": lambda dc, vm: vm.export("-"),
+    "only the command line can write to standard output": lambda dc, vm: vm.export("-"),
     "--percent: 101 is over": lambda dc, vm: dc.vms.create("db", percent=101),
     "--start: 'yes' is neither": lambda dc, vm: dc.vms.create("db", start="yes"),
-    "'=a': write NAME": lambda dc, vm: dc.vms.import_("web.tar", network="=a"),
+    "'=a': expected NAME": lambda dc, vm: dc.vms.import_("web.tar", network="=a"),
     "missing.tar cannot be read": lambda dc, vm: dc.vms.import_("missing.tar"),
     "source: 1 is not a name": lambda dc, vm: dc.templates.create("image", 1),
 }
@@ -351,7 +351,7 @@ def test_a_deleted_vm_is_not_its_successor(dc: Datacenter, vm: Vm, tmp_path: Pat
 
 
 def test_handles_belong_to_their_owners(dc: Datacenter, vm: Vm) -> None:
-    with pytest.raises(InvalidInput, match="is not one of VM web-2"):
+    with pytest.raises(InvalidInput, match="is not a snapshot of VM web-2"):
         dc.vms["web-2"].clone("copy", from_snapshot=vm.snapshot("first"))
     with Datacenter.simulate(FILE) as other:
         task = other.vms["web-1"].pause()

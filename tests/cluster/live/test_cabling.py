@@ -109,7 +109,7 @@ def test_where_everybody_is_outlives_the_launcher_in_the_run_state(
 
 def test_namespaces_are_refused_where_they_cannot_be_had(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "geteuid", lambda: 1000)
-    with pytest.raises(Refused, match="--netns: network namespaces need root; run it as root"):
+    with pytest.raises(Refused, match="--netns: network namespaces need root; run as root"):
         netns.check("--netns")
     monkeypatch.setattr(os, "geteuid", lambda: 0)
     monkeypatch.setenv("PATH", "")
@@ -232,6 +232,6 @@ def test_a_thread_stays_in_the_namespace_that_it_entered_with_those_it_starts(
 
 def test_what_ip_refuses_is_told(cables: Cables) -> None:
     with pytest.raises(
-        FusionError, match=r"ip\(8\) failed in the commands from 'link set port9 down'"
+        FusionError, match=r"ip\(8\) failed in the commands starting with 'link set port9 down'"
     ):
         netns.ip(cables.cabling.namespaces["10.77.0.1"], ["link set port9 down"])

@@ -23,4 +23,4 @@ def test_a_lease_outlasts_twenty_of_the_slowest_calls() -> None:
     check_lease(lease_s=9.0, speed=4.0, p99_s=0.1)
     with pytest.raises(InvalidInput, match=r"use a speed up to 4\.5") as refused:
         check_lease(lease_s=9.0, speed=5.0, p99_s=0.1)
-    assert str(refused.value).startswith("speed: 5 makes a lease of 9s last 1.8 s of wall time")
+    assert str(refused.value).startswith("speed: at 5, a 9s lease lasts 1.8 s of wall time")

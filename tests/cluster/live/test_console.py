@@ -139,5 +139,5 @@ def test_places_for_others(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(InvalidInput, match="no such name"):
         place_of("a..name")  # no resolver is asked for such
     monkeypatch.setattr(socket, "socket", Elsewhere)
-    with pytest.raises(Refused, match="is not an address of this machine"):
+    with pytest.raises(Refused, match="is not one of this machine's addresses"):
         place_of("127.0.0.1")

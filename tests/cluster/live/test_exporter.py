@@ -85,7 +85,7 @@ def test_a_taken_port_is_told(address: str) -> None:
     host, _, port = address.partition(":")
     with (
         socket.create_server((host, int(port))),
-        pytest.raises(FusionError, match=f"metrics cannot be served on {address}"),
+        pytest.raises(FusionError, match=f"can't serve metrics on {address}"),
     ):
         Exporter(address, [])
 

@@ -147,7 +147,7 @@ def test_a_call_ends_when_its_peer_falls_silent_however_late(
 
 def test_a_taken_port_is_told(address: str) -> None:
     async def play(network: LiveNetwork) -> None:
-        with pytest.raises(FusionError, match=f"{address}: the port is taken"):
+        with pytest.raises(FusionError, match=f"{address}: the port is in use"):
             await network.serve(GATEWAY, register)
 
     with_server(LiveNetwork(lambda _: address), play)

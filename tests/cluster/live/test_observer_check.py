@@ -100,8 +100,8 @@ def test_a_grafana_without_the_health_check_may_stay(launch, monkeypatch):
         ("source", ["cannot query Prometheus (HTTP 400: connection refused)"], "not loaded"),
         ("old,source", ["cannot query Prometheus (HTTP 502"], "not loaded"),
         ("dashboard", ["not loaded the dashboard fusion-datacenter"], "data source"),
-        ("plugin,dashboard", ["lacks the plugin", "not loaded the dashboard"], "cannot query"),
-        ("stuck", ["answers no request"], "plugin for"),
+        ("plugin,dashboard", ["plugin is missing", "not loaded the dashboard"], "cannot query"),
+        ("stuck", ["doesn't respond to data source requests"], "plugin for"),
     ],
 )
 def test_a_grafana_that_cannot_show_dashboards_is_ended(
@@ -136,7 +136,7 @@ def test_a_program_that_never_becomes_ready_is_given_up(launch, monkeypatch, tmp
     workspace.folder = tmp_path
     with (
         started(programs.grafana(tmp_path, free_port(), tmp_path), workspace) as child,
-        pytest.raises(FusionError, match="grafana does not work: it"),
+        pytest.raises(FusionError, match="grafana is not working: it"),
     ):
         child.wait_until_ready(lambda: None)
 
@@ -183,7 +183,7 @@ def test_only_a_program_that_was_requested_has_a_reason_for_its_absence(launch):
     assert launch.problem("prometheus") == ""
     launch.start()
     stop(launch.record.state.processes[0], 5.0)
-    assert "prometheus has ended unexpectedly" in launch.problem("prometheus")
+    assert "prometheus exited unexpectedly" in launch.problem("prometheus")
 
 
 def test_an_experiment_goes_on_without_a_prometheus_that_fails(launch, capsys):
@@ -197,5 +197,5 @@ def test_an_experiment_goes_on_without_a_prometheus_that_fails(launch, capsys):
         async with observing(launch.record.state):
             return launch.problem("prometheus")
 
-    assert "prometheus has ended unexpectedly" in asyncio.run(experiment())
-    assert "warning: prometheus has ended unexpectedly" in capsys.readouterr().err
+    assert "prometheus exited unexpectedly" in asyncio.run(experiment())
+    assert "warning: prometheus exited unexpectedly" in capsys.readouterr().err

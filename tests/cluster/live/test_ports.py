@@ -40,7 +40,7 @@ def test_wanted_ports_are_consecutive() -> None:
 
 
 def test_a_taken_port_is_named_with_its_purpose(busy: int) -> None:
-    with pytest.raises(Refused, match=f"port {busy}, needed for cna-01, is taken"):
+    with pytest.raises(Refused, match=f"port {busy}, needed for cna-01, is in use"):
         ports.choose(["vrm", "cna-01"], busy - 1)
 
 
@@ -73,7 +73,7 @@ def test_a_launcher_that_hangs_holds_up_no_other_for_ever(
     monkeypatch.setattr(port_registry, "_TURN_S", 0.1)
     with (
         port_registry.choosing_ports(),
-        pytest.raises(FusionError, match="another launcher has locked"),
+        pytest.raises(FusionError, match="another launcher has held"),
         port_registry.choosing_ports(),
     ):
         raise AssertionError

@@ -52,7 +52,7 @@ def test_the_option_wins_over_the_environment(monkeypatch: pytest.MonkeyPatch) -
 
 @pytest.mark.parametrize("wrong", ["ray://10.0.0.1:10001", "here", "10.0.0.1:", "10.0.0.1:99999"])
 def test_what_is_no_address_is_refused(wrong: str) -> None:
-    with pytest.raises(InvalidInput, match="write host:port"):
+    with pytest.raises(InvalidInput, match="expected host:port"):
         resolve(wrong)
 
 
@@ -154,7 +154,7 @@ def test_a_cluster_without_tokens_asks_for_none(cluster: str) -> None:
         ({"RAY_AUTH_MODE": "disabled", "RAY_AUTH_TOKEN": "sesame"}, "set RAY_AUTH_MODE=token"),
         ({"RAY_AUTH_TOKEN": "sesame"}, "set RAY_AUTH_MODE=token here as well$"),
         ({"RAY_AUTH_MODE": "token"}, "there is none on this machine"),
-        ({"RAY_AUTH_MODE": "token", "RAY_AUTH_TOKEN": "barley"}, "on this machine is not accepted"),
+        ({"RAY_AUTH_MODE": "token", "RAY_AUTH_TOKEN": "barley"}, "on this machine was rejected"),
     ],
 )
 def test_who_would_not_be_let_in_is_told_at_once(

@@ -50,7 +50,7 @@ def watched(monkeypatch: pytest.MonkeyPatch, tasks: list[vrm_pb2.Task]) -> Launc
 def test_vms_that_never_run_hold_up_no_launch(monkeypatch: pytest.MonkeyPatch) -> None:
     task = vrm_pb2.Task(id="1", entity="web", status=vrm_pb2.TASK_STATUS_RUNNING)
     shortfall = asyncio.run(watched(monkeypatch, [task]).wait_for_vms())
-    assert shortfall.startswith("only 1 of 40 VMs run, and none has started for ")
+    assert shortfall.startswith("only 1 of 40 VMs are running, and none has started in the last ")
 
 
 def test_a_launch_whose_vrm_is_silent_fails(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -83,5 +83,5 @@ def test_a_host_that_begins_in_maintenance_is_up(monkeypatch: pytest.MonkeyPatch
     monkeypatch.setattr(launch, "_stub", lambda: stub)
     asyncio.run(launch.wait_for_hosts())
     hosts[1].state = "HOST_STATE_BOOTING"
-    with pytest.raises(FusionError, match="1 of 2 hosts do not start"):
+    with pytest.raises(FusionError, match="1 of 2 hosts failed to start"):
         asyncio.run(launch.wait_for_hosts())

@@ -135,7 +135,7 @@ def test_several_machines_are_refused():
     prepared = SimpleNamespace(datacenter=load(NO_FILE, replaced=keys()))
     nodes = [SimpleNamespace(here=True), SimpleNamespace(here=False)]
     assert needed_tls(prepared, nodes[:1]) is None
-    with pytest.raises(Refused, match="real programs need one machine"):
+    with pytest.raises(Refused, match="real programs need a single machine"):
         needed_tls(prepared, nodes)
 
 

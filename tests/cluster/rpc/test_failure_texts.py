@@ -39,7 +39,7 @@ def sent(error: FusionError) -> grpc.aio.AioRpcError:
         (Code.UNAVAILABLE, RESET, "isn't responding"),
         (Code.DEADLINE_EXCEEDED, "Deadline Exceeded", "didn't respond in time"),
         (Code.CANCELLED, "CANCELLED", "didn't respond in time"),
-        (Code.INTERNAL, "Received RST_STREAM with error code 2", "broke off the request"),
+        (Code.INTERNAL, "Received RST_STREAM with error code 2", "aborted the request"),
         (Code.UNIMPLEMENTED, "Method not found!", "doesn't support this request"),
         (
             Code.UNKNOWN,

@@ -68,5 +68,5 @@ def test_a_value_that_is_not_set_is_the_default() -> None:
 
 @pytest.mark.parametrize("path", ["", "cpus", "cpu.cores", "vcpus.x", "volumes.datastore", "cpu."])
 def test_an_unknown_path_is_refused_by_name(path: str) -> None:
-    with pytest.raises(InvalidInput, match=f"mask: '{path}' is no field of a VM; there are: name"):
+    with pytest.raises(InvalidInput, match=f"mask: '{path}' is not a VM field; choose from name"):
         merge(OLD, vm_to_message(NEW), FieldMask(paths=["vcpus", path]))

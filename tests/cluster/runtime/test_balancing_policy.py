@@ -98,7 +98,7 @@ def test_a_record_has_copies_of_the_policies(tmp_path: Path) -> None:
         ),
         ("selection: pack", r"drs.selection: there is no policy 'pack'; there are: minimum-"),
         ("destination: 'mine.py:Mine'", r"drs.destination: no file mine.py in "),
-        ("destination: 'mine.py'", r"drs.destination: 'mine.py' names no policy"),
+        ("destination: 'mine.py'", r"drs.destination: 'mine.py' doesn't name a policy"),
     ],
 )
 def test_unknown_policies_are_mistakes_of_the_file(tmp_path: Path, drs: str, mistake: str) -> None:

@@ -155,11 +155,11 @@ def test_what_is_no_policy_is_refused(tmp_path: Path, body: str, name: str, mist
 @pytest.mark.parametrize(
     ("written", "mistake"),
     [
-        ("mine.py", "'mine.py' names no policy; write for example best_fit.py:BestFit"),
-        ("mine.txt:Mine", "names no policy"),
+        ("mine.py", "'mine.py' doesn't name a policy; for example, best_fit.py:BestFit"),
+        ("mine.txt:Mine", "doesn't name a policy"),
         ("other.py:Mine", "no file other.py in "),
         ("mine.py:Yours", "has no Yours; it has Mine, mine"),
-        ("broken.py:Mine", "broken.py, line 1: this is not Python"),
+        ("broken.py:Mine", "broken.py, line 1: not valid Python"),
     ],
 )
 def test_references_that_lead_nowhere_are_refused(
@@ -195,7 +195,7 @@ def test_a_file_names_a_policy_beside_it(tmp_path: Path) -> None:
 def test_a_mistake_in_the_file_names_its_place(tmp_path: Path) -> None:
     with pytest.raises(DatacenterFileError, match=r": clusters\[0\]\.policy: no file mine\.py in "):
         load(written(tmp_path, "mine.py:Mine"))
-    with pytest.raises(InvalidInput, match=r"^--policy: 'x' names no policy"):
+    with pytest.raises(InvalidInput, match=r"^--policy: 'x' doesn't name a policy"):
         load("demo", policy="x")
 
 

@@ -36,4 +36,4 @@ def test_an_agent_that_hangs_is_not_asked_again(
     file.write_text(HANGING, encoding="utf-8")
     done = fusion("study", "nights", "--policy", f"{file}:Agent", "--json")
     assert done.code == 0, done.err
-    assert "no decision after 0.05 s of processor time" in done.out
+    assert "no decision after 0.05 s of CPU time" in done.out

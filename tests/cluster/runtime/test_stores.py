@@ -34,7 +34,7 @@ def test_a_newer_schema_is_refused(tmp_path: Path) -> None:
     with pytest.raises(FusionError) as refusal:
         taken(tmp_path, FIRST)
     assert str(refusal.value) == (
-        "the store has schema 2, and this version supports at most 1; "
+        "the store has schema 2, but this version only supports up to 1; "
         "run the version that wrote it, or remove the store and launch again"
     )
 

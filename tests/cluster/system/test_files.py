@@ -94,13 +94,13 @@ def test_a_folder_can_be_locked(tmp_path):
 @pytest.mark.parametrize(
     ("platform", "names", "cause"),
     [
-        ("win32", ["san", "SAN"], "ignores case"),
-        ("darwin", ["san", "SAN"], "ignores case"),
+        ("win32", ["san", "SAN"], "is case-insensitive"),
+        ("darwin", ["san", "SAN"], "is case-insensitive"),
         ("darwin", ["san", "san", "nul", "a."], None),
         ("win32", ["NUL"], "NUL is a device"),
         ("win32", ["lpt1.example.org"], "lpt1 is a device"),
         ("win32", ["lpt10", "console", "a.nul", "com"], None),
-        ("win32", ["a."], "drops a dot"),
+        ("win32", ["a."], "drops trailing dots"),
     ],
 )
 def test_names_that_a_system_confuses_are_refused(system, tmp_path, platform, names, cause):
@@ -116,8 +116,8 @@ def test_names_that_a_system_confuses_are_refused(system, tmp_path, platform, na
 @pytest.mark.parametrize(
     ("platform", "path", "cause"),
     [
-        ("win32", "db 12:30.vm", "allows no :"),
-        ("win32", "what?/report.html", r"allows no \?"),
+        ("win32", "db 12:30.vm", "doesn't allow :"),
+        ("win32", "what?/report.html", r"doesn't allow \?"),
         ("win32", "reports/con.html", "con is a device"),
         ("win32", "../my café/console.html", None),
         ("darwin", "con/db 12:30?.vm", None),

@@ -108,7 +108,7 @@ def test_emulated_disks_and_responses_to_crashes_are_read() -> None:
         (
             "<domain><name>a</name><memory>1</memory><devices><disk/></devices></domain>",
             Code.XML_ERROR,
-            "disk 1 names no file",
+            "disk 1 doesn't specify a file",
         ),
         (
             "<domain><name>a</name><memory>1</memory><devices><disk>"
@@ -162,4 +162,4 @@ def test_long_and_deep_definitions_are_refused() -> None:
     assert "bytes" in str(refusal("<domain>" + " " * LONGEST))
     assert "bytes" in str(refusal("<domain>" + "ö" * (LONGEST // 2)))
     deep = "<a>" * DEEPEST + "</a>" * DEEPEST
-    assert "within each other" in str(refusal(f"<domain>{deep}</domain>"))
+    assert "are nested more than" in str(refusal(f"<domain>{deep}</domain>"))

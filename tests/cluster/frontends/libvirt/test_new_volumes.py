@@ -35,7 +35,7 @@ def test_volume_reserves_its_space_unless_its_client_names_less() -> None:
         ("<domain/>", "expecting <volume>"),
         ("<volume><capacity>1</capacity></volume>", "missing volume name"),
         ("<volume><name>a</name></volume>", "missing capacity"),
-        ("<volume><name>a</name><capacity>-1</capacity></volume>", "'-1' is no number"),
+        ("<volume><name>a</name><capacity>-1</capacity></volume>", "'-1' is not a number"),
     ],
 )
 def test_other_volumes_are_refused(xml: str, reason: str) -> None:

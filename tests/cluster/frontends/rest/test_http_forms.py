@@ -21,7 +21,7 @@ def test_targets_may_have_a_scheme_and_a_host(before):
         (found,) = (await client.get(f"{before}{client.site}/hosts?limit=1"))["hosts"]
         assert found["name"] == "cna-01"
         error = await client.get(f"{before}/service/nothing", status=404)
-        assert error["errorDes"] == "the emulator has no GET /service/nothing"
+        assert error["errorDes"] == "the emulator doesn't support GET /service/nothing"
         await client.get(before, status=404)
 
     with_rest(FACTS, trial)

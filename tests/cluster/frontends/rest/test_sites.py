@@ -26,7 +26,7 @@ def test_lists_the_site_and_its_clusters():
 def test_says_what_the_emulator_lacks():
     async def trial(client: RestClient) -> None:
         error = await client.post("/vms/i-00000001/action/resetvnc", status=501)
-        assert error["errorDes"] == "the emulator does not have consoles of VMs"
+        assert error["errorDes"] == "the emulator does not support VM consoles"
         assert len(error["errorCode"]) == 8
         assert (await client.get("/clusters/production/resourcegroups?type=0"))["groups"] == []
         assert "no GET" in (await client.get("/unicorns", status=404))["errorDes"]
