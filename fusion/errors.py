@@ -4,7 +4,7 @@ from fusion.base.reasons import LackOfRoom
 
 
 class FusionError(Exception):
-    """Mistake or failure with one clear sentence; ``str(error)`` is fit for a terminal."""
+    """An error described in one clear sentence; ``str(error)`` is suitable for a terminal."""
 
 
 class InvalidInput(FusionError):
@@ -16,7 +16,7 @@ class NotFound(FusionError):
 
 
 class Refused(FusionError):
-    """Not possible in the present state; nothing was changed."""
+    """The request isn't possible in the current state; nothing was changed."""
 
 
 class DatastoreFull(FusionError):
@@ -31,7 +31,7 @@ class ReservationConflict(FusionError):
 
 
 class NothingRuns(FusionError):
-    """There is no running datacenter, or none of that name."""
+    """No datacenter is running, or none with that name."""
 
 
 class Aborted(FusionError):

@@ -20,9 +20,10 @@ PAGE = Path(__file__).parent.parent / "docs" / "reference/library-reference.md"
 _HEAD = """\
 <!-- Written by scripts/write_library_reference.py from the docstrings. Do not edit. -->
 
-# Reference of the library
+# Library reference
 
-All names that `from cluster import …` offers; [the library](../guides/library.md) introduces them.
+This page lists everything available through `from cluster import …`.
+For an introduction, see [the library guide](../guides/library.md).
 """
 
 
@@ -49,10 +50,11 @@ def reference() -> str:
     for name, kind in classes.items():
         if name not in errors and name not in words:
             lines += _class(name, kind)
-    lines += ["## States and kinds\n", "Each member equals its text.\n", *_table("name", "members")]
+    lines += ["## States and kinds\n", "Each member compares equal to its string value.\n"]
+    lines += _table("name", "members")
     for name, kind in words.items():
         lines.append(f"| `{name}` | {', '.join(f'`{each.value}`' for each in kind)} |")
-    lines += ["\n## Exceptions\n", *_table("name", "is a", "meaning")]
+    lines += ["\n## Exceptions\n", *_table("name", "extends", "meaning")]
     for name, kind in errors.items():
         bases = ", ".join(f"`{base.__name__}`" for base in kind.__bases__)
         lines.append(f"| `{name}` | {bases} | {_text(inspect.getdoc(kind))} |")
@@ -75,7 +77,7 @@ def _table(*heads: str) -> list[str]:
 
 def _class(name: str, kind: type) -> Iterator[str]:
     bases = [each for each in kind.__mro__[1:] if hasattr(cluster, each.__name__)]
-    lead = "".join(f" It is a [`{each.__name__}`](#{each.__name__.lower()})." for each in bases[:1])
+    lead = "".join(f" Extends [`{each.__name__}`](#{each.__name__.lower()})." for each in bases[:1])
     yield f"### {name}\n\n{_text(inspect.getdoc(kind))}{lead}\n"
     members: dict[str, str] = {}
     for owner in kind.__mro__:

@@ -74,9 +74,9 @@ class Datacenter(
     WithStates,
     WithTime,
 ):
-    """A datacenter of either world. ``simulate``, ``launch`` and ``connect`` give one.
+    """A simulated or live datacenter. Get one from ``simulate``, ``launch`` or ``connect``.
 
-    It is closed at the end of a ``with`` block, by ``close``, or at the exit of Python.
+    It is closed at the end of a ``with`` block, by ``close``, or when Python exits.
     """
 
     def __init__(self, driver: Driver) -> None:
@@ -99,13 +99,14 @@ class Datacenter(
         run_programs: bool = False,
         publish: Publish = (),
     ) -> Self:
-        """Start a datacenter in this process and in virtual time, and return when its VMs run.
+        """Start a datacenter in this process, in virtual time; return once its VMs are running.
 
-        ``seed``, ``name`` and ``platform`` replace those of the file. ``policy`` and ``datasets``
-        are those of ``fusion up``. As there, the ``faults`` of the file are not injected. ``speed``
-        is that at which time passes by itself once a port is open. With ``run_programs``, the real
-        programs of the file run, time passes by itself at speed 1, and it returns when they are
-        ready. A ``RuntimeWarning`` names VMs and programs that have not started, with the reason.
+        ``seed``, ``name`` and ``platform`` override the file's values. ``policy`` and ``datasets``
+        work as in ``fusion up``. As with that command, the file's ``faults`` aren't injected.
+        ``speed`` sets how fast time advances automatically once a port is open. With
+        ``run_programs``, the file's real programs run, time advances automatically at speed 1, and
+        the call returns once they are ready. A ``RuntimeWarning`` lists any VMs and programs that
+        failed to start, and why.
         """
         beginning = Beginning.of(
             source,
@@ -148,9 +149,9 @@ class Datacenter(
         run_programs: bool = False,
         publish: Publish = (),
     ) -> Self:
-        """Launch a datacenter in real processes, as ``fusion up`` does, and return when it is up.
+        """Launch a datacenter in real processes, like ``fusion up``, and return once it is up.
 
-        It ends when it is closed, or with this process, even if that is killed.
+        It shuts down when you close it or when this process exits, even if the process is killed.
         """
         from cluster.api.worlds.launching import launched
 
@@ -176,25 +177,28 @@ class Datacenter(
 
     @classmethod
     def connect(cls, name: str | None = None) -> Self:
-        """Connect to the running datacenter ``name``, or to the only one. It goes on afterwards."""
+        """Connect to the running datacenter ``name``, or to the only one that is running.
+
+        It keeps running after you disconnect.
+        """
         from cluster.api.worlds.remote_driver import RemoteDriver  # a simulation needs none of it
 
         return cls(RemoteDriver.connect(None if name is None else values.text(name, "name")))
 
     @property
     def name(self) -> str:
-        """Its name."""
+        """The datacenter's name."""
         return self._driver.name
 
     @property
     def world(self) -> World:
-        """The world in which it runs."""
+        """The world it runs in."""
         remote = self._driver.remote
         return World.SIMULATED if remote is None else World(remote.state.world)
 
     @property
     def seed(self) -> int:
-        """Seed of all its random numbers."""
+        """Seed for all of its random numbers."""
         if (simulation := self._simulation) is not None:
             return simulation.world.seed
         from cluster.live.run.saved_datacenter import load_datacenter
@@ -209,8 +213,9 @@ class Datacenter(
 
     @property
     def digest(self) -> str | None:
-        """Hash of all that has happened, which the same script and seed repeat. None unless it is
-        simulated in this process, without real programs.
+        """Hash of everything that has happened; the same script and seed give the same hash.
+
+        None unless the datacenter is simulated in this process, without real programs.
         """
         simulation = self._simulation
         if simulation is None or simulation.run_folder is not None:
@@ -219,7 +224,7 @@ class Datacenter(
 
     @property
     def published(self) -> dict[str, int]:
-        """Ports of 127.0.0.1 that lead to real programs, by their targets such as ``db-1:5432``."""
+        """Ports on 127.0.0.1 that forward to real programs, by target, such as ``db-1:5432``."""
         from cluster.programs.client import SupervisorClient
 
         self._driver.check_open()
@@ -229,13 +234,13 @@ class Datacenter(
 
     @property
     def closed(self) -> bool:
-        """Whether it was closed."""
+        """Whether it has been closed."""
         return self._driver.closed
 
     def run(self, duration: Duration, *, skip_quiet: bool = False) -> SkippedTime:
-        """Let emulated time pass; a simulated datacenter does so as fast as it can.
+        """Let emulated time pass; a simulated datacenter runs as fast as it can.
 
-        With ``skip_quiet`` it leaves out time in which nothing happens; a live one refuses that.
+        ``skip_quiet`` skips time in which nothing happens. A live datacenter refuses this option.
         """
         return pass_time(self._driver, duration, skip_quiet, self._driver.run)
 
@@ -246,32 +251,33 @@ class Datacenter(
         timeout: Duration = "10m",
         every: Duration = "100ms",
     ) -> float:
-        """Let time pass until ``condition`` returns something true; return the emulated seconds.
+        """Let time pass until ``condition`` returns a true value; return the emulated seconds.
 
-        It counts as false while the VRM does not answer. Raises ``WaitTimeout``, with the values
-        that it has read last.
+        The condition counts as false while the VRM isn't responding. On timeout, raises
+        ``WaitTimeout`` with the last values read.
         """
         return wait_until(self._driver, condition, timeout, every)
 
     def write_run(self, folder: str | PathLike[str]) -> None:
-        """Write the run up to now to a new folder, for ``fusion console`` and ``fusion replay``.
+        """Write the run so far to a new folder, for ``fusion console`` and ``fusion replay``.
 
-        A simulation is repeated for that, which takes about twice as long as it has taken. Of
-        other datacenters, ``fusion console`` shows what their own console has seen.
+        A simulation is rerun to do this, which takes about twice as long as the original run. For
+        other datacenters, ``fusion console`` shows what their own console saw.
         """
         self._driver.write_run(values.path(folder, "folder"))
 
     def check(self) -> None:
-        """Raise ``SimulationFailed`` for an invariant that is checked only at the end of a run.
+        """Check the end-of-run invariants, and raise ``SimulationFailed`` if one is violated.
 
-        The end of a ``with`` block calls it. Only simulations in this process have invariants.
+        This is called at the end of a ``with`` block. Only simulations in this process have
+        invariants.
         """
         self._driver.check_open()
         if (simulation := self._simulation) is not None:
             simulation.check_end()
 
     def close(self) -> None:
-        """End a datacenter that was simulated or launched, or the connection to another one."""
+        """Shut down a simulated or launched datacenter, or disconnect from a connected one."""
         atexit.unregister(self._driver.close)
         self._driver.close()
 

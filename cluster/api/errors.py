@@ -20,15 +20,15 @@ __all__ = [
 
 
 class Unreachable(FusionError):
-    """The VRM, the gateway or the program supervisor does not answer, or management is down."""
+    """The VRM, gateway or program supervisor isn't responding, or management is down."""
 
 
 class TaskFailed(FusionError):
-    """An order was accepted, and its task has failed or was cancelled."""
+    """An operation was accepted, but its task failed or was cancelled."""
 
 
 class CommandFailed(FusionError):
-    """A command of ``exec`` with ``check`` has not exited with 0."""
+    """A command run by ``exec`` with ``check`` exited with a non-zero code."""
 
 
 class Closed(FusionError):
@@ -36,7 +36,7 @@ class Closed(FusionError):
 
 
 class WaitTimeout(FusionError, TimeoutError):
-    """A condition has not become true in time; the message has what was read last."""
+    """A condition wasn't met in time; the message shows the last values read."""
 
 
 class SimulationFailed(FusionError, AssertionError):

@@ -20,10 +20,10 @@ if TYPE_CHECKING:
 
 __all__ = ["Publish", "Source"]
 
-#: A path, the name of a packaged scenario, a dictionary with the keys of a datacenter file, or the
-#: folder of a saved state.
+#: A path, the name of a packaged scenario, a dictionary with datacenter file keys, or the folder of
+#: a saved state.
 Source: TypeAlias = str | os.PathLike[str] | Mapping[str, object]
-#: Ports of loopback that lead to VMs, as ``"5432=db-1:5432"`` or ``{5432: "db-1:5432"}``; 0 is any
+#: Loopback ports to forward to VMs, as ``"5432=db-1:5432"`` or ``{5432: "db-1:5432"}``; 0 picks any
 #: free port.
 Publish: TypeAlias = str | Sequence[str] | Mapping[int, str]
 

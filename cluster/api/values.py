@@ -23,11 +23,11 @@ __all__ = ["Duration", "Frequency", "Size"]
 T = TypeVar("T")
 Word = TypeVar("Word", bound=StrEnum)
 
-#: Emulated seconds, or a text such as ``"5m"``.
+#: Emulated seconds, or a string such as ``"5m"``.
 Duration: TypeAlias = float | str | timedelta
-#: Bytes, or a text such as ``"4GiB"``.
+#: Bytes, or a string such as ``"4GiB"``.
 Size: TypeAlias = int | str
-#: MHz, or a text such as ``"2.6GHz"``.
+#: MHz, or a string such as ``"2.6GHz"``.
 Frequency: TypeAlias = float | str
 
 

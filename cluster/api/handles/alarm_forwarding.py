@@ -25,9 +25,10 @@ _LOOK_S = 0.2
 
 
 class AlarmForwarding:
-    """Sends alarms to receivers until it or its datacenter is closed; use it in a ``with`` block.
+    """Forwarder that sends alarms to receivers until it or its datacenter is closed.
 
-    It has a thread of its own, and changes neither the time nor the digest of a simulation.
+    Use it in a ``with`` block. It runs in its own thread, and doesn't affect a simulation's time or
+    digest.
     """
 
     def __init__(
@@ -46,7 +47,7 @@ class AlarmForwarding:
         self._thread.start()
 
     def close(self) -> None:
-        """Deliver the changes up to now, and end. A receiver that is down gets a few seconds."""
+        """Deliver pending changes, then stop. Waits a few seconds for a receiver that is down."""
         self._closing.set()
         self._thread.join()
 

@@ -32,10 +32,10 @@ class AlarmLevel(StrEnum):
 
 
 class Alarm(Handle):
-    """A condition that an operator should act on. Its ``name`` is such as ``host.faulty``."""
+    """A condition that an operator should act on, with a ``name`` such as ``host.faulty``."""
 
     serial: int
-    #: Number of its kind in the product.
+    #: The product's number for this kind of alarm.
     number: str
     level: AlarmLevel
     meaning: str
@@ -44,7 +44,7 @@ class Alarm(Handle):
     host: str | None
     vm: str | None
     vm_id: str | None
-    #: What else it is about, such as a datastore.
+    #: Any other object that it concerns, such as a datastore.
     object: str | None
     raised_s: float
     updated_s: float
@@ -52,12 +52,12 @@ class Alarm(Handle):
     cleared_by: str | None
     acknowledged_s: float | None
     acknowledged_by: str | None
-    #: How often it was raised.
+    #: How many times it has been raised.
     times: int
 
     @property
     def object_class(self) -> str:
-        """Kind of its object; ``class`` in ``to_dict()``."""
+        """The kind of object it concerns; ``class`` in ``to_dict()``."""
         return str(self._row()["class"])
 
     _identity = "serial"
@@ -66,28 +66,29 @@ class Alarm(Handle):
         return await operations.show_alarm(connection, int(self._key))
 
     def acknowledge(self) -> None:
-        """Record that somebody takes care of it; it stays active."""
+        """Record that someone is handling the alarm; it stays active."""
         self._driver.do(lambda it: operations.acknowledge_alarms(it, [int(self._key)]))
 
     def clear(self) -> None:
-        """Clear it by hand; its condition can raise it again."""
+        """Clear the alarm manually; its condition can raise it again."""
         self._driver.do(lambda it: operations.clear_alarms(it, [int(self._key)]))
 
 
 class AlarmThreshold(Record):
-    """Limits above which the levels of an alarm about usage begin."""
+    """The thresholds for each level of a usage alarm."""
 
     name: str
     critical_percent: float | None
     major_percent: float | None
     minor_percent: float | None
     warning_percent: float | None
-    #: A level ends this much of its limit below it.
+    #: Hysteresis: how far usage must fall below a threshold to clear that level, in percent of the
+    #: threshold.
     offset_percent: float
 
 
 class Alarms(Collection[Alarm]):
-    """The active alarms, the latest first. Keys are their names, or the serials of any alarms."""
+    """The active alarms, newest first. Index by name, or by the serial of any alarm."""
 
     _handle, _noun = Alarm, "active alarm"
 
@@ -108,9 +109,9 @@ class Alarms(Collection[Alarm]):
         about: Vm | Host | Cluster | str | None = None,
         last: int = 0,
     ) -> Records[Alarm]:
-        """Return the active alarms, or ``all``, of some levels, a pattern of names, or an object.
+        """Return the active alarms, or ``all``, filtered by level, name pattern or object.
 
-        ``last`` keeps that many of the latest; 0 keeps all.
+        ``last`` keeps only that many of the newest; 0 keeps all.
         """
         of = "" if about is None else plain_name(self._driver, about, (Vm, Host, Cluster), "about")
         found = self._driver.read(
@@ -121,14 +122,14 @@ class Alarms(Collection[Alarm]):
         return self._handles(found["alarms"])
 
     def acknowledge(self, *alarms: Alarm | int, all: bool = False) -> Records[Alarm]:
-        """Acknowledge some alarms, or ``all`` active ones, and return them."""
+        """Acknowledge the given alarms, or ``all`` active ones, and return them."""
         serials = self._serials(alarms)
         return self._handles(
             self._driver.do(lambda it: operations.acknowledge_alarms(it, serials, everything=all))
         )
 
     def clear(self, *alarms: Alarm | int, all: bool = False) -> Records[Alarm]:
-        """Clear some alarms, or ``all`` active ones, and return them."""
+        """Clear the given alarms, or ``all`` active ones, and return them."""
         serials = self._serials(alarms)
         return self._handles(
             self._driver.do(lambda it: operations.clear_alarms(it, serials, everything=all))
@@ -136,7 +137,7 @@ class Alarms(Collection[Alarm]):
 
     @property
     def thresholds(self) -> Records[AlarmThreshold]:
-        """The thresholds of all alarms about usage."""
+        """The thresholds of all usage alarms."""
         return Records(map(AlarmThreshold, self._driver.read(operations.thresholds)))
 
     def threshold(
@@ -149,7 +150,7 @@ class Alarms(Collection[Alarm]):
         warning: float | str | None = None,
         offset: float | str | None = None,
     ) -> AlarmThreshold:
-        """Change the given thresholds of an alarm, in per cent, and return all of its own.
+        """Change the given thresholds of an alarm, in percent, and return all of its thresholds.
 
         ``"none"`` removes a level.
         """
@@ -167,7 +168,7 @@ class Alarms(Collection[Alarm]):
         syslog: str | Iterable[str] = (),
         level: str | Iterable[str] = (),
     ) -> AlarmForwarding:
-        """Send the active alarms and all changes to webhooks and syslog servers, from now on."""
+        """Send the active alarms and all later changes to webhooks and syslog servers."""
         receivers, levels = receivers_of(webhook, syslog), operations.levels_of(level)
         return AlarmForwarding(self._driver, receivers, levels)
 

@@ -12,7 +12,7 @@ __all__ = ["Array", "Arrays"]
 
 
 class Array(Handle):
-    """A storage array. Without a standby, its methods raise ``Refused``."""
+    """A storage array. Its methods raise ``Refused`` if it doesn't have a standby."""
 
     #: Whether it has a second node.
     standby: bool
@@ -21,16 +21,16 @@ class Array(Handle):
         return await Arrays(self._driver)._find(connection, self._key)
 
     def status(self) -> PairStatus:
-        """Ask both nodes for their roles, whichever of them answer."""
+        """Ask both nodes for their roles; works even if a node isn't responding."""
         return PairStatus(self._driver.do(lambda it: array_status(it, self._key)))
 
     def switch(self) -> PairSwitch:
-        """Let the standby take over, and return when it is active."""
+        """Switch over to the standby, and return once it is active."""
         return PairSwitch(self._driver.do(lambda it: switch_array(it, self._key)))
 
 
 class Arrays(Collection[Array]):
-    """The storage arrays of a datacenter, by their names."""
+    """A datacenter's storage arrays, by name."""
 
     _handle, _noun = Array, "array"
 

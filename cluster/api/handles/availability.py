@@ -26,7 +26,7 @@ __all__ = [
 
 
 class FailoverPhases(Record):
-    """Durations of the VRM's steps; None where one has not ended. Accounts have the causes."""
+    """Duration of each VRM step; None if unfinished. For causes, see the outage breakdown."""
 
     detect_s: float | None
     fence_s: float | None
@@ -37,10 +37,10 @@ class FailoverPhases(Record):
 
 
 class Failover(Record):
-    """Restart of a VM whose host was lost. Instants that were not reached are None."""
+    """The restart of a VM whose host was lost. Timestamps are None for steps not reached."""
 
     number: int
-    #: Its id.
+    #: The VM's ID.
     vm: str
     vm_name: str
     from_host: str | None
@@ -50,9 +50,9 @@ class Failover(Record):
     #: ``under way``, ``running``, or ``gave up`` with the reason.
     outcome: str
     attempts: int
-    #: First failure of the guest's outage, by the guest record; None where that lacks it.
+    #: Time of the first failure in the guest's outage; None if the guest record doesn't have it.
     down_since_s: float | None
-    #: Time from then until the guest worked again.
+    #: Time from then until the guest was working again.
     down_for_s: float | None
     #: Last sign of life that reached the VRM.
     last_seen_s: float | None
@@ -62,11 +62,11 @@ class Failover(Record):
     placed_s: float | None
     started_s: float | None
     running_s: float | None
-    #: Client with the longest gap, or None without an answer of the gateway.
+    #: Client with the longest gap; None if the gateway didn't respond.
     client: str | None
     last_answer_s: float | None
     first_answer_s: float | None
-    #: Time without answers, to which the phases add up.
+    #: Time without responses; the phases add up to it.
     gap_s: float | None
     phases: FailoverPhases
 
@@ -82,7 +82,7 @@ class GuestClusterState(StrEnum):
 
 
 class GuestClusterMember(Record):
-    """A VM of a guest cluster."""
+    """A VM in a guest cluster."""
 
     vm: str
     host: str | None
@@ -91,7 +91,7 @@ class GuestClusterMember(Record):
 
 
 class GuestCluster(Handle):
-    """VMs that serve from one shared volume. A simulation shows the last look of its VRM."""
+    """VMs that serve from one shared volume. A simulation shows the VRM's latest sample."""
 
     #: ``failover`` or ``together``.
     mode: str
@@ -107,14 +107,14 @@ class GuestCluster(Handle):
         return only(rows, "guest cluster", self._name)
 
     def switch(self, to: Vm | str | None = None) -> Self:
-        """Let the standby ``to``, or the next one, take over; return when it is active."""
+        """Switch over to the standby ``to``, or to the next one; return once it is active."""
         name = "" if to is None else plain_name(self._driver, to, (Vm,), "to")
         self._driver.do(lambda it: switch_guest_cluster(it, self._key, name))
         return self
 
 
 class GuestClusters(Collection[GuestCluster]):
-    """The guest clusters of a datacenter, by their names."""
+    """A datacenter's guest clusters, by name."""
 
     _handle, _noun = GuestCluster, "guest cluster"
 
@@ -127,12 +127,12 @@ class WithAvailability(Driven):
 
     @property
     def failovers(self) -> Records[Failover]:
-        """Its HA restarts up to now, oldest first. FT takeovers are in ``takeovers``."""
+        """Its HA restarts so far, oldest first. FT takeovers are in ``takeovers``."""
         return Records(map(Failover, self._driver.read(list_failovers).rows))
 
     @property
     def takeovers(self) -> Records[FtTakeover]:
-        """Its FT takeovers up to now, oldest first."""
+        """Its FT takeovers so far, oldest first."""
         return Records(map(FtTakeover, self._driver.read(list_takeovers)))
 
     @property

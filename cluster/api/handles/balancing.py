@@ -42,7 +42,7 @@ class RecommendationState(StrEnum):
 
 
 class DrsException(Record):
-    """Automation of some VMs."""
+    """An automation level that applies to specific VMs."""
 
     #: A name or pattern.
     vms: str
@@ -50,11 +50,11 @@ class DrsException(Record):
 
 
 class DrsSettings(Record):
-    """Settings of a cluster for balancing."""
+    """A cluster's DRS settings."""
 
     automation: Automation
     criterion: str
-    #: Level of each hour.
+    #: The level for each hour of the day.
     aggressiveness: list[int]
     interval_s: float
     exceptions: Records[DrsException]
@@ -64,7 +64,7 @@ class DrsSettings(Record):
 
 
 class PowerManagement(Record):
-    """Settings of a cluster for power management."""
+    """A cluster's power management (DPM) settings."""
 
     automation: Automation
     aggressiveness: list[int]
@@ -72,50 +72,50 @@ class PowerManagement(Record):
 
 
 class HostLoad(Record):
-    """Load of a host, in shares of 1."""
+    """A host's load, as fractions of its capacity."""
 
     host: str
     state: HostState
     cpu: float
     memory: float
-    #: By the criterion of its cluster.
+    #: Load according to the cluster's criterion.
     load: float
     vms: int
     standby: bool
 
 
 class BrokenRule(Record):
-    """A rule that VMs break."""
+    """A rule that VMs are violating."""
 
     rule: str
     why: str
 
 
 class Balance(Record):
-    """Balance of a cluster."""
+    """A cluster's DRS status."""
 
     cluster: str
     drs: DrsSettings
     power_management: PowerManagement
-    #: Aggressiveness in this hour.
+    #: Aggressiveness for the current hour.
     level: int
     power_level: int
     hosts: Records[HostLoad]
     mean: float
     deviation: float
-    #: Greatest distance of a host from the mean.
+    #: Largest difference between a host's load and the mean.
     furthest: float
-    #: Tasks under way.
+    #: Tasks in progress.
     migrations: list[str]
     rules: Records[BrokenRule]
-    #: Of the last plan.
+    #: Result of the last plan.
     result: str | None
     planned_s: float | None
     next_s: float | None
 
 
 class Recommendation(Record):
-    """A migration or a change of power that DRS proposes. Pairs are before and after."""
+    """A migration or power change that DRS proposes. Value pairs are before and after."""
 
     number: int
     cluster: str
@@ -131,7 +131,7 @@ class Recommendation(Record):
     host_load: list[float]
     destination_load: list[float] | None
     deviation: list[float]
-    #: Processor time that VMs gain until the next plan.
+    #: CPU time that VMs gain until the next plan.
     gain_s: float
     cost_s: float
     duration_s: float
@@ -142,27 +142,27 @@ class Recommendation(Record):
     applied_s: float | None
     ended_s: float | None
     task: str | None
-    #: Kind of the obstacle for which it has failed, such as ``room`` or ``rule``.
+    #: The kind of obstacle that made it fail, such as ``room`` or ``rule``.
     obstacle: str | None
 
 
 class DrsPlan(Record):
-    """Result of a plan that was made on request."""
+    """The result of a plan that you requested."""
 
     clusters: Records[Balance]
     recommendations: Records[Recommendation]
 
 
 class Drs(Driven):
-    """Balancing and power management. Methods are for one ``cluster``, or by default for all."""
+    """Load balancing (DRS) and power management. Methods apply to one ``cluster``, or to all."""
 
     @property
     def rules(self) -> Rules:
-        """Rules for the hosts of VMs."""
+        """The VM placement rules."""
         return Rules(self._driver)
 
     def show(self, cluster: Cluster | str | None = None) -> Records[Balance]:
-        """Return the load of each host, moves under way, and the result of the last plan."""
+        """Return each host's load, the migrations in progress, and the last plan's result."""
         name = self._cluster(cluster)
         return Records(map(Balance, self._driver.read(lambda it: operations.balance(it, name))))
 
@@ -171,7 +171,7 @@ class Drs(Driven):
         return self._listed(self._cluster(cluster), open_only=True)
 
     def history(self, cluster: Cluster | str | None = None) -> Records[Recommendation]:
-        """Return all recommendations, oldest first, with what became of them."""
+        """Return all recommendations with their outcomes, oldest first."""
         return self._listed(self._cluster(cluster), open_only=False)
 
     def run(self, cluster: Cluster | str | None = None) -> DrsPlan:
@@ -186,7 +186,7 @@ class Drs(Driven):
         cluster: Cluster | str | None = None,
         wait: bool = True,
     ) -> Records[Recommendation]:
-        """Apply some recommendations, or ``all`` open ones, with those that they depend on.
+        """Apply the given recommendations, or ``all`` open ones, with any that they depend on.
 
         Raises ``TaskFailed`` if one fails or expires.
         """
@@ -212,11 +212,11 @@ class Drs(Driven):
         power_aggressiveness: int | str | Iterable[int | str] | None = None,
         least_hosts: int | None = None,
     ) -> Balance:
-        """Change the given settings of a cluster; ``power`` is the automation of power management.
+        """Change the given cluster settings; ``power`` is the DPM automation level.
 
         ``criterion`` is ``cpu``, ``memory``, ``both`` or ``configured``. An aggressiveness is a
-        level, or such as ``[5, "8-18=1"]``. ``exception`` replaces all exceptions, as
-        ``{"db-*": "manual"}``.
+        single level, or a list such as ``[5, "8-18=1"]``. ``exception`` replaces all exceptions,
+        for example with ``{"db-*": "manual"}``.
         """
         name = plain_name(self._driver, cluster, (Cluster,), "cluster")
         return Balance(
@@ -254,7 +254,7 @@ class WithBalancing(Driven):
 
     @property
     def drs(self) -> Drs:
-        """Balancing, power management and rules of its clusters."""
+        """DRS, power management and rules for its clusters."""
         return Drs(self._driver)
 
 

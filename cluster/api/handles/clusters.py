@@ -21,10 +21,10 @@ __all__ = [
 
 
 class ClusterQuorum(Record):
-    """Settings of a cluster whose hosts need a majority."""
+    """Quorum settings of a cluster whose hosts need a majority."""
 
     watchdog_s: float
-    #: Whether the arbiter has a vote.
+    #: Whether the witness has a vote.
     arbiter: bool
 
 
@@ -38,22 +38,22 @@ class ClusterFields(Fields):
     memory_overcommit: bool
     cpu_baseline: str | None
     isolation_response: str
-    #: ``None`` if an isolated host responds by itself.
+    #: ``None`` if an isolated host applies the isolation response on its own.
     isolation_delay_s: float | None
     storage_fault: str
     storage_fault_delay_s: float
     unprotected_vms: str
     shutdown_policy: str
     quorum: ClusterQuorum | None
-    #: Overcommit of memory for failovers, if that is higher.
+    #: Memory overcommit ratio for failovers, if higher than the normal ratio.
     restart_ratio: float | None
-    #: Whether its VMs take their used memory of a host, and not their configured memory.
+    #: Whether its VMs count against a host by used memory instead of configured memory.
     counts_used_memory: bool
-    #: Number of its hosts.
+    #: Number of hosts.
     hosts: int
     hosts_normal: int
     hosts_standby: int
-    #: Number of its VMs.
+    #: Number of VMs.
     vms: int
     vms_running: int
     vms_unknown: int
@@ -64,13 +64,13 @@ class ClusterFields(Fields):
 
 
 class ClusterSummary(ClusterFields, Record):
-    """A cluster as it was."""
+    """A cluster at one point in time."""
 
     name: str
 
 
 class ClusterMigration(Record):
-    """Settings of a cluster for migrations."""
+    """A cluster's migration settings."""
 
     compression: str | None
     compression_threads: int
@@ -82,7 +82,7 @@ class ClusterMigration(Record):
     floor_bps: float | None
     step_bps: float | None
     ceiling_bps: float | None
-    #: Migrations at once.
+    #: Maximum concurrent migrations.
     per_host: int
     per_cluster: int | None
     #: Highest payload rate of one migration; None without a limit.
@@ -117,7 +117,7 @@ class Cluster(ClusterFields, Handle):
 
 
 class Clusters(Collection[Cluster]):
-    """The clusters of a datacenter, by their names."""
+    """A datacenter's clusters, by name."""
 
     _handle, _noun = Cluster, "cluster"
 
@@ -130,7 +130,7 @@ class WithClusters(Driven):
 
     @property
     def clusters(self) -> Clusters:
-        """Its clusters of hosts."""
+        """Its host clusters."""
         return Clusters(self._driver)
 
 

@@ -22,7 +22,7 @@ __all__ = ["Datastore", "Datastores", "Devices", "StorageDevice"]
 
 
 class StorageDevice(Record):
-    """A device of an array."""
+    """A device (LUN) on an array."""
 
     name: str
     array: str
@@ -34,7 +34,7 @@ class StorageDevice(Record):
         return self.name
 
 
-#: A device or its name, or several.
+#: One or more devices or device names.
 Devices: TypeAlias = StorageDevice | str | Iterable[StorageDevice | str]
 
 
@@ -42,65 +42,65 @@ class Datastore(Orderable):
     """Space for volumes: a partition of an array, a pool, or a local datastore."""
 
     array: str
-    #: Whether its array answers.
+    #: Whether its array is responding.
     reachable: bool
     capacity_bytes: int
     #: Space in use.
     allocated_bytes: int
     #: Space that its volumes would need if they were full.
     provisioned_bytes: int
-    #: Number of its volumes.
+    #: Number of volumes.
     volumes: int
     swap_bytes: int
     devices: list[str]
-    #: How often it was enlarged.
+    #: How many times it has been expanded.
     expansions: int
     #: False after an evacuation, until it is reopened.
     admits_volumes: bool
-    #: ``array``, ``local``, or the product that a pool is like.
+    #: ``array``, ``local``, or the product that a pool is modelled on.
     kind: str
-    #: Hosts on whose disks it was at the launch.
+    #: Hosts whose disks held it at launch.
     hosts: list[str]
-    #: By its worst volume: ``healthy``, ``degraded``, ``stalled``, ``blocked`` or ``lost``.
-    #: ``None`` unless it is reachable.
+    #: Condition of its worst volume: ``healthy``, ``degraded``, ``stalled``, ``blocked`` or
+    #: ``lost``. ``None`` if it is unreachable.
     condition: str | None
-    #: Hosts whose copies it lacks.
+    #: Hosts whose copies are missing.
     missing_hosts: list[str]
     #: Why it is not healthy.
     reason: str | None
-    #: Of a vSAN with two hosts: ``up`` or ``missing``.
+    #: Witness state of a two-host vSAN: ``up`` or ``missing``.
     witness: str | None
-    #: While a pool misses a host: ``running``, ``waiting``, ``no space``, ``no spare domain`` or
-    #: ``no source``.
+    #: Rebuild state while a pool is missing a host: ``running``, ``waiting``, ``no space``, ``no
+    #: spare domain`` or ``no source``.
     rebuild: str | None
-    #: Share of that host's data that is rebuilt, from 0 to 1.
+    #: Share of that host's data that has been rebuilt, from 0 to 1.
     rebuild_progress: float | None
 
     async def _read(self, connection: Connection) -> Row:
         return await operations.find_datastore(connection, self._key)
 
     def expand(self, size: Size | None = None, *, device: Devices = (), wait: bool = True) -> Task:
-        """Enlarge it, also in use: to a new ``size``, or by one free ``device`` or several."""
+        """Expand it, even while in use: to a new ``size``, or by each free ``device`` you pass."""
         return self._order(partial(operations.expand_datastore, space=_space(device, size)), wait)
 
     def evacuate(
         self, to: Datastore | str | Iterable[Datastore | str] = (), *, wait: bool = True
     ) -> Task:
-        """Admit no new volumes, and move all others away: ``to`` these datastores, or to any."""
+        """Stop accepting volumes, and move existing ones ``to`` these datastores, or to any."""
         targets = [name_in(self._driver, each, Datastore, "to") for each in several(to)]
         return self._order(partial(operations.evacuate_datastore, to=targets), wait)
 
     def reopen(self, *, wait: bool = True) -> Task:
-        """Admit new volumes again after an evacuation."""
+        """Accept new volumes again after an evacuation."""
         return self._order(operations.reopen_datastore, wait)
 
     def delete(self, *, wait: bool = True) -> Task:
-        """Delete it, if it is empty; its devices become free."""
+        """Delete the datastore, which must be empty; its devices become free."""
         return self._order(operations.delete_datastore, wait)
 
 
 class Datastores(Collection[Datastore]):
-    """The datastores of all arrays, by their names."""
+    """The datastores on all arrays, by name."""
 
     _handle, _noun = Datastore, "datastore"
 
@@ -112,7 +112,7 @@ class Datastores(Collection[Datastore]):
 
     @property
     def devices(self) -> Records[StorageDevice]:
-        """The devices of the arrays, free or with their datastores."""
+        """The devices on all arrays, whether free or used by a datastore."""
         return Records(map(StorageDevice, self._driver.read(operations.list_devices)))
 
     @overload
@@ -146,7 +146,10 @@ class Datastores(Collection[Datastore]):
         array: Array | str | None = None,
         wait: bool = True,
     ) -> Datastore | Task:
-        """Create one of a ``size``, or on one free ``device`` or several of an ``array``."""
+        """Create a datastore of a given ``size``, or on one or more free devices.
+
+        ``device`` selects the devices, and ``array`` the array.
+        """
         order = partial(
             operations.create_datastore,
             name=values.text(name, "name"),

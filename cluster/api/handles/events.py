@@ -50,7 +50,7 @@ class Event(Record):
 
 
 class Events(Driven):
-    """The events that the VRM still has, oldest first."""
+    """The events that the VRM has retained, oldest first."""
 
     def _read(self, *, last: int = 0, after: int = 0) -> Records[Event]:
         rows = self._driver.read(lambda it: list_events(it, last=last, after=after))
@@ -73,7 +73,7 @@ class Events(Driven):
         return events[values.whole(place, "place", -len(events), len(events) - 1)]
 
     def last(self, count: int = 50) -> Records[Event]:
-        """Return the last ``count`` events; 0 gives all."""
+        """Return the last ``count`` events; 0 returns all."""
         return self._read(last=values.whole(count, "count", 0, MOST_32))
 
     def matching(self, pattern: str) -> Records[Event]:
@@ -82,7 +82,7 @@ class Events(Driven):
         return Records(each for each in self if fnmatchcase(each.kind, pattern))
 
     def follow(self, duration: Duration) -> Iterator[Event]:
-        """Return the events from now on. A loop over them lets time pass, up to ``duration``."""
+        """Yield new events as they happen. Iterating lets time pass, for up to ``duration``."""
         until_s = self._driver.now() + values.duration(duration, "duration")
         return self._follow(max((each.number for each in self.last(1)), default=0), until_s)
 
@@ -98,7 +98,7 @@ class Events(Driven):
             self._driver.run(min(_LOOK_S, max(until_s - self._driver.now(), 0.0)))
 
     def to_dicts(self) -> list[dict[str, Json]]:
-        """Return all as ``fusion events --json`` lists them."""
+        """Return all events as ``fusion events --json`` lists them."""
         return self._read().to_dicts()
 
     def __repr__(self) -> str:

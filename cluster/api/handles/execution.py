@@ -22,7 +22,7 @@ from fusion.units import format_duration
 
 __all__ = ["CommandLine"]
 
-#: A program with its arguments, such as ``["redis-cli", "ping"]``. No shell reads it.
+#: A program with its arguments, such as ``["redis-cli", "ping"]``. It isn't run through a shell.
 CommandLine: TypeAlias = Sequence[str | os.PathLike[str]]
 
 #: End of its output that the error of a command has.

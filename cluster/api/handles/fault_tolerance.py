@@ -20,7 +20,7 @@ __all__ = ["ProtectionForecast", "ProtectionPlan"]
 
 
 class ProtectionForecast(Record):
-    """Expected overhead of a protection, with the figures of ``FtPair``."""
+    """Expected FT overhead; the values mean the same as in ``FtPair``."""
 
     interval_s: float
     pause_s: float
@@ -32,7 +32,7 @@ class ProtectionForecast(Record):
 
 
 class ProtectionPlan(Plan):
-    """Checks and forecast of a protection that was not ordered."""
+    """Checks and forecast from a dry run of ``Vm.protect``."""
 
     primary: str | None
     #: None if no host can take the standby.
@@ -74,10 +74,10 @@ class ProtectableVm(VmHandle):
         dry_run: bool = False,
         wait: bool = True,
     ) -> Task | ProtectionPlan:
-        """Give it a standby, by default on the best host, which continues it if its host dies.
+        """Give the VM a standby that takes over if its host dies, by default on the best host.
 
-        The standby gets a checkpoint every ``interval``, and takes over after a silence of
-        ``timeout``. A ``dry_run`` returns the checks and the overhead, also if a check fails.
+        The standby gets a checkpoint every ``interval``, and takes over after ``timeout`` without
+        contact. A ``dry_run`` returns the checks and the overhead, even if a check fails.
         """
         host = optional_name(self._driver, to, Host, "to")
         settings = operations.pair_settings(interval, timeout)
@@ -87,16 +87,16 @@ class ProtectableVm(VmHandle):
         return self._order(partial(operations.protect_vm, to=host, settings=settings), wait)
 
     def unprotect(self, *, wait: bool = True) -> Task:
-        """End its protection; it runs on without a standby."""
+        """Turn off fault tolerance; the VM keeps running without a standby."""
         return self._order(operations.unprotect_vm, wait)
 
     def switch(self, *, wait: bool = True) -> Task:
-        """Let its standby continue it, after a last checkpoint."""
+        """Switch over to the standby, after a final checkpoint."""
         return self._order(operations.switch_vm, wait)
 
     @property
     def ft_pair(self) -> FtPair | None:
-        """Its pair with a standby; None if it is not protected."""
+        """Its FT pair; None if it is not protected."""
         return next(map(FtPair, self._ask(operations.list_pairs)), None)
 
 

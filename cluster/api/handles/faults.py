@@ -27,19 +27,19 @@ from fusion.errors import FusionError, InvalidInput
 
 __all__ = ["Fault", "FaultKind", "FaultOptions", "Faults", "Targets"]
 
-#: A name, a pattern such as ``web-*``, a handle, or several of them. ``None``, the ``host`` of a
-#: stopped VM, is refused.
+#: A name, a pattern such as ``web-*``, a handle, or several of these. ``None`` (the ``host`` of a
+#: stopped VM) is refused.
 Targets: TypeAlias = str | Handle | Iterable[str | Handle | None] | None
 
 
 class FaultOptions(TypedDict, total=False):
-    """Parameters of faults, named as the options of ``fusion chaos inject``."""
+    """Fault parameters, named after the options of ``fusion chaos inject``."""
 
-    #: Faults of links: their other ends; by default all other parties.
+    #: Link faults: the other ends of the links; by default all other components.
     peers: Targets
-    #: Faults of links: management, storage, migration or service; by default all.
+    #: Link faults: management, storage, migration or service; by default all.
     planes: str | Iterable[str]
-    #: Faults of links: both, out (from the targets to the peers) or in.
+    #: Link faults: both, out (from the targets to the peers) or in.
     direction: str
     #: ``slow_link``: delay of each message.
     latency: Duration
@@ -49,17 +49,17 @@ class FaultOptions(TypedDict, total=False):
     loss: float | str
     #: ``lossy_link``: share of calls that are sent twice.
     duplication: float | str
-    #: Added load, lost capacity, or the level of a datastore.
+    #: Added load, lost capacity, or a datastore's fill level.
     percent: float | str
-    #: ``bandwidth``: remaining bits a second, or a text such as ``"10Mbit/s"``.
+    #: ``bandwidth``: remaining bits per second, or a string such as ``"10Mbit/s"``.
     bandwidth: float | str
-    #: Flapping: time for which links are down.
+    #: Flapping: how long links stay down.
     down: Duration
-    #: Flapping: time for which links are up.
+    #: Flapping: how long links stay up.
     up: Duration
-    #: ``guest_memory_hog``: bytes written a second; ``guest_network_hog``: bits sent.
+    #: ``guest_memory_hog``: bytes written per second; ``guest_network_hog``: bits sent per second.
     rate: float | str
-    #: ``clock_offset``: time ahead, or behind if negative.
+    #: ``clock_offset``: how far the clock is ahead, or behind if negative.
     offset: Duration
     #: ``late_ports``: time until ports work.
     delay: Duration
@@ -68,9 +68,9 @@ class FaultOptions(TypedDict, total=False):
 
 
 class Fault(Handle):
-    """A fault that has begun. A ``with`` block heals it at its end, also after an exception.
+    """An injected fault. A ``with`` block heals it on exit, even after an exception.
 
-    It can still be read after its end.
+    You can still read it after it is healed.
     """
 
     _identity = "id"
@@ -78,11 +78,11 @@ class Fault(Handle):
     id: str
     kind: FaultKind
     targets: list[str]
-    #: Whether an effect is measured now.
+    #: Whether it currently has a measurable effect.
     acting: bool
-    #: The effect, or why there is none; after its end, the last one that was read.
+    #: Its effect, or why it has none; once healed, the last value read.
     detail: str
-    #: Process that will heal a live fault with a duration, if it is on this machine.
+    #: PID of the process that will heal a timed live fault, if it runs on this machine.
     owner_pid: int | None
 
     def __init__(self, driver: Driver, row: Row) -> None:
@@ -96,14 +96,14 @@ class Fault(Handle):
 
     @property
     def healed(self) -> bool:
-        """Whether it has ended. One without a duration, such as ``reboot``, ends at once."""
+        """Whether it is healed. An instantaneous fault, such as ``reboot``, heals immediately."""
         active = self._driver.read(lambda it: it.faults.under_way(examined=False))
         healed = all(each.name != self._key for each in active)
         self._driver.note_read(f"{self._name}.healed", healed)
         return healed
 
     def heal(self) -> None:
-        """End it, unless it has ended. Hosts and roles that it has stopped are started again."""
+        """Heal the fault if it is still active, and restart the hosts and roles that it stopped."""
         if not self.healed:
             self._driver.do(lambda it: it.faults.end(self._key))
 
@@ -128,7 +128,7 @@ class Fault(Handle):
 
 
 class Faults(Collection[Fault]):
-    """The active faults of a datacenter, by their ids, whoever has started them."""
+    """A datacenter's active faults, by ID, regardless of who injected them."""
 
     _handle, _noun = Fault, "active fault"
 
@@ -136,9 +136,9 @@ class Faults(Collection[Fault]):
         return await faults.active_faults(connection)
 
     def heal(self) -> None:
-        """End all of them, and power on the hosts that ``Host.crash`` has stopped.
+        """Heal all faults, and power on the hosts that ``Host.crash`` stopped.
 
-        If one cannot be healed, the others are, before the error is raised.
+        If one can't be healed, the rest are still healed before the error is raised.
         """
         healed = self._driver.do(faults.heal)
         if healed.warning:
@@ -162,12 +162,12 @@ class WithFaults(Driven):
         duration: Duration | None = None,
         **options: Unpack[FaultOptions],
     ) -> Fault:
-        """Start a fault, and return once it has its first effect. The VRM need not answer.
+        """Inject a fault, and return once it takes effect. Works even if the VRM is down.
 
-        It lasts until its ``with`` block ends, until it is healed, or for its ``duration``. Faults
-        of VRM and gateway need no ``targets``. In a live datacenter this process keeps the
-        duration, so closing the datacenter heals such a fault early. A ``RuntimeWarning`` names
-        what it has not reached.
+        The fault lasts until its ``with`` block ends, you heal it, or its ``duration`` expires. VRM
+        and gateway faults don't need ``targets``. In a live datacenter, this process times the
+        duration, so closing the datacenter heals a timed fault early. A ``RuntimeWarning`` lists
+        anything that the fault didn't reach.
         """
         wanted = _wanted(self._driver, kind, targets, duration, options)
         started = self._driver.do(lambda it: faults.inject(it, wanted))
@@ -186,9 +186,9 @@ class WithForecasts(Driven):
         duration: Duration | None = None,
         **options: Unpack[FaultOptions],
     ) -> Forecast:
-        """Return what ``fault`` would do to VMs and services now, without starting it.
+        """Return what ``fault`` would do to VMs and services right now, without injecting it.
 
-        Another process simulates that, which takes some seconds.
+        The simulation runs in a separate process and takes a few seconds.
         """
         from cluster.api.worlds.forecasting import forecast  # seldom needed
 

@@ -15,14 +15,14 @@ class VmForecast(Record):
     vm: str
     host: str
     restarts_on: str | None
-    #: Time from the fault until the VM runs again.
+    #: Time from the fault until the VM is running again.
     runs_after_s: float | None
     silent_until_healed: bool
-    #: Time for which its clients get no answers; None without clients, or without an end.
+    #: How long its clients get no responses; None if it has no clients, or the outage doesn't end.
     silent_s: float | None
     why_down: str | None
     down_already: bool
-    #: A volume is lost for good, so healing does not help.
+    #: Whether a volume is permanently lost, so that healing doesn't help.
     data_lost: bool
 
 
@@ -31,37 +31,37 @@ class ServiceForecast(Record):
 
     service: str
     down_until_healed: bool
-    #: None: until the fault is healed.
+    #: None if it stays down until the fault is healed.
     lost_s: float | None
     degraded_s: float
     reason: str
     down_already: bool
-    #: It stays down, since volumes of its VMs are lost.
+    #: Whether it stays down because its VMs have lost volumes.
     data_lost: bool
 
 
 class Forecast(Record):
-    """Effects that a fault would have, simulated from the present state."""
+    """The effects that a fault would have, simulated from the current state."""
 
     #: Always true.
     forecast: bool
     kind: FaultKind
     targets: list[str]
     lasts_s: float | None
-    #: Those that stop, or whose clients get no answers.
+    #: VMs that stop, or whose clients get no responses.
     vms: Records[VmForecast]
     services: Records[ServiceForecast]
-    #: Time that restarts can take less or more.
+    #: How much restart times can vary, in either direction.
     spread_s: float
     #: Why the simulation gave up before the effects were over. All times are then lower bounds.
     unfinished: str | None
-    #: Sentences on how the simulation differs from the datacenter.
+    #: Notes on how the simulation differs from the datacenter.
     notes: list[str]
-    #: Sentences on lost quorums, resets by watchdogs, management that is down, and pools.
+    #: Notes on quorum losses, watchdog resets, management outages and pools.
     causes: list[str]
-    #: Sentence on the platform whose timers were used, the boot times, and assumptions on storage.
+    #: Note on which platform's timers were used, the boot times, and the storage assumptions.
     timers: str
-    #: Of these services and VMs. Their instants count from the beginning of the fault.
+    #: Outage breakdowns for these services and VMs. Times are relative to the start of the fault.
     accounts: Records[OutageAccount]
 
 

@@ -21,35 +21,35 @@ class FtState(StrEnum):
 
 
 class FtSettings(Record):
-    """Settings of a protection."""
+    """A VM's fault tolerance settings."""
 
-    #: Time between two checkpoints.
+    #: Time between checkpoints.
     interval_s: float
-    #: Silence after which the standby takes over.
+    #: Time without contact before the standby takes over.
     timeout_s: float
 
 
 class FtPair(Record):
-    """A protected VM and its standby. Its figures are None before the first checkpoint."""
+    """A protected VM and its standby. Measurements are None until the first checkpoint."""
 
-    #: Id of the VM.
+    #: ID of the VM.
     vm: str
     vm_name: str
     state: FtState
     reason: str | None
-    #: Names of the two hosts.
+    #: Names of the primary and standby hosts.
     primary: str | None
     standby: str | None
     since_s: float
     takeovers: int
     settings: FtSettings
-    #: Measured time between two checkpoints.
+    #: Measured time between checkpoints.
     interval_s: float | None
-    #: Time by which answers come later.
+    #: Latency added to responses.
     latency_s: float | None
-    #: Pause of the guest at each checkpoint.
+    #: How long the guest pauses at each checkpoint.
     pause_s: float | None
-    #: Share of 1 by which work takes longer.
+    #: How much longer the guest's work takes, as a fraction.
     slowdown: float | None
     wire_bytes_s: float | None
     checkpoints: int | None
@@ -58,7 +58,7 @@ class FtPair(Record):
 
 
 class FtTakeover(Record):
-    """A standby has continued its VM, without a restart."""
+    """A standby's takeover of its VM, without a restart."""
 
     number: int
     #: ID of the VM.
@@ -68,7 +68,7 @@ class FtTakeover(Record):
     to_host: str
     #: ``no-heartbeat``, ``storage-less``, ``planned``, or ``unknown`` if the standby didn't report.
     cause: str
-    #: When the VM continued.
+    #: When the VM resumed.
     at_s: float
     #: Time from the primary's last message until then; None if the standby didn't report.
     paused_s: float | None

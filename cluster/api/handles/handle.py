@@ -27,9 +27,9 @@ class Driven:
 
 
 class Handle(Driven, Fields):
-    """A part of a datacenter. Each attribute is read when it is used, so it is never stale.
+    """An object in a datacenter. Attributes are read on each access, so they are never stale.
 
-    It equals its name, and every other handle of the same part.
+    A handle compares equal to its name, and to any other handle for the same object.
     """
 
     #: Key of its rows that identifies it.
@@ -42,7 +42,7 @@ class Handle(Driven, Fields):
 
     @property
     def name(self) -> str:
-        """Its name, under which its collection has it."""
+        """Its name, which is its key in its collection."""
         return self._name
 
     async def _read(self, connection: Connection) -> Row:
@@ -79,7 +79,7 @@ H = TypeVar("H", bound=Handle)
 
 
 class Collection(Driven, Generic[H]):
-    """All parts of one kind. Names are its keys, and a loop over it gives handles."""
+    """All objects of one kind. Index it by name, or iterate over it to get handles."""
 
     _handle: type[H]
     #: The kind in messages, such as ``VM``.
@@ -135,13 +135,13 @@ class Collection(Driven, Generic[H]):
         return any(each == wanted for each in self)
 
     def matching(self, pattern: str) -> Records[H]:
-        """Return the parts whose names match a pattern such as ``web-*``."""
+        """Return the objects whose names match a pattern such as ``web-*``."""
         wanted = values.name(pattern, "pattern")
         names = set(self._names(self._driver.read(self._read)).select(wanted))
         return Records(each for each in self if each.name in names)
 
     def to_dicts(self) -> list[dict[str, Json]]:
-        """Return all as their command lists them with ``--json``, from one request."""
+        """Return all objects as their command lists them with ``--json``, in a single request."""
         return list(self._driver.read(self._read))
 
     def __repr__(self) -> str:

@@ -26,7 +26,7 @@ __all__ = [
 
 
 class MemoryMechanism(Record):
-    """A way in which a host takes memory from its VMs."""
+    """A mechanism that a host uses to reclaim memory from its VMs."""
 
     #: ``sharing``, ``ballooning`` or ``swapping``.
     name: str
@@ -36,43 +36,43 @@ class MemoryMechanism(Record):
 
 
 class GuestMemory(Record):
-    """Memory of a VM on its host."""
+    """A VM's memory usage on its host."""
 
     id: str
     name: str
     memory_bytes: int
-    #: Physical memory that it has.
+    #: Physical memory allocated to it.
     frames_bytes: int
     shared_bytes: int
     ballooned_bytes: int
     swapped_bytes: int
     needed_bytes: int
-    #: Share of its speed that it loses for lack of memory.
+    #: Share of its speed lost to memory shortage.
     slower_share: float
-    #: Swapped pages that it reads a second.
+    #: Swapped pages read per second.
     swap_reads_s: float
-    #: Share of its time in which it waits for them.
+    #: Share of its time spent waiting for those pages.
     waiting_share: float
 
 
 class HostMemory(Record):
-    """Frames of a host by use, and what it takes from its VMs."""
+    """A host's physical memory by use, and how much it reclaims from its VMs."""
 
     host: str
     memory_bytes: int
     used_bytes: int
     free_bytes: int
-    #: Most memory that its VMs may have together.
+    #: Maximum total memory that its VMs may have.
     promised_bytes: int
-    #: Memory of its VMs that counts against that: their sizes, or their used memory.
+    #: VM memory counted against that limit: either configured or used memory.
     counted_bytes: int
     #: Shared by linked clones.
     cloned_bytes: int
-    #: Kept for arriving VMs.
+    #: Reserved for incoming VMs.
     expected_bytes: int
     #: Empty without overcommitment.
     mechanisms: Records[MemoryMechanism]
-    #: The most slowed first.
+    #: Sorted by slowdown, highest first.
     vms: Records[GuestMemory]
 
 
@@ -88,33 +88,33 @@ class HostNumaNode(Record):
 
 
 class GuestNodes(Record):
-    """The NUMA nodes on which a VM runs."""
+    """The NUMA nodes that a VM runs on."""
 
     id: str
     name: str
     vcpu_nodes: list[int]
     memory_nodes: list[int]
-    #: Share of its accesses that go to the memory of another node.
+    #: Share of its memory accesses that go to another node.
     remote_share: float
     slower_share: float
-    #: Whether its guest sees nodes.
+    #: Whether its guest sees NUMA nodes.
     virtual_nodes: bool
 
 
 class HostNuma(Record):
-    """NUMA nodes of a host, and how far its VMs are from their memory."""
+    """A host's NUMA nodes, and how far its VMs are from their memory."""
 
     host: str
     #: Whether the host keeps vCPUs near their memory.
     placement: bool
-    #: Empty where it has only one.
+    #: Empty if the host has only one node.
     nodes: Records[HostNumaNode]
-    #: The most slowed first.
+    #: Sorted by slowdown, highest first.
     vms: Records[GuestNodes]
 
 
 class GuestSpeed(Record):
-    """Speed of a VM on the processors of its host."""
+    """A VM's speed on its host's CPUs."""
 
     id: str
     name: str
@@ -124,27 +124,27 @@ class GuestSpeed(Record):
     used_mhz: float
     #: Share of its full speed.
     speed: float
-    #: Share of the speed of a core of its own.
+    #: Speed relative to a dedicated core.
     core_speed: float
-    #: Share of its time in which it waits for memory.
+    #: Share of its time spent waiting for memory.
     memory_share: float
-    #: Time until a vCPU that wakes runs.
+    #: Delay before a waking vCPU runs.
     wake_s: float
 
 
 class HostCpu(Record):
-    """Processors of a host, and how fast its VMs run."""
+    """A host's CPUs, and how fast its VMs are running."""
 
     host: str
     capacity_mhz: float
     dom0_demand_cores: float | None
     dom0_cores: float | None
-    #: The slowest first.
+    #: Slowest first.
     vms: Records[GuestSpeed]
 
 
 class GpuUser(Record):
-    """A VM with a GPU. The figures are None unless it shares one."""
+    """A VM with a GPU. The percentages are None unless the GPU is shared."""
 
     vm: str
     shared: bool
@@ -153,19 +153,19 @@ class GpuUser(Record):
 
 
 class HostGpus(Record):
-    """GPUs of a host."""
+    """A host's GPUs."""
 
     host: str
     model: str | None
-    #: Number of those for one VM each.
+    #: Number of GPUs that are each dedicated to one VM.
     passthrough: int
-    #: Number of those that VMs share.
+    #: Number of GPUs that VMs share.
     shared: int
     users: Records[GpuUser]
 
 
 class HostLoss(Record):
-    """Loss of a host, as the VRM found it."""
+    """The loss of a host, as detected by the VRM."""
 
     cause: str
     found_s: float
@@ -173,7 +173,7 @@ class HostLoss(Record):
 
 
 class HostHang(Record):
-    """Time in which a host did not run."""
+    """A period in which a host was hung."""
 
     from_s: float
     until_s: float
@@ -200,7 +200,7 @@ class BlackBoxVm(Record):
 
 
 class BlackBoxRow(Record):
-    """State of a host at an instant. Ages are the times since the last answers."""
+    """A host's state at one point in time. Each age is the time since the last response."""
 
     at_s: float
     cpu_demand_mhz: float
@@ -214,12 +214,12 @@ class BlackBoxRow(Record):
     array_ages_s: dict[str, float | None]
     peer: str | None
     peer_age_s: float | None
-    #: Those since the row before.
+    #: Events since the previous row.
     events: Records[BlackBoxEvent]
 
 
 class BlackBox(Record):
-    """A minute of one incarnation of a host."""
+    """A one-minute record of one host incarnation."""
 
     host: str
     incarnation: int
@@ -235,11 +235,11 @@ class BlackBox(Record):
 
 
 class BlackBoxes(Record):
-    """Black boxes of a host."""
+    """A host's black boxes."""
 
     host: str
     boxes: Records[BlackBox]
-    #: A sentence for each party or file that gave none.
+    #: A note for each component or file that didn't provide one.
     missing: list[str]
 
 

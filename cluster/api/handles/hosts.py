@@ -50,41 +50,41 @@ class HostFields(Fields):
     """Attributes of a host."""
 
     state: HostState
-    #: Whether power management has switched it off.
+    #: Whether power management has powered it off.
     standby: bool
-    #: Whether it has power, and is silent because it has no quorum.
+    #: Whether it is powered on, but not responding because it doesn't have quorum.
     no_quorum: bool
-    #: Whether it lacks the latest configuration of the distributed switch.
+    #: Whether it is missing the latest distributed switch configuration.
     out_of_sync: bool
-    #: Process of its agent.
+    #: PID of its agent.
     pid: int | None
     address: str | None
     metrics_url: str | None
     cluster: str
     rack: str
-    #: Grows with each boot.
+    #: Increases with each boot.
     incarnation: int
-    #: What VMs can have.
+    #: Capacity available to VMs.
     cpu_capacity_mhz: float
     cpu_demand_mhz: float
     cpu_used_mhz: float
-    #: What VMs can have.
+    #: Memory available to VMs.
     memory_bytes: int
     memory_used_bytes: int
-    #: Number of its VMs.
+    #: Number of VMs.
     vms: int
-    #: Instant of its last heartbeat.
+    #: Time of its last heartbeat.
     last_report_s: float | None
 
 
 class HostSummary(HostFields, Record):
-    """A host as it was."""
+    """A host at one point in time."""
 
     name: str
 
 
 class VmSummary(Record):
-    """A VM as it was. Its usage is None while its host does not report."""
+    """A VM at one point in time. Usage values are None while its host isn't reporting."""
 
     id: str
     name: str
@@ -98,21 +98,21 @@ class VmSummary(Record):
     cpu_ready_s: float
     disk_wanted_iops: float | None
     disk_served_iops: float | None
-    #: Its group of VMs that are copied to another site.
+    #: Its group in the datacenter file.
     group: str | None
-    #: Whether it is such a copy.
+    #: Whether it is the copy of a VM at another site.
     copy: bool
 
 
 class Dom0(Record):
-    """Share of a host that its hypervisor keeps."""
+    """The host resources reserved for the hypervisor."""
 
     vcpus: int
     memory_bytes: int
 
 
 class HostNic(Record):
-    """A network card of a host."""
+    """A host's NIC."""
 
     name: str
     link_bps: float
@@ -130,11 +130,11 @@ class HostDetails(HostSummary):
     dom0: Dom0
     nics: Records[HostNic]
     cpu_generation: str | None
-    #: None: unlimited.
+    #: None if unlimited.
     migration_bps: float | None
-    #: None: all.
+    #: None means all networks.
     networks: list[str] | None
-    #: Saved since linked clones share pages.
+    #: Memory saved by page sharing between linked clones.
     memory_saved_bytes: int | None
     guests: Records[VmSummary]
     #: Fault-tolerant VMs that run on it.
@@ -144,7 +144,7 @@ class HostDetails(HostSummary):
 
 
 class LibvirtAddresses(Record):
-    """Addresses of a host for virsh and virt-manager."""
+    """A host's addresses for virsh and virt-manager."""
 
     host: str
     uri: str
@@ -164,34 +164,34 @@ class Host(HostFields, Handle):
         return HostDetails(host_details(host, guests) | pairs)
 
     def libvirt(self) -> LibvirtAddresses:
-        """Return its addresses for clients of libvirt. Raises ``Refused`` if it has none."""
+        """Return its addresses for libvirt clients. Raises ``Refused`` if it doesn't have any."""
         found = self._driver.read(lambda it: operations.libvirt_addresses(it, self._key))
         return LibvirtAddresses(found)
 
     def memory(self) -> HostMemory:
-        """Ask it for its frames by use, what it takes from VMs, and what that costs them."""
+        """Query its physical memory by use, how much it reclaims from VMs, and their slowdown."""
         return HostMemory(self._driver.do(lambda it: host_resources.memory(it, self._key)))
 
     def numa(self) -> HostNuma:
-        """Ask it for its NUMA nodes, and the nodes of each VM."""
+        """Query its NUMA nodes, and the nodes that each VM uses."""
         return HostNuma(self._driver.do(lambda it: host_resources.numa(it, self._key)))
 
     def cpu(self) -> HostCpu:
-        """Ask it how fast its VMs run on its processors."""
+        """Query how fast its VMs are running on its CPUs."""
         return HostCpu(self._driver.do(lambda it: host_resources.processors(it, self._key)))
 
     def gpus(self) -> HostGpus | None:
-        """Return its GPUs and the VMs that use them; None if it has none."""
+        """Return its GPUs and the VMs that use them; None if it doesn't have any."""
         rows = self._driver.read(lambda it: list_gpus(it, self._key))
         return HostGpus(rows[0]) if rows else None
 
     def black_box(
         self, *, last: Duration | None = None, source: str | None = None, all: bool = False
     ) -> BlackBoxes:
-        """Return its last minute, and that before its last loss; also without the VRM.
+        """Return its last minute, and the minute before it was last lost. Works without the VRM.
 
-        ``last`` keeps only the last rows. ``source`` is ``host``, ``file``, ``vrm`` or ``array``;
-        by default the newest copy is taken. ``all`` adds earlier losses and incarnations.
+        ``last`` keeps only the most recent rows. ``source`` is ``host``, ``file``, ``vrm`` or
+        ``array``; by default the newest copy is used. ``all`` adds earlier losses and incarnations.
         """
         return BlackBoxes(
             self._driver.do(
@@ -200,7 +200,7 @@ class Host(HostFields, Handle):
         )
 
     def on(self, *, wait: bool = True) -> Task:
-        """Power it on; the task ends when its agent has registered."""
+        """Power the host on; the task finishes once its agent has registered."""
         return submitted(self._driver, lambda it: operations.power_on(it, self._key), wait)
 
     def off(
@@ -211,11 +211,11 @@ class Host(HostFields, Handle):
         force: bool = False,
         wait: bool = True,
     ) -> Task:
-        """Power it off. With running VMs, it needs one of the three switches.
+        """Power the host off. If it has running VMs, you must pass one of the three flags.
 
-        ``migrate`` moves them first, and ``shut_down`` stops them. ``force`` cuts the power at
-        once, and protected VMs are restarted on other hosts. A ``RuntimeWarning`` tells that its
-        cluster has no quorum without it, or no vote to spare.
+        ``migrate`` moves the VMs first, and ``shut_down`` stops them. ``force`` cuts the power
+        immediately, and protected VMs are restarted on other hosts. You get a ``RuntimeWarning`` if
+        this leaves the cluster without quorum, or without a spare vote.
         """
         return self._off(wait, migrate=migrate, shut_down=shut_down, force=force)
 
@@ -227,7 +227,7 @@ class Host(HostFields, Handle):
         force: bool = False,
         wait: bool = True,
     ) -> Task:
-        """Power it off and on again; the switches are those of ``off``."""
+        """Power the host off and on again; the flags are the same as for ``off``."""
         return self._off(wait, migrate=migrate, shut_down=shut_down, force=force, reboot=True)
 
     def _off(self, wait: bool, **how: bool) -> Task:
@@ -247,9 +247,9 @@ class Host(HostFields, Handle):
     def enter_maintenance(
         self, *, shut_down: bool = False, with_disks: bool = False, wait: bool = True
     ) -> Task:
-        """Take it out of service. Its VMs are migrated first, or with ``shut_down`` stopped.
+        """Put the host in maintenance mode. Its VMs are migrated, or stopped with ``shut_down``.
 
-        VMs on local datastores migrate only ``with_disks``.
+        VMs on local datastores migrate only if you pass ``with_disks``.
         """
         return submitted(
             self._driver,
@@ -260,7 +260,7 @@ class Host(HostFields, Handle):
         )
 
     def exit_maintenance(self, *, bring_back: bool = False, wait: bool = True) -> Task:
-        """Put the host back in service; with ``bring_back``, its evacuated VMs return."""
+        """Put the host back in service; with ``bring_back``, its evacuated VMs migrate back."""
         return submitted(
             self._driver,
             lambda it: operations.exit_maintenance(it, self._key, bring_back=bring_back),
@@ -268,7 +268,7 @@ class Host(HostFields, Handle):
         )
 
     def remove(self, *, wait: bool = True) -> Task:
-        """Power it off, and take it out of the datacenter. It has to be in maintenance, or dead."""
+        """Power off the host and remove it. It must be in maintenance mode or dead."""
         explain = partial(explain_votes, host=self._name, removed=True)
         return _with_warning(
             self._driver, lambda it: operations.remove(it, self._key), explain, wait
@@ -276,7 +276,7 @@ class Host(HostFields, Handle):
 
 
 class Hosts(Collection[Host]):
-    """The hosts of a datacenter, by their names."""
+    """A datacenter's hosts, by name."""
 
     _handle, _noun = Host, "host"
 
@@ -341,10 +341,11 @@ class Hosts(Collection[Host]):
         boot: Duration | None = None,
         wait: bool = True,
     ) -> Host | Task:
-        """Add a host, and return it when it is in use.
+        """Add a host, and return it once it is in service.
 
-        What is not given is as in the host ``like``, by default the first of its cluster and rack.
-        ``cores`` are those of a socket. ``cluster`` is needed only if there are several.
+        Settings that you omit are copied from the host ``like``, by default the first host in the
+        same cluster and rack. ``cores`` is per socket. ``cluster`` is required only if there are
+        several.
         """
         order = partial(
             operations.add,
@@ -405,12 +406,13 @@ class Hosts(Collection[Host]):
         dry_run: bool = False,
         wait: bool = True,
     ) -> Task | RollPlan:
-        """Patch ``hosts`` in turn: empty each, wait for ``work``, reboot it, and use it again.
+        """Patch ``hosts`` in turn: evacuate, wait for ``work``, reboot, and return to service.
 
-        Names can be patterns. With ``bring_back`` its VMs return to each host. With ``use_reserve``
-        it goes on although admission control lacks its reserve meanwhile. ``dry_run`` only returns
-        the forecast and the obstacles; ``rolls`` has the report. VMs on local datastores migrate
-        only ``with_disks``. ``cluster`` leaves out the hosts of all other clusters.
+        Names can be patterns, and ``cluster`` excludes the hosts of all other clusters. With
+        ``bring_back``, each host gets its VMs back. With ``use_reserve``, maintenance continues
+        even if it uses up the admission control reserve. VMs on local datastores migrate only if
+        you pass ``with_disks``. ``dry_run`` just returns the forecast and any obstacles. For the
+        report, see ``rolls``.
         """
         names = plain_names(self._driver, hosts, (Host,), "hosts")
         clusters = plain_names(self._driver, cluster, (Handle,), "cluster")
@@ -428,11 +430,11 @@ class Hosts(Collection[Host]):
         return submitted(self._driver, lambda it: rolling.roll_hosts(it, names, **options), wait)
 
     def rolls(self) -> Records[Roll]:
-        """Return the reports of rolling maintenance, the oldest first."""
+        """Return the rolling maintenance reports, oldest first."""
         return Records(map(Roll, self._driver.read(rolling.list_rolls)))
 
     def gpus(self) -> Records[HostGpus]:
-        """Return the GPUs of all hosts that have some."""
+        """Return the GPUs of every host that has any."""
         return Records(map(HostGpus, self._driver.read(list_gpus)))
 
 

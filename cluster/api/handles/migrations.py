@@ -31,24 +31,24 @@ __all__ = [
 
 
 class MigrationSettings(Record):
-    """Settings of migrations."""
+    """Migration settings."""
 
     compression: Compression | None
     compression_threads: int
     #: Longest planned pause of the guest.
     downtime_s: float
-    #: Most rounds of copying.
+    #: Maximum number of copy rounds.
     rounds: int
-    #: Multiple of the VM's memory after which ``no_convergence`` decides.
+    #: How much can be sent, as a multiple of the VM's memory, before ``no_convergence`` applies.
     sent_share: float
     no_convergence: NoConvergence | None
-    #: Whether pages that are written again before their turn wait for the next round.
+    #: Whether pages that are dirtied again before they are sent wait for the next round.
     skip_hot: bool
-    #: Bounds of an adaptive rate, and its step; None without one.
+    #: Limits and step size of the adaptive rate; None if the rate isn't adaptive.
     floor_bps: float | None
     step_bps: float | None
     ceiling_bps: float | None
-    #: Most migrations at once.
+    #: Maximum concurrent migrations.
     per_host: int
     per_cluster: int | None
     #: Highest payload rate of one migration; None without a limit.
@@ -58,7 +58,7 @@ class MigrationSettings(Record):
 
 
 class MigrationForecast(Record):
-    """Expected figures of a migration."""
+    """Expected results of a migration."""
 
     duration_s: float
     rounds: int
@@ -69,15 +69,15 @@ class MigrationForecast(Record):
     downtime_s: float
     #: Whether the pause meets the downtime target, perhaps only because the guest is slowed down.
     converges: bool
-    #: Highest share by which the guest is slowed down.
+    #: Peak throttling of the guest, as a fraction.
     throttle_share: float
     #: Slowest stage: ``link``, ``stream``, ``rate``, ``threads``, ``processors`` or ``zero-pages``.
     bottleneck: str | None
-    #: Basis of the forecast: the VM's memory, the part of it in use, and the profile of its writes.
+    #: Forecast inputs: the VM's memory, how much of it is in use, and its write profile.
     memory_bytes: int | None
     used_bytes: int | None
     profile: str | None
-    #: Whether ``used_bytes`` are the VM's ``memory_used``, and not the share of its profile.
+    #: Whether ``used_bytes`` comes from the VM's ``memory_used`` instead of its profile's share.
     has_memory_used: bool
 
 
@@ -85,7 +85,7 @@ class MigrationResult(Record):
     """Measurements of a migration that moved its VM."""
 
     duration_s: float
-    #: None if the destination never confirmed that the VM runs.
+    #: None if the destination never confirmed that the VM is running.
     downtime_s: float | None
     #: Number of rounds, including the last one, in which the guest is paused.
     rounds: int
@@ -116,17 +116,17 @@ class MigrationRound(Record):
 
 
 class Migration(Record):
-    """A migration that was ordered. Figures that do not exist yet are None."""
+    """A requested migration. Values that aren't available yet are None."""
 
     number: int
-    #: Id of the VM.
+    #: ID of the VM.
     vm: str
     vm_name: str
     source: str
     destination: str | None
-    #: Id of its task.
+    #: ID of its task.
     task: str
-    #: Such as ``moved``; a reason follows after a colon.
+    #: Such as ``moved``; any reason follows a colon.
     outcome: str
     queued_s: float
     started_s: float | None
@@ -140,7 +140,7 @@ class Migration(Record):
 
 
 class PlanCheck(Record):
-    """A condition for a migration or a protection."""
+    """A precondition for migrating or protecting a VM."""
 
     name: str
     passed: bool
@@ -150,19 +150,19 @@ class PlanCheck(Record):
 class Plan(Record):
     """Result of a dry run."""
 
-    #: Id of the VM.
+    #: ID of the VM.
     vm: str
     vm_name: str
     checks: Records[PlanCheck]
 
     @property
     def passed(self) -> bool:
-        """Whether all checks have passed, so that the order would be accepted."""
+        """Whether all checks passed, meaning that the operation would be accepted."""
         return all(check.passed for check in self.checks)
 
 
 class MigrationPlan(Plan):
-    """Checks and forecast of a migration that was not ordered."""
+    """Checks and forecast from a dry run of ``Vm.migrate``."""
 
     source: str
     #: None if no host can take the VM.
@@ -219,11 +219,11 @@ class MigratableVm(VmHandle):
         dry_run: bool = False,
         wait: bool = True,
     ) -> Task | MigrationPlan:
-        """Migrate it while it runs, by default to the best host and with its cluster's settings.
+        """Live-migrate the VM, by default to the best host and with its cluster's settings.
 
-        Placement rules take account of the VMs that you migrate ``together`` with it. A ``dry_run``
-        returns the checks and the forecast, also if a check fails. A VM on local datastores
-        migrates only ``with_disks``.
+        Placement rules take into account the VMs that you migrate ``together`` with it. A
+        ``dry_run`` returns the checks and the forecast, even if a check fails. A VM on local
+        datastores migrates only if you pass ``with_disks``.
         """
         host = optional_name(self._driver, to, Host, "to")
         others = [name_in(self._driver, each, type(self), "together") for each in several(together)]
@@ -244,7 +244,7 @@ class MigratableVm(VmHandle):
 
     @property
     def migrations(self) -> Records[Migration]:
-        """Its migrations, the oldest first."""
+        """Its migrations, oldest first."""
         return Records(map(Migration, self._ask(operations.list_migrations)))
 
 

@@ -37,10 +37,10 @@ async def _rows(connection: Connection, part: str, name: str = "") -> list[Row]:
 
 
 class Switch(Handle):
-    """A distributed switch over all hosts."""
+    """A distributed switch that spans all hosts."""
 
     vlans: str
-    #: Network cards. None: all.
+    #: The NICs it uses; None means all.
     uplinks: list[str] | None
     bonding: str
 
@@ -55,7 +55,7 @@ class Switch(Handle):
         vlans: int | str | Iterable[int | str] | None = None,
         bonding: str | None = None,
     ) -> None:
-        """Change the given settings, which are those of ``Switches.add``."""
+        """Change the given settings; the options are the same as for ``Switches.add``."""
         self._driver.do(
             lambda it: network_topology.put_switch(
                 it, self._key, uplinks=uplinks, vlans=vlans, bonding=bonding, replace=True
@@ -63,12 +63,12 @@ class Switch(Handle):
         )
 
     def remove(self) -> None:
-        """Remove it, if it has no port groups."""
+        """Remove the switch, which must not have any port groups."""
         self._driver.do(lambda it: network_topology.remove_switch(it, self._key))
 
 
 class Switches(Collection[Switch]):
-    """The switches of a datacenter, by their names."""
+    """A datacenter's switches, by name."""
 
     _handle, _noun = Switch, "switch"
 
@@ -83,7 +83,10 @@ class Switches(Collection[Switch]):
         vlans: int | str | Iterable[int | str] | None = None,
         bonding: str | None = None,
     ) -> Switch:
-        """Add one, by default with all cards and VLANs; ``active-backup`` or ``balanced``."""
+        """Add a switch, by default with all NICs and VLANs.
+
+        ``bonding`` is ``active-backup`` or ``balanced``.
+        """
         values.text(name, "name")
         row = self._driver.do(
             lambda it: network_topology.put_switch(
@@ -94,12 +97,12 @@ class Switches(Collection[Switch]):
 
 
 class Subnet(Handle):
-    """A network that gives ports their addresses."""
+    """A network that assigns addresses to ports."""
 
     vlan: int
     network: str
     gateway: str | None
-    #: Ranges of addresses for no port.
+    #: Address ranges that are never assigned to ports.
     reserved: list[str]
     free_addresses: int
 
@@ -129,12 +132,12 @@ class Subnet(Handle):
         )
 
     def remove(self) -> None:
-        """Remove it, if no port group uses it."""
+        """Remove the subnet, unless a port group uses it."""
         self._driver.do(lambda it: network_topology.remove_subnet(it, self._key))
 
 
 class Subnets(Collection[Subnet]):
-    """The subnets of a datacenter, by their names."""
+    """A datacenter's subnets, by name."""
 
     _handle, _noun = Subnet, "subnet"
 
@@ -150,7 +153,7 @@ class Subnets(Collection[Subnet]):
         gateway: str | None = None,
         reserved: str | Iterable[str] | None = None,
     ) -> Subnet:
-        """Add one. The router has its first address, or ``gateway``, which may be ``"none"``."""
+        """Add a subnet. The router gets its first address, or ``gateway`` (can be ``"none"``)."""
         values.text(name, "name")
         row = self._driver.do(
             lambda it: network_topology.put_subnet(
@@ -161,7 +164,7 @@ class Subnets(Collection[Subnet]):
 
 
 class PortGroup(Handle):
-    """Settings that ports share."""
+    """Settings shared by a group of ports."""
 
     switch: str
     #: ``access`` or ``trunk``.
@@ -181,7 +184,7 @@ class PortGroup(Handle):
     arp_suppression_kbps: int | None
     ip_suppression_kbps: int | None
     ports: int
-    #: Number of its ports whose VMs are on.
+    #: Number of its ports whose VMs are powered on.
     ports_on: int
     sent_bps: float | None
     received_bps: float | None
@@ -198,19 +201,19 @@ class PortGroup(Handle):
         up: bool | None = None,
         **options: Unpack[PortGroupOptions],
     ) -> None:
-        """Change the given settings; ``subnet`` may be ``"none"``. Ports follow within seconds."""
+        """Change the given settings; ``subnet`` can be ``"none"``. Ports update within seconds."""
         name = optional_name(self._driver, subnet, Subnet, "subnet") or None
         self._driver.do(
             lambda it: port_groups.set_port_group(it, self._key, subnet=name, up=up, **options)
         )
 
     def remove(self) -> None:
-        """Remove it, if it has no ports."""
+        """Remove the port group, which must not have any ports."""
         self._driver.do(lambda it: port_groups.remove_port_group(it, self._key))
 
 
 class PortGroups(Collection[PortGroup]):
-    """The port groups of a datacenter, by their names."""
+    """A datacenter's port groups, by name."""
 
     _handle, _noun = PortGroup, "port group"
 
@@ -225,7 +228,7 @@ class PortGroups(Collection[PortGroup]):
         switch: Switch | str | None = None,
         **options: Unpack[PortGroupOptions],
     ) -> PortGroup:
-        """Add one with a ``vlan``, a ``trunk``, or the VLAN of a ``subnet``."""
+        """Add a port group with a ``vlan``, a ``trunk``, or the VLAN of a ``subnet``."""
         values.text(name, "name")
         of = optional_name(self._driver, subnet, Subnet, "subnet")
         at = optional_name(self._driver, switch, Switch, "switch")
@@ -236,9 +239,9 @@ class PortGroups(Collection[PortGroup]):
 
 
 class SecurityGroup(Handle):
-    """Ports that reach each other, and others by rules."""
+    """A group of ports that can reach each other; rules control traffic with other ports."""
 
-    #: The first that fits decides.
+    #: The first matching rule applies.
     rules: list[str]
 
     async def _read(self, connection: Connection) -> Row:
@@ -252,12 +255,12 @@ class SecurityGroup(Handle):
         )
 
     def remove(self) -> None:
-        """Remove it, if no port or rule uses it."""
+        """Remove the security group, unless a port or rule uses it."""
         self._driver.do(lambda it: port_groups.remove_security_group(it, self._key))
 
 
 class SecurityGroups(Collection[SecurityGroup]):
-    """The security groups of a datacenter, by their names."""
+    """A datacenter's security groups, by name."""
 
     _handle, _noun = SecurityGroup, "security group"
 
@@ -265,7 +268,7 @@ class SecurityGroups(Collection[SecurityGroup]):
         return await _rows(connection, "security_groups")
 
     def add(self, name: str, rule: str | Iterable[str] = ()) -> SecurityGroup:
-        """Add one, with rules such as ``"allow tcp 80 from 10.0.0.0/8"``."""
+        """Add a security group with rules such as ``"allow tcp 80 from 10.0.0.0/8"``."""
         values.text(name, "name")
         row = self._driver.do(lambda it: port_groups.put_security_group(it, name, rule))
         return SecurityGroup(self._driver, row)

@@ -21,7 +21,7 @@ __all__ = [
 
 
 class RateLimit(Record):
-    """Limit of each port of a group in one direction."""
+    """The rate limit for each port in a group, in one direction."""
 
     average_bps: float
     peak_bps: float
@@ -29,7 +29,7 @@ class RateLimit(Record):
 
 
 class Uplink(Record):
-    """A network card of a host at a distributed switch."""
+    """A host NIC that is attached to a distributed switch."""
 
     host: str
     switch: str
@@ -43,22 +43,22 @@ class Uplink(Record):
 
 
 class Firewall(Record):
-    """Rules of a host. The first that fits decides."""
+    """A host's firewall rules. The first matching rule applies."""
 
     host: str
     rules: list[str]
 
 
 class TraceStep(Record):
-    """A hop or a rule on the way of a packet."""
+    """A hop or rule on a packet's path."""
 
     stage: str
     place: str
     text: str
-    #: Place of the step before it.
+    #: Index of the previous step.
     after: int | None
     reason: str | None
-    #: VLAN or tag with which the packet passed, if the step names one.
+    #: VLAN or tag that the packet carried, if the step has one.
     vlan: int | None
 
 
@@ -73,24 +73,25 @@ class TraceCopy(Record):
 
 
 class Trace(Record):
-    """Way of a packet."""
+    """A packet's path."""
 
     reached: bool
-    #: Word for why it is dropped.
+    #: Keyword for why the packet is dropped.
     reason: str | None
     sentence: str | None
     #: Where and why, such as ``Dropped at web-01: its port is closed.``
     dropped: str | None
-    #: Hosts at its ends that lack the latest configuration. The trace follows the one they have.
+    #: Hosts at either end that are missing the latest configuration. The trace uses the one they
+    #: have.
     out_of_sync_hosts: list[str]
-    #: Those that it reaches.
+    #: The ports that the packet reaches.
     ports: list[str]
     steps: Records[TraceStep]
     copies: Records[TraceCopy]
 
 
 class PortUse(Record):
-    """Traffic of a port, as its VM sees it: rates, and sums."""
+    """A port's traffic rates and totals, as seen by its VM."""
 
     name: str
     vm: str
@@ -110,7 +111,7 @@ class PortUse(Record):
 
 
 class UplinkUse(Record):
-    """Traffic of an uplink, as its host sees it."""
+    """An uplink's traffic, as seen by its host."""
 
     host: str
     nic: str
@@ -122,33 +123,34 @@ class UplinkUse(Record):
 
 
 class NetworkUse(Record):
-    """Ports and uplinks, the busiest first."""
+    """Ports and uplinks, busiest first."""
 
     ports: Records[PortUse]
     uplinks: Records[UplinkUse]
 
 
 class TrafficGap(Record):
-    """Time without answers."""
+    """A period without responses."""
 
     from_s: float
-    #: None while it lasts.
+    #: None while the gap is ongoing.
     to_s: float | None
 
 
 class Traffic(Record):
-    """Requests of one VM to another. Figures that were not measured are None."""
+    """Requests from one VM to another. Values that weren't measured are None."""
 
     name: str
     port: int
     requests: int
     answered: int
     lost: int
-    #: Turns that it missed in outages, while it waited. They are not among its ``requests``.
+    #: Requests that were due during outages, but not sent because it was waiting. Not counted in
+    #: ``requests``.
     unsent: int
-    #: Its open request, and the missed turns that become unsent if it fails.
+    #: The outstanding request, plus the overdue ones that become ``unsent`` if it fails.
     pending: int
-    #: Answered share of ``requests`` and ``unsent`` together.
+    #: Share of ``requests`` plus ``unsent`` that got a response.
     availability: float | None
     latency_p50_s: float | None
     latency_p95_s: float | None
@@ -158,12 +160,12 @@ class Traffic(Record):
 
     @property
     def sender(self) -> str:
-        """VM that sends them; ``from`` in ``to_dict()``."""
+        """The VM that sends the requests; ``from`` in ``to_dict()``."""
         return str(self._row()["from"])
 
     @property
     def receiver(self) -> str:
-        """VM that answers; ``to`` in ``to_dict()``."""
+        """The VM that responds; ``to`` in ``to_dict()``."""
         return str(self._row()["to"])
 
 
@@ -173,9 +175,9 @@ class Capture(Record):
     port: str
     file: str
     frames: int
-    #: Those that came faster than they were written.
+    #: Requests that arrived faster than they could be written.
     missed_requests: int
-    #: From which frames came, in this order.
+    #: The hosts that frames were captured on, in order.
     hosts: list[str]
 
 

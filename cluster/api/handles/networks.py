@@ -24,7 +24,7 @@ __all__ = ["Firewalls", "Net"]
 
 
 class Firewalls(Driven):
-    """Rules for connections of hosts. A loop gives the hosts that have some."""
+    """Firewall rules for host connections. Iterating yields the hosts that have rules."""
 
     def __iter__(self) -> Iterator[Firewall]:
         return map(Firewall, self._driver.read(firewalls.list_firewalls))
@@ -33,20 +33,20 @@ class Firewalls(Driven):
         return len(self._driver.read(firewalls.list_firewalls))
 
     def to_dicts(self) -> list[dict[str, Json]]:
-        """Return all as ``fusion net firewall list --json`` lists them."""
+        """Return all firewalls as ``fusion net firewall list --json`` lists them."""
         return Records(self).to_dicts()
 
     def add(self, host: Host | str, rule: str, *, number: int = 0) -> Records[Firewall]:
-        """Add a rule such as ``"refuse migration from cna-03"`` to a host, or a pattern of hosts.
+        """Add a rule such as ``"refuse migration from cna-03"`` to a host or host pattern.
 
-        ``number`` is its place among the rules; by default it is the last.
+        ``number`` is its position in the rule list; by default it goes last.
         """
         name = plain_name(self._driver, host, (Host,), "host")
         rows = self._driver.do(lambda it: firewalls.add_rule(it, name, rule, number))
         return Records(map(Firewall, rows))
 
     def remove(self, host: Host | str, number: int = 0) -> Records[Firewall]:
-        """Remove a rule of a host or a pattern of hosts, by default all of them."""
+        """Remove rule ``number`` from a host or host pattern; by default, remove all rules."""
         name = plain_name(self._driver, host, (Host,), "host")
         rows = self._driver.do(lambda it: firewalls.remove_rule(it, name, number))
         return Records(map(Firewall, rows))
@@ -87,7 +87,7 @@ class Net(Driven):
 
     @property
     def firewalls(self) -> Firewalls:
-        """The firewalls of hosts."""
+        """The host firewalls."""
         return Firewalls(self._driver)
 
     @property
@@ -97,12 +97,12 @@ class Net(Driven):
 
     @property
     def revision(self) -> int:
-        """Number that grows with each change of its settings."""
+        """A number that increases with each configuration change."""
         return int(self._row()["revision"])
 
     @property
     def out_of_sync_hosts(self) -> list[str]:
-        """Hosts that still forward by an older revision."""
+        """Hosts that are still forwarding with an older revision."""
         return list(self._row()["out_of_sync_hosts"])
 
     def to_dict(self) -> dict[str, Json]:
@@ -121,11 +121,11 @@ class Net(Driven):
         sender_port: int = 0,
         rate: float | str = 0,
     ) -> Trace:
-        """Return the way of a packet: every hop, rule and copy. No packet is sent.
+        """Return a packet's path, with every hop, rule and copy. No packet is actually sent.
 
-        ``source`` may be ``"client"``, and ``destination`` may be ``"broadcast"``. ``protocol`` is
-        ``tcp``, ``udp``, ``icmp``, ``arp`` or ``dhcp``. ``sender`` and ``sender_mac`` replace the
-        source's own addresses, and ``rate`` is that at which it repeats the packet.
+        ``source`` can be ``"client"``, and ``destination`` can be ``"broadcast"``. ``protocol`` is
+        ``tcp``, ``udp``, ``icmp``, ``arp`` or ``dhcp``. ``sender`` and ``sender_mac`` override the
+        source's own addresses, and ``rate`` sets how fast the source repeats the packet.
         """
         start = plain_name(self._driver, source, (Port, Vm), "source")
         end = plain_name(self._driver, destination, (Port, Vm), "destination")
@@ -150,7 +150,7 @@ class Net(Driven):
         return NetworkUse(self._driver.read(network_traffic.top))
 
     def traffic(self, name: Vm | str | None = None) -> Records[Traffic]:
-        """Ask hosts for the requests between VMs: of an entry of the file, of a VM, or all."""
+        """Query the hosts for requests between VMs: for one file entry, for one VM, or all."""
         of = "" if name is None else plain_name(self._driver, name, (Vm,), "name")
         return Records(map(Traffic, self._driver.do(lambda it: network_traffic.traffic(it, of))))
 

@@ -10,12 +10,12 @@ __all__ = ["OutageAccount", "OutageFault", "OutagePhase", "OutageStep", "OutageW
 class WaitFields(Fields):
     """Attributes of a wait."""
 
-    #: Such as ``fencing`` or ``no-room``; ``fusion docs outages`` lists all.
+    #: Such as ``fencing`` or ``no-room``; ``fusion docs outages`` lists them all.
     cause: str
-    #: The host, VM or datastore for which it waits.
+    #: The host, VM or datastore being waited for.
     subject: str
     vm: str | None
-    #: Key of the datacenter file that governs this cause.
+    #: The datacenter file key that controls this cause.
     key: str | None
     text: str
     from_s: float
@@ -25,16 +25,16 @@ class WaitFields(Fields):
 
 
 class OutageStep(WaitFields, Record):
-    """A wait that is expected after another one."""
+    """A wait that is expected to follow another."""
 
-    #: Expected beginning; None if a wait before it has no timer.
+    #: Expected start; None if an earlier wait doesn't have a timer.
     from_s: float | None  # type: ignore[assignment]
 
 
 class OutageWait(WaitFields, Record):
-    """Something that has to end before a service or a VM returns."""
+    """Something that must finish before a service or VM recovers."""
 
-    #: The steps that have to follow, in their order.
+    #: The steps that must follow, in order.
     then: Records[OutageStep]
 
 
@@ -46,11 +46,11 @@ class OutageFault(Record):
 
 
 class OutagePhase(WaitFields, Record):
-    """Part of an outage with one cause."""
+    """Part of an outage that has a single cause."""
 
-    #: Its length, weighted by the share of users.
+    #: Its duration, weighted by the share of users affected.
     lost_s: float
-    #: The need of the service that was missed, and the other services through which it was.
+    #: The service's unmet need, and any other services that it was missed through.
     need: str | None
     via: list[str]
     silent: list[str]
@@ -58,7 +58,7 @@ class OutagePhase(WaitFields, Record):
 
 
 class OutageAccount(Record):
-    """The downtime of a service or a VM, in phases that add up to it."""
+    """An outage breakdown: the downtime of a service or VM, split into phases that add up to it."""
 
     #: ``service`` or ``vm``.
     kind: str
@@ -66,7 +66,7 @@ class OutageAccount(Record):
     lost_s: float
     #: Part of ``lost_s`` without a known cause.
     unexplained_s: float
-    #: Whether it is down now.
+    #: Whether it is currently down.
     is_open: bool
     #: Expected end of that outage; None if no timer ends it.
     returns_s: float | None

@@ -10,7 +10,7 @@ __all__ = ["PairNode", "PairStatus", "PairSwitch", "Switchover", "Vrm"]
 
 
 class Switchover(Record):
-    """A change of the active node."""
+    """A change of active node."""
 
     at_s: float
     planned: bool
@@ -27,7 +27,7 @@ class Switchover(Record):
 
 
 class PairNode(Record):
-    """A node of a pair. Its figures are None while it is down."""
+    """One node of a pair. Its values are None while it is down."""
 
     node: str
     #: Such as ``active``, ``active, alone``, ``standby``, ``joining`` or ``down``.
@@ -43,7 +43,7 @@ class PairStatus(Record):
 
     active: str | None
     standby: str | None
-    #: Transactions that the standby lacks.
+    #: Transactions that the standby is missing.
     lag_records: int | None
     lag_s: float | None
     witness_answers: bool
@@ -60,14 +60,14 @@ class PairSwitch(Record):
 
 
 class Vrm(Driven):
-    """The two nodes of a VRM with a standby. Without one, its methods raise ``Refused``."""
+    """The two nodes of a VRM pair. The methods raise ``Refused`` if the VRM has no standby."""
 
     def status(self) -> PairStatus:
-        """Ask both nodes for their roles, whichever of them answer."""
+        """Ask both nodes for their roles; works even if a node isn't responding."""
         return PairStatus(self._driver.do(vrm_status))
 
     def switch(self) -> PairSwitch:
-        """Let the standby take over, and return when it is active."""
+        """Switch over to the standby, and return once it is active."""
         return PairSwitch(self._driver.do(switch_vrm))
 
     def __repr__(self) -> str:
@@ -79,7 +79,7 @@ class WithVrm(Driven):
 
     @property
     def vrm(self) -> Vrm:
-        """The nodes of its VRM."""
+        """Its VRM nodes."""
         return Vrm(self._driver)
 
 

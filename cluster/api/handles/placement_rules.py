@@ -31,7 +31,7 @@ class Rule(Handle):
     hosts: list[str]
     across: Across
     enabled: bool
-    #: How VMs break it now.
+    #: How VMs are currently violating it.
     broken: str | None
 
     def __init__(self, driver: Driver, row: Row) -> None:
@@ -45,22 +45,22 @@ class Rule(Handle):
         return operations.rule_row(only(found, "rule", self._name))
 
     def enable(self) -> None:
-        """Enable it again."""
+        """Re-enable the rule."""
         self._driver.do(lambda it: operations.enable_rule(it, self._name, self._cluster))
 
     def disable(self) -> None:
-        """Disable it until it is enabled again, for example during maintenance."""
+        """Disable the rule until you re-enable it, for example during maintenance."""
         self._driver.do(
             lambda it: operations.enable_rule(it, self._name, self._cluster, enabled=False)
         )
 
     def remove(self) -> None:
-        """Remove it."""
+        """Remove the rule."""
         self._driver.do(lambda it: operations.remove_rule(it, self._name, self._cluster))
 
 
 class Rules(Collection[Rule]):
-    """The rules of all clusters, by their names; ``"CLUSTER/NAME"`` where several have one."""
+    """The rules of all clusters, by name. Use ``"CLUSTER/NAME"`` if a name is ambiguous."""
 
     _handle, _noun = Rule, "rule"
 
@@ -90,10 +90,10 @@ class Rules(Collection[Rule]):
         across: Across | str = "hosts",
         cluster: Cluster | str | None = None,
     ) -> Rule:
-        """Add a rule with one demand: ``keep_together``, ``keep_apart``, or hosts for ``vms``.
+        """Add a rule with one constraint: ``keep_together``, ``keep_apart``, or hosts for ``vms``.
 
-        Patterns also match VMs and hosts that are created later. With ``should``, a rule that keeps
-        VMs together or apart yields if no host satisfies it. ``across`` is ``hosts`` or ``racks``.
+        Patterns also match VMs and hosts that are created later. With ``should``, a keep-together
+        or keep-apart rule gives way if no host satisfies it. ``across`` is ``hosts`` or ``racks``.
         """
         driver = self._driver
         values.text(name, "name")

@@ -25,7 +25,7 @@ __all__ = ["Mirror", "Mirrors", "Port", "Ports"]
 
 
 class Port(Handle):
-    """Connection of a VM to a port group."""
+    """A VM's connection to a port group."""
 
     vm: str
     port_group: str
@@ -39,9 +39,9 @@ class Port(Handle):
     #: ``up``, ``vm-off``, ``down``, ``group-down``, ``mirror-only``, ``wrong-vlan``,
     #: ``vlan-not-carried``, ``no-uplink`` or ``blocks-clients``.
     state: str | None
-    #: Whether its host lacks the latest configuration. ``state`` follows the one that it has.
+    #: Whether its host is missing the latest configuration. ``state`` reflects the one it has.
     out_of_sync: bool
-    #: None: as its group.
+    #: None if inherited from its port group.
     ip_mac_binding: bool | None
 
     async def _read(self, connection: Connection) -> Row:
@@ -55,10 +55,10 @@ class Port(Handle):
         address: str | None = None,
         ip_mac_binding: bool | str | None = None,
     ) -> None:
-        """Change the given settings; its host follows within two heartbeats.
+        """Change the given settings; the host applies them within two heartbeats.
 
-        ``security_group`` replaces all of them. ``address`` may be ``"any"``, and
-        ``ip_mac_binding`` may be ``"group"``.
+        ``security_group`` replaces all of the port's security groups. ``address`` can be ``"any"``,
+        and ``ip_mac_binding`` can be ``"group"``.
         """
         group = optional_name(self._driver, port_group, PortGroup, "port_group") or None
         groups = plain_names(self._driver, security_group, (SecurityGroup,), "security_group")
@@ -74,11 +74,11 @@ class Port(Handle):
         )
 
     def open(self) -> None:
-        """Set it up again."""
+        """Bring the port back up."""
         self._driver.do(lambda it: networks.switch_port(it, self._key, up=True))
 
     def close(self) -> None:
-        """Set it down: nothing passes it, in either direction."""
+        """Bring the port down, blocking traffic in both directions."""
         self._driver.do(lambda it: networks.switch_port(it, self._key, up=False))
 
     def capture(
@@ -94,7 +94,7 @@ class Port(Handle):
 
 
 class Ports(Collection[Port]):
-    """The ports of all VMs, by their names or by those of VMs with one port."""
+    """The ports of all VMs, by port name, or by VM name if the VM has only one port."""
 
     _handle, _noun = Port, "port"
 
@@ -105,14 +105,14 @@ class Ports(Collection[Port]):
         return await networks.show_port(connection, name)
 
     def of(self, vm: Vm | str) -> Records[Port]:
-        """Return the ports of a VM."""
+        """Return a VM's ports."""
         name = plain_name(self._driver, vm, (Vm,), "vm")
         rows = self._driver.read(lambda it: networks.list_ports(it, name))
         return Records(Port(self._driver, row) for row in rows)
 
 
 class Mirror(Handle):
-    """Copies of the frames of ports."""
+    """A port mirror, which copies the frames of its source ports."""
 
     sources: list[str]
     directions: list[str]
@@ -120,7 +120,7 @@ class Mirror(Handle):
     to_vlan: int | None
     to_address: str | None
     session: int | None
-    #: Why it does not copy all.
+    #: Why it isn't copying everything.
     problem: str | None
 
     async def _read(self, connection: Connection) -> Row:
@@ -128,12 +128,12 @@ class Mirror(Handle):
         return only(rows, "mirror", self._name)
 
     def remove(self) -> None:
-        """Remove it."""
+        """Remove the mirror."""
         self._driver.do(lambda it: mirrors.remove_mirror(it, self._key))
 
 
 class Mirrors(Collection[Mirror]):
-    """The mirrors of a datacenter, by their names."""
+    """A datacenter's port mirrors, by name."""
 
     _handle, _noun = Mirror, "mirror"
 

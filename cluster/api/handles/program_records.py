@@ -34,31 +34,32 @@ class ProgramState(StrEnum):
 class ProgramFields(Fields):
     """Attributes of a program."""
 
-    #: Name and id of its VM. The id is None until a host has had the VM.
+    #: Name and ID of its VM. The ID is None until the VM has been on a host.
     vm: str
     id: str | None
     state: ProgramState
-    #: Whether it serves now.
+    #: Whether it is currently serving.
     ready: bool
-    #: Reason why it is off or paused.
+    #: Why it is off or paused.
     cause: str | None
-    #: Number of its starts since the launch.
+    #: How many times it has started since the launch.
     starts: int
-    #: Of its last end, unless that was one of its VM; negative: the signal that ended it.
+    #: Its last exit code, unless it stopped with its VM. A negative value is the signal that killed
+    #: it.
     exit_code: int | None
     restart: Restart
-    #: Its setting: whether its syncs are to wait for the emulated storage.
+    #: Whether its syncs are configured to wait for the emulated storage.
     intercept_syncs: bool
-    #: At which other programs, probes and commands reach it.
+    #: The address that other programs, probes and commands use to reach it.
     address: str | None
-    #: Path of its folder ``DATA``.
+    #: Path of its ``DATA`` folder.
     data: str
-    #: As the file has it.
+    #: As written in the file.
     command: list[str]
 
 
 class ProgramSummary(ProgramFields, Record):
-    """A program as it was."""
+    """A program at one point in time."""
 
 
 class ProbeState(StrEnum):
@@ -74,45 +75,46 @@ class ProbeFields(Fields):
     """Attributes of a probe. Figures count from its first attempt, and are None before."""
 
     state: ProbeState
-    #: Reason why its last attempt has failed.
+    #: Why its last attempt failed.
     failure: str | None
     every_s: float
     timeout_s: float
     attempts: int
     answered: int
-    #: Turns that it missed in outages, while it waited. They are not among its ``attempts``.
+    #: Attempts that were due during outages, but not made because it was waiting. Not counted in
+    #: ``attempts``.
     unsent: int
-    #: Its open attempt, and the missed turns that become unsent if it fails.
+    #: The outstanding attempt, plus the overdue ones that become ``unsent`` if it fails.
     pending: int
-    #: Answered share of ``attempts`` and ``unsent`` together.
+    #: Share of ``attempts`` plus ``unsent`` that got a response.
     availability: float | None
-    #: Longest time between two answers, or since the last one.
+    #: Longest time between two responses, or since the last one.
     longest_gap_s: float | None
-    #: Of its last 1,000 answers.
+    #: Based on the last 1,000 responses.
     latency_p50_s: float | None
     latency_p95_s: float | None
     latency_p99_s: float | None
 
 
 class ProbeSummary(ProbeFields, Record):
-    """A probe as it was."""
+    """A probe at one point in time."""
 
     name: str
 
 
 class LogLine(Record):
-    """A line that a program has written to its standard output or error."""
+    """A line that a program wrote to standard output or standard error."""
 
     time_s: float
-    #: As it was written, so it may have characters that control a terminal.
+    #: The raw text, which may contain terminal control characters.
     text: str
 
 
 class CommandResult(Record):
-    """A command that has ended. Bytes of its output that are no UTF-8 are replaced."""
+    """A finished command. Output bytes that aren't valid UTF-8 are replaced."""
 
     command: list[str]
-    #: Negative: the signal that ended it, which is -9 if its VM has died.
+    #: A negative value is the signal that killed it: -9 if its VM died.
     exit_code: int
     stdout: str
     stderr: str

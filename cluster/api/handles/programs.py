@@ -31,7 +31,7 @@ _AT_REST = (VmState.STOPPED, VmState.HIBERNATED, VmState.PAUSED)
 
 
 class Program(ProgramFields, Handle):
-    """The real program of a VM, whose name it has. It can be read without the VRM."""
+    """A VM's real program, named after the VM. You can read it while the VRM is down."""
 
     _identity = "vm"
 
@@ -39,12 +39,12 @@ class Program(ProgramFields, Handle):
         return find_program(read_programs(connection.deployment).programs, self._key)
 
     def wait_until_ready(self, *, timeout: Duration = "2m") -> float:
-        """Let time pass until it serves; return the seconds. Raises ``WaitTimeout``."""
+        """Let time pass until it is serving; return the seconds. Raises ``WaitTimeout``."""
         return wait_until(self._driver, lambda: self.state == "ready", timeout)
 
 
 class Programs(Collection[Program]):
-    """The real programs of a datacenter, by the names of their VMs."""
+    """A datacenter's real programs, by VM name."""
 
     _handle, _noun = Program, "program of a VM"
 
@@ -52,10 +52,10 @@ class Programs(Collection[Program]):
         return [*read_programs(connection.deployment).programs]
 
     def wait_until_ready(self, *, timeout: Duration = "2m") -> float:
-        """Let time pass until all serve; return the seconds. Raises ``WaitTimeout``.
+        """Let time pass until all are serving; return the seconds. Raises ``WaitTimeout``.
 
-        That includes VMs which restart after a failure. It leaves out those that are stopped,
-        hibernated or paused, and programs with ``restart: never`` that have exited with 0.
+        This includes VMs that are restarting after a failure. It ignores VMs that are stopped,
+        hibernated or paused, and programs with ``restart: never`` that exited with 0.
         """
         programs_folder(self._driver)
         return wait_until(self._driver, self._are_ready, timeout)
@@ -75,7 +75,7 @@ async def _unready(connection: Connection) -> list[Row]:
 
 
 class Probe(ProbeFields, Handle):
-    """A probe of the datacenter file. It can be read without the VRM."""
+    """A probe defined in the datacenter file. You can read it while the VRM is down."""
 
     async def _read(self, connection: Connection) -> Row:
         rows = read_programs(connection.deployment).probes
@@ -83,7 +83,7 @@ class Probe(ProbeFields, Handle):
 
 
 class Probes(Collection[Probe]):
-    """The probes of a datacenter, by their names."""
+    """A datacenter's probes, by name."""
 
     _handle, _noun = Probe, "probe"
 
@@ -114,10 +114,10 @@ class VmWithProgram(VmHandle):
         timeout: Duration = "10m",
         check: bool = False,
     ) -> CommandResult:
-        """Run a command beside its program; the command is paused and killed as the VM is.
+        """Run a command alongside the VM's program; it is paused and killed with the VM.
 
-        It begins in ``DATA``. All else is as for ``Datacenter.exec``. Raises ``Refused`` while the
-        VM is off or paused.
+        The command starts in ``DATA``, and otherwise works like ``Datacenter.exec``. Raises
+        ``Refused`` while the VM is off or paused.
         """
         return execute(
             self._driver,
@@ -131,7 +131,7 @@ class VmWithProgram(VmHandle):
         )
 
     def logs(self, *, last: int | None = None) -> Records[LogLine]:
-        """Return the lines of its program that are kept, or the ``last`` ones, of all its boots."""
+        """Return its program's retained log lines from all boots, or only the ``last`` ones."""
         count = sys.maxsize if last is None else values.whole(last, "last", 1, sys.maxsize)
         file = ProgramPlaces(programs_folder(self._driver)).log(self._name_of_program())
         return Records(LogLine(line_row(entry)) for entry in LogTail(file).read()[-count:])
@@ -166,11 +166,11 @@ class WithPrograms(Driven):
         timeout: Duration = "10m",
         check: bool = False,
     ) -> CommandResult:
-        """Run a command among the clients, where names of VMs resolve, and return at its end.
+        """Run a command on the client network, where VM names resolve, and wait for it to exit.
 
-        It has the folder and the variables of this process; ``env`` adds others. After ``timeout``
-        it is killed, with ``WaitTimeout``. With ``check``, an exit code other than 0 raises
-        ``CommandFailed``. A command that cannot start raises ``NotFound``.
+        It inherits this process's working directory and environment; ``env`` adds more variables.
+        After ``timeout``, it is killed and ``WaitTimeout`` is raised. With ``check``, a non-zero
+        exit code raises ``CommandFailed``. A command that can't be started raises ``NotFound``.
         """
         return execute(
             self._driver, "", command, given=input, env=env, cwd=cwd, timeout=timeout, check=check

@@ -21,7 +21,7 @@ from cluster.api.operations.rows import Row
 
 __all__ = ["Json", "Record", "Records"]
 
-#: A value of JSON.
+#: A JSON value.
 Json: TypeAlias = "str | int | float | bool | list[Json] | dict[str, Json] | None"
 
 _FIELDS: dict[type, dict[str, Any]] = {}
@@ -59,7 +59,7 @@ class Fields:
 
 
 class Record(Fields):  # noqa: PLW1641 - its values are lists and dictionaries
-    """An answer as it was when it was read."""
+    """A result whose values are fixed at the time it was read."""
 
     def __init__(self, row: Row) -> None:
         self._values = row
@@ -82,7 +82,7 @@ Item = TypeVar("Item", bound=Fields)
 
 
 class Records(list[Item]):
-    """A list of objects of the library."""
+    """A list of library objects."""
 
     def to_dicts(self) -> list[dict[str, Json]]:
         """Return a dictionary for each object, for example for ``pandas.DataFrame``."""

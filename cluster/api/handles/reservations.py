@@ -15,7 +15,7 @@ __all__ = ["Reservation", "ReservationMember", "ReservationType"]
 
 
 class ReservationMember(Record):
-    """A VM that has a shared volume."""
+    """A VM attached to a shared volume."""
 
     vm: str
     vm_id: str
@@ -28,15 +28,15 @@ class ReservationMember(Record):
 
 
 class Reservation(Handle):
-    """Keys and reservation of a shared volume. The guest of a running VM sends each command."""
+    """A shared volume's keys and reservation. Each command is sent by a running VM's guest."""
 
     _identity = "volume"
 
-    #: Id of the volume.
+    #: ID of the volume.
     volume: str
-    #: None without a reservation.
+    #: None if there is no reservation.
     type: ReservationType | None
-    #: Name of a VM; None also where all registered VMs hold it.
+    #: Name of the VM that holds it; also None if all registered VMs hold it.
     holder: str | None
     members: Records[ReservationMember]
 
@@ -44,11 +44,11 @@ class Reservation(Handle):
         return await operations.read_reservation(connection, self._key)
 
     def register(self, vm: Vm | str, *, key: int | None = None) -> None:
-        """Register a key, by default the number of the VM."""
+        """Register a key, by default the VM's number."""
         self._send(Action.REGISTER, vm, key=key)
 
     def unregister(self, vm: Vm | str) -> None:
-        """Remove the key of the VM."""
+        """Remove the VM's key."""
         self._send(Action.UNREGISTER, vm)
 
     def reserve(self, vm: Vm | str, *, type: ReservationType | str | None = None) -> None:
@@ -56,7 +56,7 @@ class Reservation(Handle):
         self._send(Action.RESERVE, vm, kind=type)
 
     def release(self, vm: Vm | str, *, type: ReservationType | str | None = None) -> None:
-        """End the reservation that the VM holds."""
+        """Release the reservation that the VM holds."""
         self._send(Action.RELEASE, vm, kind=type)
 
     def preempt(
@@ -67,14 +67,14 @@ class Reservation(Handle):
         victim: Vm | str | None = None,
         type: ReservationType | str | None = None,
     ) -> None:
-        """Remove a ``key``, or that of a ``victim`` or of the holder, and take its reservation.
+        """Remove ``key``, the ``victim``'s key or the holder's key, and take its reservation.
 
-        The key 0 preempts all others, where all are holders.
+        If all registered VMs are holders, key 0 preempts all the others.
         """
         self._send(Action.PREEMPT, vm, key=key, kind=type, victim=victim)
 
     def clear(self, vm: Vm | str) -> None:
-        """Remove all keys, and the reservation."""
+        """Remove all keys and the reservation."""
         self._send(Action.CLEAR, vm)
 
     def _send(

@@ -11,37 +11,37 @@ __all__ = ["HostTurn", "Roll", "RollCluster", "RollObstacle", "RollPlan", "RollR
 class RollFigures(Record):
     """Figures of one host, or of all."""
 
-    #: Sum of the next five times.
+    #: Sum of the next five durations.
     duration_s: float
-    #: Waiting for a calm cluster, and for the standbys of protected VMs.
+    #: Time spent waiting for the cluster to settle, and for the standbys of protected VMs.
     wait_s: float
     evacuation_s: float
     work_s: float
     boot_s: float
     return_s: float
     migrations: int
-    #: Longest pause of a guest; None if one was not measured.
+    #: Longest guest pause; None if not measured.
     longest_pause_s: float | None
-    #: Highest share by which a guest was slowed down; None if one was not measured.
+    #: Peak throttling of any guest, as a fraction; None if not measured.
     throttle_share: float | None
-    #: Time in which the cluster lacked its failover reserve, or a spare vote for its quorum.
+    #: How long the cluster was without its failover reserve, or without a spare quorum vote.
     without_reserve_s: float
-    #: Time in which a protected VM had no standby.
+    #: How long a protected VM was without a standby.
     unprotected_s: float
 
 
 class HostTurn(RollFigures):
-    """The turn of one host in a rolling maintenance."""
+    """One host's turn in rolling maintenance."""
 
     host: str
     cluster: str | None
-    #: The last that it has reached of ``pending``, ``waiting``, ``evacuating``, ``working``,
-    #: ``booting``, ``returning``, ``protecting`` and ``done``.
+    #: The latest phase reached: ``pending``, ``waiting``, ``evacuating``, ``working``, ``booting``,
+    #: ``returning``, ``protecting`` or ``done``.
     phase: str
 
 
 class RollObstacle(Record):
-    """A reason for which a rolling maintenance is refused."""
+    """A reason why rolling maintenance is refused."""
 
     host: str
     #: Name of the VM that cannot leave the host, if that is the reason.
@@ -50,11 +50,11 @@ class RollObstacle(Record):
 
 
 class RollRefusal(Record):
-    """One cause for which a host cannot have its turn, with all VMs that it concerns."""
+    """One reason why a host can't take its turn, with all the VMs affected."""
 
     host: str
     vms: list[str]
-    #: A sentence with a remedy.
+    #: A sentence that includes a remedy.
     reason: str
     #: Such as ``lacks 625 GiB of memory for 29 VMs``.
     summary: str
@@ -62,7 +62,7 @@ class RollRefusal(Record):
 
 
 class RollCluster(Record):
-    """A cluster in the plan of a rolling maintenance."""
+    """A cluster in a rolling maintenance plan."""
 
     name: str
     #: Whether its ``hosts`` can be patched.
@@ -72,14 +72,14 @@ class RollCluster(Record):
 
 
 class RollPlan(RollFigures):
-    """Forecast of a rolling maintenance."""
+    """A rolling maintenance forecast."""
 
-    #: Whether the order would be accepted.
+    #: Whether the operation would be accepted.
     passed: bool
-    #: In the order of their turns.
+    #: In the order they are patched.
     hosts: Records[HostTurn]
     obstacles: Records[RollObstacle]
-    #: The obstacles, with each cause once for each host.
+    #: The obstacles, with each cause listed once per host.
     refusals: Records[RollRefusal]
     clusters: Records[RollCluster]
     #: Assumptions and risks.
@@ -87,18 +87,18 @@ class RollPlan(RollFigures):
 
 
 class Roll(RollFigures):
-    """A rolling maintenance that was ordered, with its figures so far."""
+    """A rolling maintenance run, with its results so far."""
 
-    #: Id of its task, from which the next four are taken.
+    #: ID of its task, which the next four attributes come from.
     task: str
     status: TaskStatus
     reason: str | None
     started_s: float
     ended_s: float | None
     hosts: Records[HostTurn]
-    #: Hosts that have not been worked on and rebooted.
+    #: Hosts that haven't been patched and rebooted yet.
     remaining: list[str]
-    #: Such as VMs that did not return.
+    #: For example, VMs that didn't migrate back.
     warnings: list[str]
-    #: The forecast at its start.
+    #: The forecast made when it started.
     plan: RollPlan

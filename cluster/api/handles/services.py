@@ -38,14 +38,14 @@ class ServiceState(StrEnum):
 
 
 class SilentVm(Record):
-    """A VM of a service that does not answer, or does not reach its majority."""
+    """A service VM that isn't responding, or can't reach its majority."""
 
     vm: str
     host: str | None
 
 
 class ServiceLeader(Record):
-    """The VM that leads a group of a service."""
+    """The leader VM of one of a service's groups."""
 
     group: str
     vm: str
@@ -56,24 +56,24 @@ class ServiceFields(Fields):
     """Attributes of a service."""
 
     state: ServiceState
-    #: Instant at which that state began.
+    #: When it entered that state.
     since_s: float
-    #: What it lacks.
+    #: What it is missing.
     reason: str | None
     silent_vms: Records[SilentVm]
-    #: Members of a majority that answer, but reach too few others, or only over poor links.
+    #: Majority members that respond, but reach too few of the others, or only over poor links.
     cut_off_vms: Records[SilentVm]
-    #: Share of its users that have answers.
+    #: Share of its users who are getting responses.
     answered_share: float | None
-    #: Time without answers since the launch, weighted by the share of users.
+    #: Time without responses since the launch, weighted by the share of users affected.
     lost_s: float
-    #: Availability that it should have.
+    #: Its target availability.
     objective: float
-    #: Time since the launch in which its state was unknown. ``lost_s`` does not cover it.
+    #: How long its state has been unknown since the launch. Not included in ``lost_s``.
     unmeasured_s: float
-    #: Its leading VM, if it has exactly one.
+    #: Its leader VM, if it has exactly one.
     leader: str | None
-    #: The leaders of all its groups; none while its state is unknown.
+    #: The leaders of all its groups; empty while its state is unknown.
     leaders: Records[ServiceLeader]
     #: Downtime that its objective allows in ``error_budget_period_s``.
     error_budget_s: float
@@ -84,13 +84,13 @@ class ServiceFields(Fields):
 
 
 class ServiceSummary(ServiceFields, Record):
-    """A service as it was."""
+    """A service at one point in time."""
 
     name: str
 
 
 class Service(ServiceFields, Handle):
-    """A service of the datacenter file."""
+    """A service defined in the datacenter file."""
 
     async def _read(self, connection: Connection) -> Row:
         listed = await list_services(connection, only=self._key)
@@ -98,13 +98,13 @@ class Service(ServiceFields, Handle):
         return only(rows, "service", self._name)
 
     def account(self) -> OutageAccount:
-        """Return where the seconds of its downtime went, and what it waits for if it is down."""
+        """Return its outage breakdown, including what it is waiting for if it is down."""
         accounts = self._driver.read(read_accounts)
         return OutageAccount(account_to_json(accounts.of_service(self._name)))
 
 
 class Services(Collection[Service]):
-    """The services of a datacenter, by their names."""
+    """A datacenter's services, by name."""
 
     _handle, _noun = Service, "service"
 
@@ -116,43 +116,44 @@ class ClientFields(Fields):
     """Attributes of a client. Figures that were not measured are None."""
 
     vm: str
-    #: ``ram`` or ``disk``: where an entry is when it is acknowledged.
+    #: ``ram`` or ``disk``: where an entry is stored when it is acknowledged.
     durability: str
     requests: int
     answered: int
     failed: int
-    #: Turns that it missed in outages, while it waited. They are not among its ``requests``.
+    #: Requests that were due during outages, but not sent because it was waiting. Not counted in
+    #: ``requests``.
     unsent: int
-    #: Its open request, and the missed turns that become unsent if it fails.
+    #: The outstanding request, plus the overdue ones that become ``unsent`` if it fails.
     pending: int
-    #: Answered share of ``requests`` and ``unsent`` together.
+    #: Share of ``requests`` plus ``unsent`` that got a response.
     availability: float | None
     latency_p50_s: float | None
     latency_p95_s: float | None
     latency_p99_s: float | None
-    #: Longest time between two answers.
+    #: Longest time between two responses.
     longest_gap_s: float | None
-    #: Old requests that are kept as sums.
+    #: Number of older requests that are kept only as totals.
     summed: int | None
     guest_cluster: str | None
     #: Acknowledged entries that its VM no longer has; only ``Clients.verify`` counts them.
     lost: int | None
     #: Lost entries that were acknowledged as written to disk.
     lost_durable: int | None
-    #: Entries that an operator has given up.
+    #: Entries that an operator discarded by rolling back.
     rolled_back: int | None
-    #: True where the array did not answer.
+    #: True if the array didn't respond, so only memory was checked.
     memory_only: bool | None
 
 
 class VerifiedClient(ClientFields, Record):
-    """A client whose ledger was read. The figures are None where that failed."""
+    """A client whose ledger has been checked. The counts are None if it couldn't be read."""
 
     name: str
 
 
 class Client(ClientFields, Handle):
-    """A client that sends requests to a VM. It can be read without the VRM."""
+    """A client that sends requests to a VM. You can read it while the VRM is down."""
 
     async def _read(self, connection: Connection) -> Row:
         listed = await list_clients(connection, only=self._key)
@@ -161,7 +162,7 @@ class Client(ClientFields, Handle):
 
 
 class Clients(Collection[Client]):
-    """The clients of a datacenter, by their names."""
+    """A datacenter's clients, by name."""
 
     _handle, _noun = Client, "client"
 
@@ -169,7 +170,7 @@ class Clients(Collection[Client]):
         return await list_clients(connection)
 
     def verify(self) -> Records[VerifiedClient]:
-        """Read the ledgers of all, and count the acknowledged entries that are lost."""
+        """Read every client's ledger, and count the acknowledged entries that were lost."""
         rows = self._driver.do(lambda it: list_clients(it, verify=True))
         return Records(map(VerifiedClient, rows))
 
@@ -178,13 +179,13 @@ class WithServices(Driven):
     """Part of ``Datacenter``."""
 
     def outages(self) -> Records[OutageAccount]:
-        """Return the account of each service and each VM that has been down."""
+        """Return the outage breakdown of each service and VM that has been down."""
         accounts = self._driver.read(read_accounts).accounts
         return Records(OutageAccount(account_to_json(each)) for each in accounts)
 
     @property
     def services(self) -> Services:
-        """The services of its file."""
+        """The services defined in its file."""
         return Services(self._driver)
 
     @property

@@ -24,49 +24,49 @@ __all__ = ["ConsoleServer", "GrpcServer", "LibvirtServer", "MetricsServer", "Res
 
 
 class RestServer(Record):
-    """The REST interface of FusionCompute."""
+    """The FusionCompute REST API."""
 
     #: Such as ``https://127.0.0.1:7443``.
     url: str
     user: str
     password: str
-    #: Path of its self-signed certificate, which clients have to trust.
+    #: Path of its self-signed certificate, which clients must trust.
     certificate: str
 
 
 class GrpcServer(Record):
-    """The gRPC services of all parties. They need no credentials."""
+    """The gRPC services of all components. They don't require credentials."""
 
     #: ``host:port`` of the VRM.
     address: str
-    #: Addresses of all parties by name: hosts, arrays, ``vrm``, ``gateway``, ``bmc``.
+    #: Component addresses by name: hosts, arrays, ``vrm``, ``gateway``, ``bmc``.
     addresses: dict[str, str]
 
 
 class MetricsServer(Record):
-    """The metrics of all parties, for Prometheus."""
+    """The Prometheus metrics of all components."""
 
-    #: The page of the VRM.
+    #: The VRM's metrics page.
     url: str
-    #: The pages of all parties by name.
+    #: Metrics pages by component name.
     urls: dict[str, str]
     #: For ``http_sd_configs``.
     discovery_url: str
 
 
 class LibvirtServer(Record):
-    """The sockets at which hosts answer ``virsh`` and other clients of libvirt."""
+    """The host sockets that ``virsh`` and other libvirt clients connect to."""
 
     #: Connection URIs by host.
     uris: dict[str, str]
-    #: Connection URIs over TCP by host, if hosts have such ports.
+    #: TCP connection URIs by host, if the hosts have TCP ports.
     tcp_uris: dict[str, str]
 
 
 class ConsoleServer(Record):
-    """The page that shows the datacenter."""
+    """The datacenter's web console."""
 
-    #: With its token, unless it has a login.
+    #: Includes the token, unless the console uses a login.
     url: str
     user: str | None
     password: str | None
@@ -80,7 +80,7 @@ class WithServing(Driven):
     """
 
     def serve_rest(self) -> RestServer:
-        """Return the REST interface. From now on, time in a simulation also passes by itself."""
+        """Serve the REST API. From then on, a simulation's time also advances automatically."""
         if (run := self._run_state()) is None:
             embedded = embedded_of(self._driver)
             rest, first = embedded.serve_rest(), embedded.login
@@ -94,29 +94,29 @@ class WithServing(Driven):
         return RestServer(row | {"certificate": str(certificate)})
 
     def serve_grpc(self) -> GrpcServer:
-        """Return the gRPC services. From now on, time in a simulation also passes by itself."""
+        """Serve gRPC. From then on, a simulation's time also advances automatically."""
         run = self._run_state()
         return _grpc(embedded_of(self._driver).serve_grpc() if run is None else run.addresses)
 
     def serve_commands(self) -> GrpcServer:
-        """Let ``fusion`` commands and ``Datacenter.connect`` find it by its name.
+        """Let ``fusion`` commands and ``Datacenter.connect`` find the datacenter by name.
 
-        From now on, time in a simulation also passes by itself. Raises ``Refused`` if another
-        datacenter of this name is running.
+        From then on, a simulation's time also advances automatically. Raises ``Refused`` if another
+        datacenter with this name is running.
         """
         return _grpc((self._run_state() or embedded_of(self._driver).publish().state).addresses)
 
     def serve_metrics(self) -> MetricsServer:
-        """Return the pages of metrics. From now on, time in a simulation also passes by itself."""
+        """Serve metrics. From then on, a simulation's time also advances automatically."""
         run = self._run_state()
         urls = embedded_of(self._driver).serve_metrics() if run is None else run.metrics_urls
         discovery_url = urljoin(urls[VRM], "/discovery")
         return MetricsServer({"url": urls[VRM], "urls": urls, "discovery_url": discovery_url})
 
     def serve_libvirt(self, *, tcp: bool = False) -> LibvirtServer:
-        """Return the sockets of libvirt; with ``tcp``, each host also has a port without a login.
+        """Serve the libvirt sockets; with ``tcp``, each host also gets an unauthenticated port.
 
-        From now on, time in a simulation also passes by itself.
+        From then on, a simulation's time also advances automatically.
         """
         values.switch(tcp, "tcp")
         Feature.LIBVIRT.require()
@@ -134,7 +134,7 @@ class WithServing(Driven):
         return LibvirtServer({"uris": {it: places.uri(it) for it in hosts}, "tcp_uris": tcp_uris})
 
     def serve_console(self) -> ConsoleServer:
-        """Return the console. A simulation does ``serve_commands``, and starts a process for it."""
+        """Serve the console. A simulation calls ``serve_commands`` and starts a console process."""
         self._driver.check_open()
         if (remote := self._driver.remote) is None:
             url = embedded_of(self._driver).publish().serve_console()

@@ -28,7 +28,7 @@ class SiteGroupState(StrEnum):
 
 
 class PortGroupPair(Record):
-    """Port group of the other site for one of this site."""
+    """A mapping from a port group at this site to one at the other site."""
 
     here: str
     there: str
@@ -40,14 +40,14 @@ class SiteGroupFields(Fields):
     state: SiteGroupState
     served_by: str
     copied_to: str
-    #: Grows with each change of its site.
+    #: Increases each time the group changes site.
     number: int
     #: By site.
     roles: dict[str, str | None]
     vms: list[str]
-    #: VMs without a copy so far.
+    #: VMs that don't have a copy yet.
     uncopied: list[str]
-    #: Order in which its VMs start.
+    #: The start order of its VMs.
     order: list[str]
     port_groups: Records[PortGroupPair]
     interval_s: float
@@ -58,43 +58,43 @@ class SiteGroupFields(Fields):
     size_bytes: int
     #: Size of the last copy.
     copied_bytes: int
-    #: Rate at which its disk loads write. None without any, or while that is unknown.
+    #: Write rate of its disk loads; None if it doesn't have any, or the rate is unknown.
     change_bps: float | None
-    #: Their writes since the last complete copy.
+    #: Bytes they have written since the last complete copy.
     waiting_bytes: int | None
     late: bool
-    #: Whether one site has ended it alone.
+    #: Whether one site has unprotected it without the other.
     ended: bool
-    #: Why copies fail.
+    #: Why replication is failing.
     reason: str | None
 
 
 class SiteGroupSummary(SiteGroupFields, Record):
-    """A group of VMs as it was."""
+    """A site group at one point in time."""
 
     name: str
 
 
 class SiteSummary(Record):
-    """A site, and what it receives of the other one."""
+    """A site, and its view of the other site."""
 
     name: str
     other: str
-    #: Of the other VRM, if that was launched elsewhere.
+    #: Address of the other VRM, if it was launched elsewhere.
     address: str | None
     other_answers: bool
     other_silent_s: float | None
 
 
 class SitesStatus(Record):
-    """The paired sites that answer, and their groups."""
+    """The paired sites that are responding, and their groups."""
 
     sites: Records[SiteSummary]
     groups: Records[SiteGroupSummary]
 
 
 class RecoveryStep(Record):
-    """VMs that start together. Times count from the order."""
+    """VMs that start together. Times are relative to the start of the operation."""
 
     vms: list[str]
     started_s: float | None
@@ -102,16 +102,16 @@ class RecoveryStep(Record):
 
 
 class Recovery(Record):
-    """A start of a group at the other site."""
+    """The start of a site group at the other site."""
 
     #: Such as ``forced`` or ``test``.
     kind: str
     took_s: float | None
-    #: Longest time that was expected.
+    #: Longest expected duration.
     bound_s: float | None
     copy_age_s: float
     steps: Records[RecoveryStep]
-    #: VMs that had no copy, and left the group.
+    #: VMs that were dropped from the group because they didn't have a copy.
     uncopied: list[str]
     problem: str | None
 

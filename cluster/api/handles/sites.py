@@ -48,11 +48,11 @@ class Site(
     WithStatus,
     WithFaults,
 ):
-    """One of two sites, with its own ``vms``, ``hosts`` and so on, as a ``Datacenter`` has them."""
+    """One of two sites, with its own ``vms``, ``hosts`` and so on, like a ``Datacenter``."""
 
     @property
     def name(self) -> str:
-        """Its name."""
+        """The site's name."""
         return self._driver.name
 
     def __eq__(self, other: object) -> bool:
@@ -66,7 +66,7 @@ class Site(
 
 
 class SiteGroup(SiteGroupFields, Handle):
-    """A group of VMs that is copied to the other site. It can be used while one site is lost."""
+    """A group of VMs replicated to the other site. You can use it even while one site is lost."""
 
     async def _read(self, connection: Connection) -> Row:
         return group_row((await operations.ask_sites(connection.sites)).group(self._key))
@@ -76,7 +76,7 @@ class SiteGroup(SiteGroupFields, Handle):
     @overload
     def test(self, *, keep: Duration = 0, wait: Literal[False]) -> Task: ...
     def test(self, *, keep: Duration = 0, wait: bool = True) -> Recovery | Task:
-        """Start copies in a network of their own, and remove them ``keep`` after all answer."""
+        """Start the copies in an isolated network; remove them ``keep`` after they all respond."""
         return self._recover(lambda sites: site_recovery.try_recovery(sites, self._key, keep), wait)
 
     @overload
@@ -90,9 +90,10 @@ class SiteGroup(SiteGroupFields, Handle):
     def fail_over(
         self, *, to: Site | str | None = None, force: bool = False, wait: bool = True
     ) -> Recovery | Task:
-        """Start it at its second site, or at ``to``. The other site sends the last changes first.
+        """Fail over to the second site, or to ``to``. The other site sends its last changes first.
 
-        With ``force`` that site need not answer; what came after the last copy is lost then.
+        With ``force``, that site doesn't have to respond, but any changes since the last copy are
+        lost.
         """
         named = _site_name(to, "to")
         return self._recover(
@@ -110,14 +111,14 @@ class SiteGroup(SiteGroupFields, Handle):
         )
 
     def discard(self, *, at: Site | str | None = None) -> str:
-        """Give up what a site has of it since the other took it by force; return that site."""
+        """Discard a site's data for the group after a forced site failover; return that site."""
         named = _site_name(at, "at")
         return self._driver.do(lambda it: site_recovery.discard(it.sites, self._key, named))
 
     def unprotect(
         self, *, at: Site | str | None = None, force: bool = False, wait: bool = True
     ) -> Task:
-        """Stop copying it, and delete its copies; with ``force``, at one site alone."""
+        """Stop replicating the group and delete its copies; with ``force``, at one site only."""
         named = _site_name(at, "at")
         return self._submit(
             lambda sites: site_recovery.unprotect(sites, self._key, named, force=force), wait
@@ -147,7 +148,7 @@ class SiteGroup(SiteGroupFields, Handle):
 
 
 class SiteGroups(Collection[SiteGroup]):
-    """The protected groups of both sites, by their names."""
+    """The protected groups at both sites, by name."""
 
     _handle, _noun = SiteGroup, "group"
 
@@ -157,7 +158,7 @@ class SiteGroups(Collection[SiteGroup]):
 
 
 class Sites(Driven):
-    """A datacenter and its other site, by their names."""
+    """A datacenter and its paired site, by name."""
 
     def __iter__(self) -> Iterator[Site]:
         async def names(connection: Connection) -> list[str]:
@@ -181,20 +182,20 @@ class Sites(Driven):
 
     @property
     def groups(self) -> SiteGroups:
-        """The groups of VMs that are copied between them."""
+        """The groups of VMs that are replicated between them."""
         return SiteGroups(self._driver)
 
     def status(self) -> SitesStatus:
-        """Let both sites call each other, and return their state and that of their groups."""
+        """Have the sites contact each other, and return the state of both and of their groups."""
         found = self._driver.do(lambda it: operations.ask_sites(it.sites, of_each_other=True))
         return SitesStatus(operations.sites_row(found))
 
     def pair(
         self, other: Site | str, *, address: str = "", bandwidth: float | str = "1Gbit/s"
     ) -> SiteSummary:
-        """Make the running datacenter ``other`` the other site; a simulation has only its own.
+        """Pair with the running datacenter ``other``; a simulation can use only its own sites.
 
-        ``address`` is the ``HOST:PORT`` of its VRM, if that was launched elsewhere.
+        ``address`` is the ``HOST:PORT`` of the other VRM, if it was launched elsewhere.
         """
         name = other.name if isinstance(other, Site) else values.text(other, "other")
         return SiteSummary(
@@ -206,7 +207,7 @@ class Sites(Driven):
         )
 
     def unpair(self) -> list[str]:
-        """Separate both sites, which have no groups, and return their names."""
+        """Unpair the sites, which must not have any groups, and return their names."""
         return self._driver.do(lambda it: operations.unpair(it.sites, it.name))
 
     def protect(
@@ -220,11 +221,12 @@ class Sites(Driven):
         at: Site | str | None = None,
         wait: bool = True,
     ) -> SiteGroup:
-        """Copy ``vms``, names or patterns, to the other site; repeat it to change the group.
+        """Replicate ``vms`` (names or patterns) to the other site; call again to change the group.
 
-        ``every`` is the greatest age of a copy, and ``order`` that in which they start there.
-        ``port_group`` maps those of this site to those of the other. ``at`` is the site of the VMs,
-        if both have such ones. With ``wait``, it returns when the first copy is complete.
+        ``every`` is the maximum age of a copy, and ``order`` is the VMs' start order at the other
+        site. ``port_group`` maps this site's port groups to the other site's. ``at`` selects the
+        site if both have matching VMs. With ``wait``, the call returns once the first copy is
+        complete.
         """
         values.text(group, "group")
         values.switch(wait, "wait")
@@ -258,7 +260,7 @@ class WithSites(Driven):
 
     @property
     def sites(self) -> Sites:
-        """Itself and its other site, for disaster recovery."""
+        """This datacenter and its paired site, for disaster recovery."""
         return Sites(self._driver)
 
 

@@ -16,19 +16,19 @@ __all__ = ["SavedState", "SavedStates"]
 
 
 class SavedState(Handle):
-    """A saved state. It outlives its datacenter, as a source for ``simulate`` and ``launch``."""
+    """A saved state. It outlives its datacenter, and ``simulate`` and ``launch`` can resume it."""
 
     _identity = "folder"
 
     datacenter: str
     folder: str
     size_bytes: int
-    #: The emulated instant at which it was saved.
+    #: Emulated time when it was saved.
     at_s: float | None
-    #: The date at which it was saved, in ISO 8601.
+    #: Date when it was saved, in ISO 8601 format.
     saved_at: str | None
     fusion_version: str | None
-    #: Why it cannot be read, if so.
+    #: Why it can't be read, if it can't.
     problem: str | None
 
     def _row(self) -> Row:
@@ -39,7 +39,7 @@ class SavedState(Handle):
         return state_row(Path(self._key)) | {"datacenter": self._driver.name}
 
     def delete(self) -> None:
-        """Delete it."""
+        """Delete the saved state."""
         from cluster.live.resume.places import delete_state
 
         delete_state(Path(self._row()["folder"]))
@@ -49,7 +49,7 @@ class SavedState(Handle):
 
 
 class SavedStates(Collection[SavedState]):
-    """The states that this machine has under the name of the datacenter."""
+    """The states saved on this machine under the datacenter's name."""
 
     _handle, _noun = SavedState, "saved state"
 
@@ -68,10 +68,10 @@ class WithStates(Driven):
         return SavedStates(self._driver)
 
     def save_state(self, name: str | PathLike[str]) -> SavedState:
-        """Save its VMs, disks, settings and time, but no memory of guests.
+        """Save its VMs, disks, settings and time, but not guest memory.
 
-        ``name`` is a name for ``fusion up --resume --state``, or the path of a folder. A state that
-        is there already is replaced.
+        ``name`` is a name for ``fusion up --resume --state``, or a folder path. An existing state
+        is overwritten.
         """
         from cluster.api.worlds.state_files import save_state
 

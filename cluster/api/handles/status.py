@@ -44,7 +44,7 @@ class HealthProblem(Record):
 
 
 class RecentOutages(Record):
-    """The outages of a service that have ended in the last ``period_s``, each counted in full."""
+    """A service's outages that ended within the last ``period_s``, each counted in full."""
 
     service: str
     period_s: float
@@ -54,7 +54,7 @@ class RecentOutages(Record):
 
 
 class Health(Record):
-    """Whether users have answers, and what is wrong."""
+    """Whether users are getting responses, and what is wrong."""
 
     level: HealthLevel
     summary: str
@@ -62,27 +62,27 @@ class Health(Record):
 
 
 class VrmProcess(Record):
-    """The process of the active VRM."""
+    """The active VRM's process."""
 
     address: str
     pid: int
     metrics_url: str
-    #: Grows with each start.
+    #: Increases with each start.
     generation: int
 
 
 class TimeSummary(Record, TimeFields):
-    """State of emulated time. The last figures are the wall time for which it has waited."""
+    """The state of emulated time. The last values are the wall time that it spent waiting."""
 
 
 class CopySummary(Record):
     """The copies of the VMs on a replicated local datastore."""
 
     datastore: str
-    #: Interval of the copies.
+    #: Interval between copies.
     every_s: float
     vms: int
-    #: Number of the VMs that have no copy.
+    #: Number of VMs without a copy.
     uncopied_vms: int
     #: The VM whose newest copy is the oldest; ``None`` if no VM has a copy.
     oldest_vm: str | None
@@ -91,13 +91,13 @@ class CopySummary(Record):
 
 
 class Status(Record):
-    """A whole datacenter at one instant."""
+    """A whole datacenter at one point in time."""
 
     datacenter: str
     world: str
-    #: The real platform whose defaults it has, if any.
+    #: The real platform whose defaults it uses, if any.
     platform: str | None
-    #: The reason why changes are refused; ``None`` while management is up.
+    #: Why changes are being refused; ``None`` while management is up.
     management_down: str | None
     now_s: float
     speed: float
@@ -112,19 +112,19 @@ class Status(Record):
     libvirt: Records[LibvirtAddresses] | None
     time: TimeSummary
     health: Health
-    #: The outages of services and VMs that last now.
+    #: Ongoing service and VM outages.
     accounts: Records[OutageAccount]
-    #: Services whose outages have ended recently, the one with the most downtime first.
+    #: Services with recently ended outages, most downtime first.
     recent_outages: Records[RecentOutages]
     copies: Records[CopySummary]
     site_groups: Records[SiteGroupSummary]
-    #: Numbers of the active alarms, by name.
+    #: Number of active alarms, by name.
     alarms: dict[str, int]
     programs: Records[ProgramSummary]
     probes: Records[ProbeSummary]
-    #: Address of the machine of each host and other party; empty on one machine.
+    #: Machine address of each host and other component; empty on a single machine.
     machines: dict[str, str]
-    #: Rolling maintenance that is under way.
+    #: Rolling maintenance in progress.
     rolls: Records[Roll]
 
 
@@ -132,7 +132,7 @@ class WithStatus(Driven):
     """Part of ``Datacenter``."""
 
     def status(self) -> Status:
-        """Return its health, clusters, hosts, VMs and services as they are now."""
+        """Return the current state of its health, clusters, hosts, VMs and services."""
         # Only a status needs the verdict on health, and the words for outages.
         from cluster.api.operations.status import read_summary, status_row
 

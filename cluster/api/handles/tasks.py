@@ -45,35 +45,35 @@ class MigrationPhase(StrEnum):
 
 
 class MigrationProgress(Record):
-    """Figures of a migration. All sizes but ``wire_bytes`` are uncompressed."""
+    """A migration's progress. All sizes except ``wire_bytes`` are uncompressed."""
 
     phase: MigrationPhase
     round: int
-    #: Memory that was sent.
+    #: Memory sent so far.
     raw_bytes: int
     #: Its size on the network.
     wire_bytes: int
-    #: Part of the local volumes that was sent, before the memory.
+    #: Local volume data sent so far; it goes before the memory.
     disk_bytes: int
     remaining_bytes: int
     rate_bytes_s: float
-    #: Rate at which the guest writes to its memory.
+    #: How fast the guest is writing to its memory.
     dirty_bytes_s: float
-    #: Share of 1 by which the guest is slowed down.
+    #: How much the guest is throttled, as a fraction.
     throttle_share: float
     elapsed_s: float
-    #: Estimate of the time until its end.
+    #: Estimated time remaining.
     left_s: float | None
-    #: Time for which the guest was paused.
+    #: How long the guest was paused.
     downtime_s: float | None
     zero_pages: int
     checked_pages: int
 
 
 class Task(Handle):
-    """An order that the VRM has accepted.
+    """An operation that the VRM has accepted.
 
-    Methods return it when it has succeeded, or at once with ``wait=False``.
+    Methods return the task once it has succeeded, or immediately with ``wait=False``.
     """
 
     _identity = "id"
@@ -81,17 +81,17 @@ class Task(Handle):
     id: str
     #: Such as ``vm.migrate``.
     kind: str
-    #: Identity of the VM, host or other part that it is about.
+    #: ID of the VM, host or other object that it applies to.
     entity: str
     entity_name: str
     status: TaskStatus
     progress_percent: int
-    #: Why it waits or has failed; a warning if it has succeeded.
+    #: Why it is waiting or has failed; for a successful task, any warning.
     reason: str | None
     started_s: float
     ended_s: float | None
     cancellable: bool
-    #: Figures, if it is a migration that has begun.
+    #: Progress, if the task is a migration that has started.
     migration: MigrationProgress | None
 
     def __init__(self, driver: Driver, row: Row) -> None:
@@ -109,18 +109,18 @@ class Task(Handle):
 
     @property
     def ended(self) -> bool:
-        """Whether it has succeeded, has failed or was cancelled."""
+        """Whether it has succeeded, failed or been cancelled."""
         return self.status in ENDED
 
     def wait(self) -> Self:
-        """Return when it has succeeded. Raises ``TaskFailed`` if it fails or is cancelled."""
+        """Wait for the task to succeed. Raises ``TaskFailed`` if it fails or is cancelled."""
         self._await_end()
         if failure := operations.failure_of(self._last):
             raise TaskFailed(failure)
         return self
 
     def cancel(self, *, wait: bool = True) -> Self:
-        """Cancel it, if it can still be undone, and return when it has ended."""
+        """Cancel the task if it can still be undone, and return once it has ended."""
         values.switch(wait, "wait")
         self._last = task_row(self._driver.do(lambda it: operations.cancel_task(it, self._key)))
         if wait:
@@ -134,7 +134,7 @@ class Task(Handle):
 
 
 class Tasks(Collection[Task]):
-    """The tasks that the VRM still has, by their ids, the oldest first."""
+    """The tasks that the VRM has retained, by ID, oldest first."""
 
     _handle, _noun = Task, "task"
 

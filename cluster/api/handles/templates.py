@@ -24,16 +24,16 @@ __all__ = ["Template", "Templates"]
 
 
 class Template(Orderable):
-    """A frozen image from which VMs are made."""
+    """A read-only image for deploying VMs."""
 
-    #: Name of the VM that its image was taken of.
+    #: Name of the VM that its image was taken from.
     vm: str
     taken_s: float
-    #: Whether the image has memory.
+    #: Whether the image includes memory.
     memory: bool
-    #: Number of its linked clones.
+    #: Number of linked clones.
     clones: int
-    #: Number of those that still read an earlier image.
+    #: Number of linked clones that still use an earlier image.
     outdated: int
 
     async def _read(self, connection: Connection) -> Row:
@@ -89,7 +89,7 @@ class Template(Orderable):
         datastore: Datastore | str | None = None,
         wait: bool = True,
     ) -> Vm | Records[Vm] | Task:
-        """Make a VM from it, or with ``count`` a list of them. Options are as for ``Vm.clone``."""
+        """Deploy a VM, or a list of VMs with ``count``. The options are as for ``Vm.clone``."""
         clones = clone_settings(
             values.text(name, "name"),
             count=1 if count is None else count,
@@ -102,21 +102,21 @@ class Template(Orderable):
         return made_clones(self._driver, name, count) if wait else task
 
     def update(self, source: Vm | Snapshot | str, *, wait: bool = True) -> Task:
-        """Give it another image.
+        """Replace the template's image.
 
-        Its linked clones get that when they are started the next time, and lose what they have
+        Its linked clones get the new image the next time they start, and lose everything they have
         written to their first disks.
         """
         order = partial(operations.update_template, source=_source(self._driver, source))
         return self._order(order, wait)
 
     def delete(self, *, wait: bool = True) -> Task:
-        """Delete it, if it has no linked clones."""
+        """Delete the template, which must not have any linked clones."""
         return self._order(operations.delete_template, wait)
 
 
 class Templates(Collection[Template]):
-    """The templates of a datacenter, by their names, the oldest first."""
+    """A datacenter's templates, by name, oldest first."""
 
     _handle, _noun = Template, "template"
 
@@ -134,7 +134,7 @@ class Templates(Collection[Template]):
     def create(
         self, name: str, source: Vm | Snapshot | str, *, wait: bool = True
     ) -> Template | Task:
-        """Make a template of a VM, which may be running, or of a snapshot: ``"VM/SNAPSHOT"``."""
+        """Create a template from a VM, even a running one, or a snapshot (``"VM/SNAPSHOT"``)."""
         order = partial(
             operations.create_template,
             template=values.text(name, "name"),

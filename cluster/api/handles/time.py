@@ -23,17 +23,17 @@ __all__ = ["Obstacle", "SkippedTime", "Time"]
 
 
 class Obstacle(Record):
-    """A cause for which time was not skipped."""
+    """A reason why time wasn't skipped."""
 
     why: str
     lasted_s: float
 
 
 class SkippedTime(Record):
-    """Quiet time that was skipped while time passed."""
+    """The quiet time that was skipped while time advanced."""
 
     skipped_s: float
-    #: The rest of the time by its causes, the longest first; empty without ``skip_quiet``.
+    #: The remaining time by cause, longest first; empty without ``skip_quiet``.
     not_skipped: Records[Obstacle]
 
 
@@ -53,18 +53,18 @@ class TimeFields(Fields):
 
     #: Emulated seconds since the launch.
     now_s: float
-    #: Emulated seconds per second at most, and as reached in the last ten seconds.
+    #: Target speed in emulated seconds per second, and the speed reached in the last ten seconds.
     speed: float
     reached_speed: float
     paused: bool
     #: Whether the machine is too slow for the speed.
     behind: bool
-    #: The slowest process, while time waits for it.
+    #: The slowest process, if time is waiting for it.
     waits_for: str | None
     waits_for_disk: bool
-    #: Whether it runs on several machines, where time cannot be changed.
+    #: Whether it runs on several machines, where time can't be controlled.
     follows_wall_clock: bool
-    #: Wall time for which time has stood still since the launch, by cause.
+    #: Wall time spent paused or waiting since the launch, by cause.
     paused_s: float
     disk_s: float
     starting_s: float
@@ -73,19 +73,19 @@ class TimeFields(Fields):
 
 
 class Time(Driven, TimeFields):
-    """The time that passes by itself. In a simulation it does so once a port is open.
+    """Emulated time, which advances automatically (in a simulation, once a port is open).
 
-    ``run``, ``wait_until`` and orders let the time of a simulation pass also in a pause.
+    ``run``, ``wait_until`` and operations advance a simulation's time even while it is paused.
     """
 
     datacenter: str
 
     def pause(self) -> None:
-        """Stop it. Questions are still answered."""
+        """Pause time. Queries still work."""
         self._change(lambda it: it.pause(), lambda it: it.pause())
 
     def resume(self) -> None:
-        """Let it go on after a pause."""
+        """Resume time after a pause."""
         self._change(lambda it: it.resume(), lambda it: it.resume())
 
     def set_speed(self, speed: float) -> None:
@@ -95,7 +95,7 @@ class Time(Driven, TimeFields):
         self._change(lambda it: it.set_speed(wanted), lambda it: it.set_speed(wanted))
 
     def advance(self, duration: Duration, *, skip_quiet: bool = False) -> SkippedTime:
-        """Let ``duration`` pass as fast as possible, also in a pause. A live datacenter refuses."""
+        """Advance time by ``duration`` as fast as possible, even while paused. Simulations only."""
         return pass_time(self._driver, duration, skip_quiet, self._advance)
 
     def _advance(self, duration_s: float) -> None:
@@ -131,7 +131,7 @@ class WithTime(Driven):
 
     @property
     def time(self) -> Time:
-        """Its emulated time: the pause and the speed."""
+        """Its emulated time, with pause and speed controls."""
         return Time(self._driver)
 
 

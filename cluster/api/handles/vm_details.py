@@ -34,14 +34,14 @@ __all__ = [
 
 
 class WorkloadLevel(Record):
-    """A level of a workload of the kind ``step``."""
+    """One level of a ``step`` workload."""
 
     from_s: float
     percent: float
 
 
 class Workload(Record):
-    """CPU load of a guest, in per cent of its vCPUs. Figures of other kinds are None."""
+    """A guest's CPU load, in percent of its vCPUs. Values that don't apply to its kind are None."""
 
     #: ``constant``, ``sine``, ``step``, ``bursts``, ``trace`` or ``none``.
     kind: str
@@ -55,41 +55,41 @@ class Workload(Record):
     peak_percent: float | None
     mean_gap_s: float | None
     mean_burst_s: float | None
-    #: Origin of a trace.
+    #: Where a trace came from.
     source: str | None
     interval_s: float | None
-    #: Number of the samples of a trace.
+    #: Number of samples in a trace.
     samples: int | None
 
 
 class VmNic(Record):
-    """A network card of a VM."""
+    """A VM's NIC."""
 
     network: str
     kind: VnicKind
 
 
 class Hibernation(Record):
-    """Plan by which a VM hibernates and wakes."""
+    """A VM's schedule for hibernating and waking."""
 
     #: Times such as ``mon-fri 20:00``.
     at: str | None
     wake_at: str | None
-    #: It hibernates after this time with a load below ``idle_percent``.
+    #: The VM hibernates once its load has been below ``idle_percent`` for this long.
     idle_s: float | None
     idle_percent: float | None
     wake_on_request: WakeOnRequest
 
 
 class AutoScale(Record):
-    """Numbers of vCPUs between which they follow the load."""
+    """The range in which a VM's vCPU count follows its load."""
 
     least: int
     most: int
 
 
 class PendingChanges(Record):
-    """Values that a VM has after its next restart. ``to_dict()`` has only those that change."""
+    """Values that apply after a VM's next restart. ``to_dict()`` lists only those that change."""
 
     vcpus: int | None
     memory_bytes: int | None
@@ -104,16 +104,16 @@ class VmFields(Fields):
     id: str
     state: VmState
     cluster: str
-    #: Name of its host; None while it is on none.
+    #: Name of its host; None if it isn't on a host.
     host: str | None
     vcpus: int
     memory_bytes: int
-    #: None while its host does not report.
+    #: None while its host isn't reporting.
     cpu_demand_mhz: float | None
     cpu_used_mhz: float | None
-    #: Time that it has spent waiting for a processor.
+    #: Time spent waiting for a CPU.
     cpu_ready_s: float
-    #: None without a disk load.
+    #: None if it doesn't have a disk load.
     disk_wanted_iops: float | None
     disk_served_iops: float | None
     #: Its group in the datacenter file.
@@ -132,44 +132,44 @@ class VmFields(Fields):
     ha: bool
     autostart: bool
     autostart_delay_s: float
-    #: Array without which its start was given up. It stays off until it is started.
+    #: The unavailable array that caused its start to be abandoned. It stays off until you start it.
     given_up_for: str | None
     restart_priority: RestartPriority
     memory_reservation_bytes: int
     memory_profile: str | None
-    #: Memory that its guest fills, and that a migration has to send.
+    #: Memory that its guest uses, which a migration has to send.
     memory_used_bytes: int
     #: Whether its cluster counts used memory.
     counts_used_memory: bool
-    #: Memory that it takes of its host.
+    #: Memory counted against its host.
     memory_counted_bytes: int
     guest_system: GuestSystem
-    #: ``hang``, ``crash``, ``disk_timeout``, ``awaits_needs`` or ``missed_needs``, while its guest
-    #: does not work.
+    #: ``hang``, ``crash``, ``disk_timeout``, ``awaits_needs`` or ``missed_needs`` while its guest
+    #: isn't working.
     guest_fault: str | None
     on_guest_fault: GuestFaultResponse
-    #: Longest wait for storage that its guest survives; 0 if it survives any.
+    #: Longest storage wait that its guest survives; 0 for no limit.
     disk_timeout_s: float
-    #: Names or patterns of the VMs that its guest waits for after a boot.
+    #: Names or patterns of the VMs that its guest waits for after booting.
     boot_needs: tuple[str, ...]
-    #: Wait for them after which its guest gives up; 0 if it never does.
+    #: How long its guest waits for them before giving up; 0 for no limit.
     boot_needs_timeout_s: float
-    #: Model of its GPU.
+    #: Its GPU model.
     gpu: str | None
     gpu_shared: bool
-    #: Part of a shared GPU that it uses under full load.
+    #: Percentage of a shared GPU that it uses under full load.
     gpu_percent: float
     disk_device: DiskDevice
-    #: NUMA nodes of its host that it is bound to.
+    #: Host NUMA nodes that it is bound to.
     numa_nodes: list[int] | None
-    #: Physical processors that its vCPUs are pinned to.
+    #: Physical CPUs that its vCPUs are pinned to.
     cpus: list[int] | None
-    #: NUMA nodes that its guest sees; None leaves that to its host.
+    #: NUMA nodes that its guest sees; None lets the host decide.
     virtual_nodes: int | None
     nics: Records[VmNic]
-    #: The only host on which it may run.
+    #: The only host it can run on.
     pinned_to: str | None
-    #: Whether it stops and returns with that host.
+    #: Whether it stops and restarts with that host.
     belongs_to_host: bool
     hibernation: Hibernation
     auto_scale: AutoScale | None
@@ -177,13 +177,13 @@ class VmFields(Fields):
 
 
 class VmDetails(Record, VmFields):
-    """A VM as ``fusion vm show`` has it, with figures for which its host was asked."""
+    """A VM as ``fusion vm show`` reports it, including values queried from its host."""
 
     name: str
-    #: Memory that it shares with clones; None if that is not known.
+    #: Memory that it shares with clones; None if unknown.
     memory_shared_bytes: int | None
     memory_shared_clones: int | None
     #: Its real program, if it has one.
     program: ProgramSummary | None
-    #: Its protection by a standby, if it has fault tolerance.
+    #: Its FT pair, if it has fault tolerance.
     ft_pair: FtPair | None

@@ -16,19 +16,19 @@ __all__ = ["Export", "ExportedDisk", "Renaming"]
 
 
 class ExportedDisk(Record):
-    """Content of a disk in an export."""
+    """A disk's content in an export."""
 
     blocks: int
     stored_bytes: int
 
 
 class Export(Record):
-    """A file with a VM."""
+    """A file that contains an exported VM."""
 
     file: str
     #: Name of the VM.
     vm: str
-    #: Id of the task that wrote it.
+    #: ID of the task that wrote it.
     task: str
     memory: bool
     size_bytes: int
@@ -41,9 +41,10 @@ class ExportableVm(VmHandle):
     def export(
         self, file: str | PathLike[str], *, memory: bool = False, force: bool = False
     ) -> Export:
-        """Write it to a file, with the content of its disks; it runs on meanwhile.
+        """Export the VM and its disk contents to a file; the VM keeps running.
 
-        ``memory`` includes that of a running or hibernated VM. ``force`` replaces a file.
+        ``memory`` includes the memory of a running or hibernated VM. ``force`` overwrites an
+        existing file.
         """
         path = values.path(file, "file")
         if str(path) == STANDARD_OUTPUT:

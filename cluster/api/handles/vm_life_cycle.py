@@ -37,11 +37,11 @@ class VmHandle(Orderable, VmFields):
         return vm_details(await self._find(connection))
 
     def to_dict(self) -> dict[str, Json]:
-        """Return the VM as ``fusion vm list --json`` has it; ``show()`` adds its settings."""
+        """Return the VM as ``fusion vm list --json`` lists it; ``show()`` adds its settings."""
         return operations.vm_row(self._driver.read(self._find))
 
     def show(self) -> VmDetails:
-        """Return all its attributes at once. Its host is asked, so that takes a moment."""
+        """Return all its attributes in one call. This queries its host, so it takes a moment."""
         return VmDetails(self._driver.do(self._show))
 
     async def _show(self, connection: Connection) -> Row:
@@ -50,36 +50,36 @@ class VmHandle(Orderable, VmFields):
         return vm_details(vm) | {"program": program_row(connection, vm), "ft_pair": pair}
 
     def start(self, host: Host | str | None = None, *, wait: bool = True) -> Task:
-        """Start it on ``host`` or not at all; by default where the placement policy prefers."""
+        """Start the VM on ``host``, with no fallback; by default the placement policy chooses."""
         wanted = optional_name(self._driver, host, Host, "host")
         return self._order(partial(operations.start_vm, host=wanted), wait)
 
     def stop(self, mode: StopMode | str = "safe", *, wait: bool = True) -> Task:
-        """Stop it: ``safe`` shuts the guest down first, ``force`` stops it at once."""
+        """Stop the VM: ``safe`` shuts the guest down first, and ``force`` stops it immediately."""
         return self._order(partial(operations.stop_vm, mode=mode), wait)
 
     def reboot(self, mode: StopMode | str = "safe", *, wait: bool = True) -> Task:
-        """Reboot it; ``mode`` is as for ``stop``."""
+        """Reboot the VM; ``mode`` is the same as for ``stop``."""
         return self._order(partial(operations.reboot_vm, mode=mode), wait)
 
     def pause(self, *, wait: bool = True) -> Task:
-        """Pause it: it keeps its memory and uses no CPU."""
+        """Pause the VM: it keeps its memory but doesn't use any CPU."""
         return self._order(operations.pause_vm, wait)
 
     def resume(self, *, wait: bool = True) -> Task:
-        """Resume it after a pause."""
+        """Resume the VM after a pause."""
         return self._order(operations.resume_vm, wait)
 
     def hibernate(self, *, wait: bool = True) -> Task:
-        """Store its memory, and let it leave its host."""
+        """Save the VM's memory to disk, and take the VM off its host."""
         return self._order(operations.hibernate_vm, wait)
 
     def wake(self, *, wait: bool = True) -> Task:
-        """Wake it on any host with room; it goes on where it was."""
+        """Wake the VM on any host that has room; it resumes where it left off."""
         return self._order(operations.wake_vm, wait)
 
     def delete(self, *, wait: bool = True) -> Task:
-        """Delete it with its volumes and snapshots. It has to be stopped or hibernated."""
+        """Delete the VM with its volumes and snapshots. It must be stopped or hibernated."""
         return self._order(operations.delete_vm, wait)
 
 

@@ -63,14 +63,15 @@ class ConfigurableVm(VmHandle):
         at_restart: bool = False,
         wait: bool = True,
     ) -> Task:
-        """Change the given settings; what its running guest does not accept, at its next restart.
+        """Change the given settings. Any that the running guest can't accept apply at next restart.
 
-        ``"none"`` takes away a limit, a disk load, a timeout, needs, automatic scaling, an idle
-        time or times such as ``"mon-fri 7:30"``. ``"auto"`` leaves ``numa``, ``pin_cpus`` and
-        ``virtual_nodes`` to its host. ``memory_reservation`` may be a share such as ``"100%"``.
-        ``idle_load`` is in per cent. ``disk`` and ``disk_device`` change only while it is stopped.
-        A VM without ``ha`` starts again with its own host if it has ``autostart``. After a
-        boot, its guest answers only once one VM of each pattern in ``boot_needs`` works.
+        ``"none"`` removes a limit, disk load, timeout, boot needs, automatic scaling, an idle time,
+        or times such as ``"mon-fri 7:30"``. ``"auto"`` lets the host choose ``numa``, ``pin_cpus``
+        and ``virtual_nodes``. ``memory_reservation`` can be a share such as ``"100%"``.
+        ``idle_load`` is in percent. You can change ``disk`` and ``disk_device`` only while the VM
+        is stopped. A VM without ``ha`` restarts with its own host if ``autostart`` is set. After
+        booting, the guest doesn't respond until one VM for each pattern in ``boot_needs`` is
+        working.
         """
         change = vm_change(ChangedVmSettings.from_arguments(locals()))
         return self._order(partial(change_vm, change=change), wait)
@@ -88,10 +89,10 @@ class ConfigurableVm(VmHandle):
         at_restart: bool = False,
         wait: bool = True,
     ) -> Task:
-        """Attach a card for the network ``nic`` or a ``port_group``, or else a GPU of a model.
+        """Attach a NIC for the network ``nic`` or a ``port_group``, or a GPU of the given model.
 
-        A GPU is attached at its next restart. ``gpu_load`` is the part of a ``shared`` one that the
-        guest uses under full load, by default 50 per cent.
+        A GPU is attached at the VM's next restart. ``gpu_load`` is how much of a ``shared`` GPU the
+        guest uses under full load, by default 50 percent.
         """
         vm_devices.check_one_device(nic is not None or port_group is not None, gpu is not None)
         if gpu is not None:
@@ -129,7 +130,7 @@ class ConfigurableVm(VmHandle):
         at_restart: bool = False,
         wait: bool = True,
     ) -> Task:
-        """Detach the card with the port or network ``nic``, or the GPU at its next restart."""
+        """Detach the NIC with the port or network ``nic``, or the GPU at the next restart."""
         vm_devices.check_one_device(nic is not None, values.switch(gpu, "gpu"))
         values.switch(at_restart, "at_restart")
         if gpu:

@@ -29,19 +29,19 @@ class SnapshotState(StrEnum):
 
 
 class Snapshot(Handle):
-    """A snapshot of a VM."""
+    """A VM snapshot."""
 
     state: SnapshotState
     taken_s: float
-    #: None while an array does not answer.
+    #: None while an array isn't responding.
     stored_bytes: int | None
-    #: Name of the snapshot that it came from.
+    #: Name of its parent snapshot.
     parent: str | None
-    #: Whether it has the memory of the VM.
+    #: Whether it includes the VM's memory.
     memory: bool
-    #: Whether the guest had written all its data.
+    #: Whether the guest had flushed all its data.
     consistent: bool
-    #: Whether the VM's present state came from it.
+    #: Whether the VM's current state is based on it.
     current: bool
 
     def __init__(self, driver: Driver, row: Row, vm: VmHandle) -> None:
@@ -53,17 +53,17 @@ class Snapshot(Handle):
         return await Snapshots(self._vm)._find(connection, self._name)
 
     def restore(self, *, without_memory: bool = False, wait: bool = True) -> Task:
-        """Return its VM to it. With memory the VM runs on from there; else it has to be stopped."""
+        """Revert the VM to it. With memory, the VM resumes from there; otherwise stop it first."""
         order = partial(operations.restore_snapshot, name=self._name, without_memory=without_memory)
         return self._vm._order(order, wait)
 
     def delete(self, *, wait: bool = True) -> Task:
-        """Delete it; its VM and the other snapshots stay as they are."""
+        """Delete the snapshot; its VM and the other snapshots aren't affected."""
         return self._vm._order(partial(operations.delete_snapshot, name=self._name), wait)
 
 
 class Snapshots(Collection[Snapshot]):
-    """The snapshots of a VM, by their names, the oldest first."""
+    """A VM's snapshots, by name, oldest first."""
 
     _handle, _noun = Snapshot, "snapshot"
 
@@ -104,9 +104,9 @@ class VmWithSnapshots(VmHandle):
     def snapshot(
         self, name: str, *, memory: bool = False, consistent: bool = False, wait: bool = True
     ) -> Snapshot | Task:
-        """Take a snapshot of its disks, and of its ``memory`` if it runs.
+        """Take a snapshot of its disks, and of its ``memory`` if it is running.
 
-        With ``consistent``, the guest writes unwritten data first.
+        With ``consistent``, the guest flushes unwritten data first.
         """
         values.text(name, "name")
         order = partial(operations.create_snapshot, name=name, memory=memory, consistent=consistent)

@@ -104,10 +104,10 @@ class Vm(ConfigurableVm, MigratableVm, ProtectableVm, VmWithSnapshots, Exportabl
         datastore: Datastore | str | None = None,
         wait: bool = True,
     ) -> Vm | Records[Vm] | Task:
-        """Make a VM with its disks and settings; with ``count``, a list of them or none at all.
+        """Clone the VM with its disks and settings; with ``count``, create all clones or none.
 
-        Several get numbers after their name. The first disk of a ``linked`` clone reads the image
-        in place of a copy, and its other disks are empty.
+        With ``count``, the result is a list, and multiple clones get numbered names. A ``linked``
+        clone's first disk reads from the image instead of a copy, and its other disks are empty.
         """
         clones = clone_settings(
             values.name(name, "name"),
@@ -136,7 +136,7 @@ def made_clones(driver: Driver, name: str, count: int | None) -> Vm | Records[Vm
 
 
 class VmOptions(TypedDict, total=False):
-    """Options of ``Vms.create``."""
+    """Options for ``Vms.create``."""
 
     cluster: Cluster | str | None
     vcpus: int
@@ -170,7 +170,7 @@ class VmOptions(TypedDict, total=False):
 
 
 class Vms(Collection[Vm]):
-    """The VMs of a datacenter, by their names or ids."""
+    """A datacenter's VMs, by name or ID."""
 
     _handle, _noun = Vm, "VM"
 
@@ -183,7 +183,7 @@ class Vms(Collection[Vm]):
     def where(
         self, *, cluster: Cluster | str | None = None, host: Host | str | None = None
     ) -> Records[Vm]:
-        """Return the VMs that are now in a cluster, or on a host."""
+        """Return the VMs that are currently in a cluster or on a host."""
         within = optional_name(self._driver, cluster, Cluster, "cluster")
         on = optional_name(self._driver, host, Host, "host")
         found = self._driver.read(lambda it: it.vms(cluster=within, host=on))
@@ -232,11 +232,11 @@ class Vms(Collection[Vm]):
         start: bool = False,
         wait: bool = True,
     ) -> Vm | Task:
-        """Create a VM whose guest has a constant load of ``percent`` of its vCPUs.
+        """Create a VM whose guest runs a constant load of ``percent`` of its vCPUs.
 
-        ``cluster`` is needed if there are several. ``memory_used`` (a size or a share) and
-        ``memory_profile`` are as in the file; without them, the guest uses half of its memory and
-        writes nothing. Other options are as for ``Vm.set``.
+        ``cluster`` is required if there are several. ``memory_used`` (a size or a share) and
+        ``memory_profile`` work as in the file; without them, the guest uses half of its memory and
+        doesn't write to it. The other options are the same as for ``Vm.set``.
         """
         name = values.name(name, "name")
         cluster = optional_name(self._driver, cluster, Cluster, "cluster")
@@ -258,10 +258,10 @@ class Vms(Collection[Vm]):
         new_addresses: bool = False,
         start: bool = False,
     ) -> Vm:
-        """Make a VM from the file of ``Vm.export``; with its memory, it is hibernated.
+        """Import a VM from a ``Vm.export`` file. If the file includes memory, the VM is hibernated.
 
-        Names that are not given are as in the file. ``host`` is for a VM that is pinned to one, and
-        may be ``"any"``. ``new_addresses`` gives its network cards others.
+        Names that you omit are taken from the file. ``host`` applies to a VM that is pinned to a
+        host, and can be ``"any"``. ``new_addresses`` gives its NICs new addresses.
         """
         driver = self._driver
         settings = export_import.import_settings(
@@ -306,7 +306,7 @@ class WithVms(Driven):
 
     @property
     def migrations(self) -> Records[Migration]:
-        """The migrations that its VRM still has, the oldest first."""
+        """The migrations that its VRM has retained, oldest first."""
         return Records(map(Migration, self._driver.read(list_migrations)))
 
     @property

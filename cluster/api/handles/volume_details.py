@@ -37,16 +37,16 @@ class VolumeKind(StrEnum):
 
 
 class VolumeMember(Record):
-    """A VM that has a shared volume."""
+    """A VM attached to a shared volume."""
 
     vm: str
     vm_id: str
-    #: Place of the volume among the disks of that VM.
+    #: Position of the volume among that VM's disks.
     index: int
 
 
 class VolumeLimits(Record):
-    """Load limits of a volume; None stands for no limit."""
+    """A volume's load limits; None means no limit."""
 
     read_iops: float | None
     write_iops: float | None
@@ -61,15 +61,15 @@ class VolumeLoad(Record):
 
     iops: float
     bytes_s: float
-    #: Share of 1.
+    #: A fraction from 0 to 1.
     read_share: float
-    #: Operations that guests want now, and those that they get.
+    #: IOPS that guests currently demand, and IOPS that they get.
     wanted_iops: float
     served_iops: float
 
 
 class VolumeDifference(Record):
-    """Something that a host or an array has otherwise than the VRM has stored it."""
+    """A difference between what a host or array has and what the VRM has stored."""
 
     party: str
     vm: str | None
@@ -87,15 +87,15 @@ class SilentParty(Record):
 
 
 class VolumeAudit(Record):
-    """Comparison of the volumes at the VRM with those of arrays and hosts."""
+    """A comparison of the VRM's volume records with the arrays and hosts."""
 
-    #: Whether all parties have answered, and nothing differs.
+    #: Whether all components responded and nothing differs.
     agrees: bool
-    #: Numbers of those that were compared.
+    #: How many volumes, hosts and arrays were compared.
     volumes: int
     hosts: int
     arrays: int
     differences: Records[VolumeDifference]
     silent: Records[SilentParty]
-    #: VMs and volumes that were left out, since a change is under way.
+    #: VMs and volumes that were skipped because a change is in progress.
     changing: list[str]

@@ -18,13 +18,13 @@ __all__ = ["VolumeSnapshot", "VolumeSnapshots"]
 class VolumeSnapshot(Handle):
     """A snapshot of a single volume."""
 
-    #: Id of its volume.
+    #: ID of its volume.
     volume: str
     volume_name: str | None
     state: SnapshotState
     taken_s: float
     size_bytes: int
-    #: None while its array does not answer.
+    #: None while its array isn't responding.
     stored_bytes: int | None
 
     def __init__(self, driver: Driver, row: Row) -> None:
@@ -36,13 +36,13 @@ class VolumeSnapshot(Handle):
         return await VolumeSnapshots(self._driver, self._volume)._find(connection, self._name)
 
     def delete(self, *, wait: bool = True) -> Task:
-        """Delete it; its volume and the other snapshots stay as they are."""
+        """Delete the snapshot; its volume and the other snapshots aren't affected."""
         order = partial(operations.delete_volume_snapshot, volume=self._volume, name=self._name)
         return submitted(self._driver, order, wait)
 
 
 class VolumeSnapshots(Collection[VolumeSnapshot]):
-    """The snapshots of a volume, by their names, the oldest first."""
+    """A volume's snapshots, by name, oldest first."""
 
     _handle, _noun = VolumeSnapshot, "snapshot"
 

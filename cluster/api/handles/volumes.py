@@ -43,18 +43,19 @@ __all__ = ["Volume", "VolumeSource", "Volumes"]
 
 
 class Volume(Orderable):
-    """A virtual disk. One without a name has its id as ``name``."""
+    """A virtual disk. An unnamed volume uses its ID as its ``name``."""
 
     _identity = "id"
 
     id: str
     state: VolumeState
-    #: On the disks of hosts: ``stalled``, ``blocked`` or ``lost``; None while it is served.
+    #: For a volume on host disks: ``stalled``, ``blocked`` or ``lost``; None while it is being
+    #: served.
     unserved: str | None
-    #: Name of the VM that has it; ``members`` has those of a shared one.
+    #: Name of the VM it is attached to; for a shared volume, see ``members``.
     vm: str | None
     vm_id: str | None
-    #: Its place among the disks of that VM, from 0.
+    #: Its position among that VM's disks, starting at 0.
     index: int | None
     shared: bool
     members: Records[VolumeMember]
@@ -62,10 +63,10 @@ class Volume(Orderable):
     array: str
     kind: VolumeKind
     size_bytes: int
-    #: Space in use; None while its array does not answer.
+    #: Space in use; None while its array isn't responding.
     allocated_bytes: int | None
     limits: VolumeLimits
-    #: Its share where the array is overloaded.
+    #: Its relative share when the array is overloaded.
     weight: float
     load: VolumeLoad | None
 
@@ -76,23 +77,24 @@ class Volume(Orderable):
             raise NotFound(f"volume {self._name} was deleted") from None
 
     def attach(self, vm: Vm | str, *, wait: bool = True) -> Task:
-        """Attach it to a running or stopped VM; a shared one also to further VMs."""
+        """Attach it to a running or stopped VM; a shared volume can be attached to several."""
         wanted = name_in(self._driver, vm, Vm, "vm")
         return self._order(partial(operations.attach_volume, vm=wanted), wait)
 
     def detach(
         self, vm: Vm | str | None = None, *, drop_snapshots: bool = False, wait: bool = True
     ) -> Task:
-        """Detach it; it keeps its data. ``vm`` is needed if several share it.
+        """Detach the volume, keeping its data. ``vm`` is required if several VMs share it.
 
-        With ``drop_snapshots``, it leaves the snapshots of the VM, and its earlier states are lost.
+        With ``drop_snapshots``, the volume is removed from the VM's snapshots, and its earlier
+        states are lost.
         """
         wanted = optional_name(self._driver, vm, Vm, "vm")
         order = partial(operations.detach_volume, vm=wanted, drop_snapshots=drop_snapshots)
         return self._order(order, wait)
 
     def resize(self, size: Size, *, wait: bool = True) -> Task:
-        """Enlarge it; a running guest sees that at once."""
+        """Enlarge the volume; a running guest sees the new size immediately."""
         order = partial(operations.resize_volume, size_bytes=values.size(size, "size"))
         return self._order(order, wait)
 
@@ -108,9 +110,9 @@ class Volume(Orderable):
         weight: float | None = None,
         wait: bool = True,
     ) -> Task:
-        """Replace all its limits by the given ones. Rates are bytes a second, or ``"20MiB/s"``.
+        """Replace all its limits with the given ones. Rates are bytes per second or ``"20MiB/s"``.
 
-        It keeps its ``weight`` unless one is given.
+        The volume keeps its ``weight`` unless you specify one.
         """
         limits = volume_limits(
             read_iops=read_iops,
@@ -132,26 +134,27 @@ class Volume(Orderable):
         profile: str | None = None,
         wait: bool = True,
     ) -> Task:
-        """Replace the load that guests put on it; without options, it has none.
+        """Replace the load that guests put on it; without options, remove the load.
 
-        ``reads`` is in per cent, by default 50. A packaged ``profile`` takes the place of figures.
+        ``reads`` is in percent, by default 50. You can use a packaged ``profile`` instead of
+        explicit values.
         """
         name = "" if profile is None else values.text(profile, "profile")
         load = volume_load(iops=iops, rate=rate, reads=reads, profile=name)
         return self._order(partial(load_volume, load=load), wait)
 
     def copy_from(self, source: VolumeSource, *, wait: bool = True) -> Task:
-        """Replace its content by that of ``source``, while no VM has it."""
+        """Replace its content with a copy of ``source``. It must not be attached to a VM."""
         order = partial(operations.copy_volume, source=_source(self._driver, source))
         return self._order(order, wait)
 
     def migrate(self, datastore: Datastore | str, *, wait: bool = True) -> Task:
-        """Move it to another datastore, also on another array and while its VM runs."""
+        """Move it to another datastore, even on another array or while its VM is running."""
         wanted = name_in(self._driver, datastore, Datastore, "datastore")
         return self._order(partial(operations.migrate_volume, datastore=wanted), wait)
 
     def delete(self, *, wait: bool = True) -> Task:
-        """Delete it with its data, if no VM has it."""
+        """Delete the volume and its data. It must not be attached to a VM."""
         return self._order(operations.delete_volume, wait)
 
     @overload
@@ -161,28 +164,28 @@ class Volume(Orderable):
     def snapshot(self, name: str, *, wait: Literal[False]) -> Task: ...
 
     def snapshot(self, name: str, *, wait: bool = True) -> VolumeSnapshot | Task:
-        """Take a snapshot of it, whether a VM uses it or not."""
+        """Take a snapshot of the volume, whether or not a VM is using it."""
         order = partial(operations.create_volume_snapshot, name=values.text(name, "name"))
         task = self._order(order, wait)
         return VolumeSnapshot(self._driver, {"volume": self._key, "name": name}) if wait else task
 
     @property
     def snapshots(self) -> VolumeSnapshots:
-        """Its own snapshots, without those of its VM."""
+        """Its own snapshots, not including its VM's snapshots."""
         return VolumeSnapshots(self._driver, self._key)
 
     @property
     def reservation(self) -> Reservation:
-        """Its keys and its reservation, if it is shared."""
+        """Its keys and reservation, if it is shared."""
         return Reservation(self._driver, self._ask(read_reservation))
 
 
-#: Content for a volume. A VM or a template stands for its first disk; texts are as in commands.
+#: Content for a volume. A VM or template means its first disk; strings work as in the CLI.
 VolumeSource: TypeAlias = Volume | VolumeSnapshot | Vm | Template | str
 
 
 class Volumes(Collection[Volume]):
-    """The volumes of a datacenter, by their names or ids."""
+    """A datacenter's volumes, by name or ID."""
 
     _handle, _noun = Volume, "volume"
 
@@ -193,7 +196,7 @@ class Volumes(Collection[Volume]):
         return volume_row(await operations.find_volume(connection, name))
 
     def where(self, *, vm: Vm | str) -> Records[Volume]:
-        """Return the volumes that a VM has now."""
+        """Return the volumes currently attached to a VM."""
         wanted = name_in(self._driver, vm, Vm, "vm")
         found = self._driver.read(lambda it: operations.list_volumes(it, wanted))
         return Records(Volume(self._driver, volume_row(volume)) for volume in found)
@@ -235,9 +238,10 @@ class Volumes(Collection[Volume]):
         shared: bool = False,
         wait: bool = True,
     ) -> Volume | Task:
-        """Create a volume that no VM has: empty, or with the content and size of ``source``.
+        """Create an unattached volume, either empty or with the content and size of ``source``.
 
-        A ``thick`` one gets all its space now. Several VMs can have a ``shared`` one at once.
+        A ``thick`` volume allocates all its space up front. A ``shared`` volume can be attached to
+        several VMs at the same time.
         """
         content = "" if source is None else _source(self._driver, source)
         order = partial(
@@ -254,12 +258,12 @@ class Volumes(Collection[Volume]):
 
     @property
     def snapshots(self) -> Records[VolumeSnapshot]:
-        """The snapshots of all single volumes, the oldest first."""
+        """The snapshots of all individual volumes, oldest first."""
         rows = self._driver.read(operations.list_volume_snapshots)
         return Records(VolumeSnapshot(self._driver, row) for row in rows)
 
     def audit(self) -> VolumeAudit:
-        """Compare attachments, sizes, limits and swap files at the VRM, arrays and hosts."""
+        """Compare attachments, sizes, limits and swap files across the VRM, arrays and hosts."""
         return VolumeAudit(self._driver.do(audit_volumes))
 
 

@@ -28,7 +28,8 @@ if TYPE_CHECKING:
 #: Word for a VM that is no longer pinned to a host.
 ANY_HOST = "any"
 
-#: Names to use here: one for all, texts ``OLD=NAME``, or a dictionary by the names in the file.
+#: Names to use here: one name for all, ``OLD=NAME`` strings, or a dictionary keyed by the names in
+#: the file.
 Renaming: TypeAlias = str | Iterable[str] | Mapping[str, str]
 
 #: Gets a progress in per cent.

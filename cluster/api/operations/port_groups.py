@@ -22,18 +22,19 @@ from fusion.units import parse_rate
 
 
 class PortGroupOptions(TypedDict, total=False):
-    """Settings of a port group, named as the options of ``fusion net port-group``.
+    """Port group settings, named after the options of ``fusion net port-group``.
 
-    Rates are bits a second or texts, and ``"none"`` removes a limit. None changes nothing.
+    Rates are bits per second or strings, and ``"none"`` removes a limit. None leaves a setting
+    unchanged.
     """
 
-    #: One VLAN, without tags; 0 is none.
+    #: A single untagged VLAN; 0 for none.
     vlan: int | str | None
     #: Several VLANs, such as ``"1-5,9"``.
     trunk: int | str | Iterable[int | str] | None
-    #: VLAN of the untagged frames of a trunk.
+    #: VLAN for untagged frames on a trunk.
     native: int | None
-    #: ``static``, or ``dynamic``: ports exist while VMs are on.
+    #: ``static``, or ``dynamic`` if ports exist only while their VMs are on.
     binding: str | None
     sent: float | str | None
     sent_peak: float | str | None
@@ -46,9 +47,9 @@ class PortGroupOptions(TypedDict, total=False):
     weight: int | None
     dhcp_isolation: bool | None
     ip_mac_binding: bool | None
-    #: Limit of ARP broadcasts; a plain number is in kbit/s.
+    #: ARP broadcast limit; a plain number is in kbit/s.
     arp_suppression: int | str | None
-    #: Limit of other broadcasts; a plain number is in kbit/s.
+    #: Limit for other broadcasts; a plain number is in kbit/s.
     ip_suppression: int | str | None
 
 

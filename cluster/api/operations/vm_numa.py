@@ -12,7 +12,7 @@ from fusion.errors import InvalidInput
 from fusion.hosts.numa.rules import MOST_CPUS, MOST_NODES, parse_numbers
 from fusion.hosts.numa.spec import VmNuma
 
-#: One number, several, a text such as ``"0-3,8"``, or ``"auto"``.
+#: One or more numbers, a string such as ``"0-3,8"``, or ``"auto"``.
 Numbers: TypeAlias = int | str | Iterable[int]
 
 #: Value of each option that leaves the decision to the host.
