@@ -1,6 +1,6 @@
-"""Consolidator: a small neural network that chooses the host of each VM.
+"""Consolidator: a small neural network that chooses a host for each VM.
 
-`train.py` has trained the network, whose weights are in `consolidator.npz`.
+The network was trained by `train.py`, and its weights are in `consolidator.npz`.
 """
 
 from pathlib import Path
@@ -9,28 +9,28 @@ import numpy as np
 
 from fusion.agents import ConsolidationAgent
 
-#: Columns of a host in a question about a VM. Loads and memory are those without this VM. ``vm``
-#: and ``vm_expected`` are its own load as a share of the host, and ``with_vm`` is the sum.
-#: ``empty`` is 1 if the host has no other VM, and ``own`` if the VM is there.
+#: A host's columns in a question about a VM. Loads and memory exclude that VM. ``vm`` and
+#: ``vm_expected`` are the VM's own load as a share of the host, and ``with_vm`` is the sum.
+#: ``empty`` is 1 if the host has no other VMs, and ``own`` is 1 if the VM is already on it.
 COLUMNS = ("on", "load", "expected", "memory", "vm", "vm_expected", "with_vm", "empty", "own")
 
-#: Points by which a VM stays where it is, unless it has the host for itself; those that this costs;
-#: and those for each 1 % by which a host would be loaded above 90 %.
+#: Bonus for leaving a VM where it is, penalty if it would be alone on the host, and penalty for
+#: each 1 % of host load above 90 %.
 STAY, ALONE, TOO_FULL = 5.0, -6.0, -0.5
 
 
 def simple_scores(rows):
-    """Return the scores of a simple rule, with NumPy or PyTorch. Training begins with it."""
+    """Score hosts by a simple rule, with NumPy or PyTorch. Training starts from this rule."""
     too_full = (rows[..., 6] - 0.9).clip(min=0) * 100
     return STAY * rows[..., 8] + ALONE * rows[..., 7] + TOO_FULL * too_full
 
 
 class Questions:
-    """Makes a plan out of questions: on which of the ``possible`` hosts should a VM be?
+    """Builds a plan by asking questions: which of the ``possible`` hosts should a VM run on?
 
-    ``rows`` has a row of ``COLUMNS`` for each host. The first questions are about the VMs of the
-    busiest host, and the others about those of the least busy one. Where VMs leave a host, the next
-    one follows.
+    ``rows`` has a row of ``COLUMNS`` for each host. The first questions cover the VMs on the
+    busiest host, and the rest cover those on the least busy one. If any VMs leave a host, the next
+    host in line is covered too.
     """
 
     def __init__(self):
@@ -46,17 +46,17 @@ class Questions:
         return True
 
     def answer(self, host):
-        """Return the action by which the VM gets to ``host``, or ``None`` if it is there."""
+        """Return the action that moves the VM to ``host``, or ``None`` if it is already there."""
         if host == self._view["vm_host"][self._vm]:
             return None
         self._leaves = True
         if self._view["hosts"][host, 0]:
             return self._vm, host
         self._is_woken = True
-        return self._wait + 1, host  # switch_on; the VM can move when the host is up
+        return self._wait + 1, host  # switch_on; the VM can move once the host is up
 
     def last(self):
-        """Return the action after the last question: switch off an empty host, or wait."""
+        """Return the action after the last question: power off an empty host, or wait."""
         idle = self._is_on() & (self._held() == 0)
         switch_off = self._wait + 2
         if self._mask[switch_off] and idle.any():
@@ -65,7 +65,7 @@ class Questions:
         return self._wait, 0
 
     def _in_turn(self):
-        """Yield the VMs that may move, those with the highest loads first."""
+        """Yield the VMs that may move, highest load first."""
         asked = set()
         for sign in (-1, 1):
             self._leaves = True
@@ -87,7 +87,7 @@ class Questions:
 
     @property
     def _wait(self):
-        """Number of VMs, which as an action is to wait."""
+        """The wait action, which is numbered after the VMs."""
         return len(self._view["vms"])
 
     def _is_on(self):
@@ -95,12 +95,12 @@ class Questions:
         return self._mask[self._wait + 3 :] & (self._view["hosts"][:, 0] > 0)
 
     def _held(self):
-        """Return the number of VMs of each host."""
+        """Return the number of VMs on each host."""
         where = self._view["vm_host"]
         return np.bincount(where[where >= 0], minlength=len(self._view["hosts"]))
 
     def _compare_hosts(self):
-        """Make the row of each host, and find those that the VM can be on, or that can be woken."""
+        """Build each host's row, and find the hosts that can take the VM or can be woken."""
         hosts, vm = self._view["hosts"], self._view["vms"][self._vm]
         own, can_take = self._view["vm_host"][self._vm], self._is_on()
         size = np.maximum(hosts[:, 5], 1e-3)
@@ -129,7 +129,7 @@ class Agent(ConsolidationAgent):
         self._questions = Questions()
 
     def changes(self, state):
-        """Begin a new plan, also where the last one was interrupted."""
+        """Start a new plan, even if the last one was interrupted."""
         self._questions = Questions()
         return super().changes(state)
 
@@ -143,7 +143,7 @@ class Agent(ConsolidationAgent):
         return self._questions.last()
 
     def scores(self, rows):
-        """Return the score of each host."""
+        """Return each host's score."""
         values = rows
         for layer, (weight, bias) in enumerate(self._layers):
             values = (np.tanh(values) if layer else values) @ weight + bias

@@ -1,4 +1,4 @@
-"""Training of `consolidator.py` with Stable-Baselines3, as an example for agents of your own.
+"""Train `consolidator.py` with Stable-Baselines3. Use this as a starting point for your agents.
 
 pip install ".[train]"    # in a clone
 python examples/agents/train.py --out examples/agents/consolidator.npz
@@ -21,15 +21,15 @@ from cluster.studies.estates import load_estate
 
 FILE = Path(__file__).with_name("training.yaml")
 
-#: Environments whose questions are answered together.
+#: Number of environments that are stepped together.
 TOGETHER = 16
 
-#: Number of questions after which the network would learn no more: it learns ever more slowly.
+#: Number of questions over which the learning rate decays to zero.
 LEARNS_FOR = 100_000
 
 
 class Asking(gymnasium.Env):
-    """Environment whose steps are the questions of the agent. An action is the row of a host."""
+    """Environment in which each step is one of the agent's questions; actions are host rows."""
 
     def __init__(self, file):
         # The VRM plans every ten minutes.
@@ -41,7 +41,7 @@ class Asking(gymnasium.Env):
     def reset(self, *, seed=None, options=None):
         super().reset(seed=seed)
         self._view, information = self._days.reset(seed=seed)
-        if self._is_new:  # begin at any hour, so that the environments are at different ones
+        if self._is_new:  # start at a random time of day, so that the environments differ
             for _ in range(self.np_random.integers(144)):
                 self._view, *_ = self._days.step((self._days.wait, 0))
         self._is_new, self._questions = False, Questions()
@@ -59,7 +59,7 @@ class Asking(gymnasium.Env):
         return self._questions.possible
 
     def _go_on(self):
-        """Let time pass until there is a question; return what has come of it."""
+        """Let time pass until there is a question; return the outcome."""
         reward, is_over, information = 0.0, False, {}
         while not is_over and not self._questions.next(self._view, self._days.action_masks()):
             action = self._questions.last()
@@ -69,7 +69,7 @@ class Asking(gymnasium.Env):
 
 
 class Network(nn.Module):
-    """Gives each host a score, by the same few weights, and values the state of all hosts."""
+    """Scores each host with the same few weights, and estimates the overall state's value."""
 
     def __init__(self, hosts, width=32):
         super().__init__()
@@ -105,10 +105,10 @@ class Policy(MaskableActorCriticPolicy):
         super()._build(lr_schedule)
         self.action_net = nn.Identity()
         with torch.no_grad():
-            self.mlp_extractor.scores[-1].weight *= 0.1  # begin with nearly equal scores
+            self.mlp_extractor.scores[-1].weight *= 0.1  # start with nearly equal scores
 
     def weights(self):
-        """Return the layers that give scores, as `consolidator.py` reads them."""
+        """Return the scoring layers, in the format that `consolidator.py` reads."""
         layers = [each for each in self.mlp_extractor.scores if isinstance(each, nn.Linear)]
         weights = {f"weight_{row}": each.weight.T for row, each in enumerate(layers)}
         biases = {f"bias_{row}": each.bias for row, each in enumerate(layers)}
@@ -116,8 +116,8 @@ class Policy(MaskableActorCriticPolicy):
 
 
 def train(steps, seed, n_steps=128):
-    """Return a policy that was trained for ``steps`` questions."""
-    torch.set_num_threads(1)  # the network is too small for more
+    """Return a policy trained for ``steps`` questions."""
+    torch.set_num_threads(1)  # the network is too small to benefit from more
     estate = load_estate(FILE)
     days = VecMonitor(DummyVecEnv([lambda: Asking(estate)] * TOGETHER))
     model = MaskablePPO(

@@ -1,5 +1,5 @@
-# The datacenter on which train.py trains consolidator.py: a small cluster, so that a day takes half
-# a second. Other loads and other numbers of hosts are for tests.
+# The datacenter that train.py uses to train consolidator.py. The cluster is small, so that a day takes
+# half a second. Use other loads and host counts for testing.
 datacenter: training
 
 clusters:

@@ -1,4 +1,4 @@
-"""Try a controller of your own: it adds web servers while their processors are busy."""
+"""Test your own controller: this one adds web servers while their CPUs are busy."""
 
 from statistics import mean
 
@@ -17,7 +17,7 @@ def control(dc: Datacenter) -> None:
     busy = mean((vm.cpu_used_mhz or 0) / (vm.vcpus * vm.vcpu_mhz) for vm in servers)
     if busy > 0.6:
         added = dc.vms.create(f"web-{len(servers) + 1}", vcpus=2, start=True)
-        print(f"at {dc.now:.0f} s they are {busy:.0%} busy: {added} is on {added.host}")
+        print(f"CPU usage is {busy:.0%} at {dc.now:.0f} s: added {added} on {added.host}")
 
 
 with Datacenter.simulate(FILE) as dc:

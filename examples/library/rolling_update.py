@@ -1,4 +1,4 @@
-"""Reboot all hosts one after another, and stop as soon as a service suffers."""
+"""Reboot all hosts one at a time, and stop as soon as a service is affected."""
 
 from cluster import Datacenter, Host, Refused, TaskFailed
 
@@ -17,7 +17,7 @@ with Datacenter.simulate("demo") as dc:  # or .connect("demo"), after 'fusion up
         try:
             update(host)
         except (Refused, TaskFailed) as reason:
-            print(f"{host} is left out: {reason}")
+            print(f"{host} skipped: {reason}")
         else:
-            print(f"{host} is updated after {dc.now - began_s:.0f} s")
+            print(f"{host} updated in {dc.now - began_s:.0f} s")
     print(f"{len(dc.migrations)} migrations, {len(dc.failovers)} failovers")

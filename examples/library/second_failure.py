@@ -1,6 +1,6 @@
-"""Crash the host on which a VM restarts, while it boots there, with several seeds.
+"""Crash a VM's host, then its new host while the VM is booting there, for several seeds.
 
-An experiment file cannot say this, since the second target depends on what has happened.
+An experiment file can't express this, because the second target depends on where the VM restarts.
 """
 
 from cluster import Datacenter
@@ -19,4 +19,4 @@ def outage_s(seed: int) -> float:
 
 
 for seed in range(3):
-    print(f"seed {seed}: web-01 runs again after {outage_s(seed):.1f} s")
+    print(f"seed {seed}: web-01 is running again after {outage_s(seed):.1f} s")

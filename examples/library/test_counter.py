@@ -1,4 +1,4 @@
-"""Test a real server against a migration and the death of its host, with pytest."""
+"""Test a real server against a migration and a host failure, with pytest."""
 
 import sys
 
@@ -6,14 +6,14 @@ import pytest
 
 from cluster import Datacenter
 
-# The program under test. Yours would be a file of its own: run: [python3, "${FOLDER}/server.py"].
+# The program under test. Yours would be a separate file: run: [python3, "${FOLDER}/server.py"].
 SERVER = """
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 class Counter(BaseHTTPRequestHandler):
     def do_GET(self):
-        count = Path("count")  # in the folder DATA, which stays with the VM
+        count = Path("count")  # in the DATA folder, which stays with the VM
         if self.path == "/next":
             Path("new").write_text(str(int(count.read_text()) + 1))
             Path("new").replace(count)
@@ -54,7 +54,7 @@ def test_the_counter_loses_no_number(datacenter: Datacenter) -> None:
 
     vm.migrate()
     program.wait_until_ready()
-    assert (count(), program.starts) == (2, 1)  # the same process goes on
+    assert (count(), program.starts) == (2, 1)  # still the same process
 
     assert vm.host is not None
     datacenter.hosts[vm.host].crash()
@@ -64,4 +64,4 @@ def test_the_counter_loses_no_number(datacenter: Datacenter) -> None:
 
     reads = datacenter.probes["reads"]
     datacenter.wait_until(lambda: reads.state == "answering")
-    print(f"users had no answer for {reads.longest_gap_s:.1f} s")
+    print(f"users got no response for {reads.longest_gap_s:.1f} s")

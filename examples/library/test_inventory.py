@@ -1,4 +1,4 @@
-"""Test a client of FusionCompute's REST interface against a failover, with pytest."""
+"""Test a FusionCompute REST API client against a failover, with pytest."""
 
 import json
 import ssl

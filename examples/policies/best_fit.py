@@ -1,4 +1,4 @@
-"""Best fit: the host whose free memory the VM uses up most, so that others stay empty."""
+"""Best fit: pick the host with the least memory left over, so that other hosts stay empty."""
 
 import numpy as np
 

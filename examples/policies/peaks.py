@@ -1,4 +1,4 @@
-"""Peaks: hosts are judged by their usual peaks, and the VMs that vary most leave them."""
+"""Peaks: judge hosts by their typical peak load, and move the most variable VMs first."""
 
 import numpy as np
 

@@ -1,4 +1,4 @@
-# One database on three hosts, as a first file to change.
+# One database on three hosts. A good first file to edit.
 hosts:
   - {name: "cna-{}", count: 3, cores: 16, mhz: 2600, memory: 128GiB}
 vms:

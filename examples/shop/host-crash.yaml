@@ -1,4 +1,4 @@
-# The host of the database loses its power for a minute.
+# The database host loses power for a minute.
 question: How long is the database down when its host dies?
 datacenter: database.yaml
 duration: 2m

@@ -1,4 +1,4 @@
-# A shop with three tiers: web servers, applications and a database, on two racks of four hosts.
+# A three-tier shop (web servers, application servers and a database) on two racks of four hosts.
 datacenter: shop
 hosts:
   - {name: "cna-a{}", count: 4, rack: a, sockets: 2, cores: 8, mhz: 2600, memory: 128GiB}

@@ -144,10 +144,10 @@ def test_the_tours_use_every_method_and_repeat_their_digests(tmp_path, monkeypat
 
 #: Output of each example.
 EXAMPLES = {
-    "failover": r"db has moved from cna-02 to cna-\d+ in 2\d s\n.* lost 2\d s\n0 entries",
-    "second_failure": r"(seed \d: web-01 runs again after [\d.]+ s\n){3}",
-    "autoscaler": r"at \d+ s they are 9\d% busy: web-3 is on cna-\d\n.*\n4 web servers",
-    "rolling_update": r"(cna-0\d is updated after \d+ s\n){8}\d+ migrations, 0 failovers",
+    "failover": r"db moved from cna-02 to cna-\d+ in 2\d s\n.* down for 2\d s\n0 entries",
+    "second_failure": r"(seed \d: web-01 is running again after [\d.]+ s\n){3}",
+    "autoscaler": r"CPU usage is 9\d% at \d+ s: added web-3 on cna-\d\n.*\n4 web servers",
+    "rolling_update": r"(cna-0\d updated in \d+ s\n){8}\d+ migrations, 0 failovers",
 }
 
 
