@@ -15,6 +15,6 @@ def tour(dc: Datacenter) -> list[object]:
         vm.logs,
         dc.programs.wait_until_ready,
     ):
-        with pytest.raises(Refused, match="runs no real programs"):
+        with pytest.raises(Refused, match="isn't running any real programs"):
             refused()
     return [vm.program, dc.programs.to_dicts(), dc.probes.to_dicts()]
