@@ -74,7 +74,9 @@ def test_esxi_finds_a_late_san_by_itself(tmp_path: Path) -> None:
     account = account_of(run)
     assert not account.is_open
     assert causes_in(account) == "site-down array-boot fencing guest-boot"
-    assert here("ESXi is up before its SAN") == f"back by itself after {minutes(account.lost_s)}"
+    assert (
+        here("ESXi is up before its SAN") == f"back automatically after {minutes(account.lost_s)}"
+    )
 
 
 def test_esxi_with_a_restart_timeout_needs_an_operator(tmp_path: Path) -> None:
@@ -88,7 +90,7 @@ def test_esxi_with_a_restart_timeout_needs_an_operator(tmp_path: Path) -> None:
     (given_up,) = (phase for phase in account.phases if phase.cause is Cause.START_TIMEOUT)
     assert given_up.to_s == pytest.approx(start["at"], abs=2)
     assert here("the same, with `restart_timeout`") == (
-        f"given up after {minutes(given_up.from_s - FAULT_S)}; off until it is started"
+        f"HA gives up after {minutes(given_up.from_s - FAULT_S)}; off until it is started"
     )
 
 
@@ -114,7 +116,7 @@ def test_nextcloud_gives_up_before_its_nas_has_booted(tmp_path: Path) -> None:
     jellyfin = account_of(run, "jellyfin")
     assert not jellyfin.is_open
     assert causes_in(jellyfin) == "host-boot guest-boot boot-needs"
-    assert here("a Proxmox node reboots with Nextcloud and the VM of its NAS") == (
+    assert here("a Proxmox node reboots with Nextcloud and its NAS VM") == (
         f"Nextcloud needs a reboot; another guest is back after {jellyfin.lost_s:.0f} s"
     )
 
@@ -140,7 +142,7 @@ def test_vcenter_manages_nothing_until_a_dns_server_is_started() -> None:
         dc.run("5s")
         dc.vms["app"].start()
         assert dc.vms["app"].state == "running"
-    assert here("vCenter is needed while the VMs with DNS are off") == (
+    assert here("vCenter is needed while the DNS VMs are off") == (
         "management is down until DNS is started"
     )
 
@@ -173,7 +175,7 @@ def test_vms_on_local_disks_stay_off_after_the_return_of_their_host(tmp_path: Pa
     assert not account.is_open
     assert causes_in(account) == "host-down host-boot ha-off guest-boot"
     assert account.phases[-1].from_s == pytest.approx(start["at"], abs=2)
-    assert here("a host of Cloud VPS is away for an hour") == (
+    assert here("a Cloud VPS host is offline for an hour") == (
         f"off until it is started, after {minutes(account.lost_s)}"
     )
 
@@ -185,7 +187,7 @@ def test_ovirt_restarts_a_vm_far_too_fast(tmp_path: Path) -> None:
     account = account_of(run)
     assert not account.is_open
     assert [recovery.to_host for recovery in run.recoveries] == ["h2"]
-    assert here("a host of oVirt loses power") == (
+    assert here("an oVirt host loses power") == (
         f"back on the other host after {account.lost_s:.0f} s"
     )
 
@@ -200,7 +202,7 @@ def test_ovirt_leaves_a_vm_on_a_host_without_storage(tmp_path: Path) -> None:
     assert not account.is_open
     assert causes_in(account) == "no-storage"
     assert account.lost_s == pytest.approx(10 * MINUTE_S, abs=3)
-    assert here("a host of oVirt loses both storage paths") == "its VM waits until a path is back"
+    assert here("an oVirt host loses both storage paths") == "its VM waits until a path is back"
 
 
 def test_a_storage_head_fails_over_far_too_fast(tmp_path: Path) -> None:
@@ -232,6 +234,6 @@ def test_clients_of_an_nfs_server_need_no_remount(tmp_path: Path) -> None:
     account = account_of(run)
     assert not account.is_open
     assert account.lost_s == pytest.approx(account_of(run, "nfs").lost_s, abs=2)
-    assert here("the host of Miraheze's NFS server is away") == (
+    assert here("the host running Miraheze's NFS server is offline") == (
         f"back with the server, after {minutes(account.lost_s)}"
     )

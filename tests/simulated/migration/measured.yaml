@@ -102,7 +102,7 @@ auto-full-3:
   model: {memory: 100MiB, link: 142.56Mbit/s, profile: {zero: 4%, mix: {random: 100%}, writes: [{set: 80MiB, rate: 48MiB/s}]}, migration: {compression: none, downtime: 300ms}}
   accept: {converged: true, total_s: [40.76, 63.74], wire_mib: [651.98, 1019.76], pause_s: [0.113, 0.413], throttle_percent: [70.0, 99]}
 proxmox-4g:
-  title: "a task log of Proxmox, 4 GiB"
+  title: "a Proxmox task log, 4 GiB"
   real: {converged: true, total_s: 18, pause_s: 0.073}
   model: {memory: 4096MiB, link: 10Gbit/s, count: 1, profile: {zero: 0%, writes: []}, vm: {memory_used: 2870MiB}, migration: {compression: none, stream: 2.7Gbit/s, overhead: 9s}}
   accept: {converged: true, total_s: [14.4, 21.6]}

@@ -38,7 +38,9 @@ def test_it_names_everything(word: str) -> None:
 
 
 def test_it_says_what_patterns_select() -> None:
-    rows = re.findall(r"^\| (`.+?`) \| .+? \|(.*?)\|", REFERENCE.partition("## Figures")[2], re.M)
+    rows = re.findall(
+        r"^\| (`.+?`) \| .+? \|(.*?)\|", REFERENCE.partition("## Measurements")[2], re.M
+    )
     selects = {name: of.strip() for names, of in rows for name in re.findall(r"`(\w+)`", names)}
     assert selects.pop("downtime_s") == "services, or else VMs"
     assert {name: of.rpartition(" ")[2] for name, of in selects.items()} == {
