@@ -25,20 +25,21 @@ from cluster.tools.chaos.file.schema import ExperimentFile
 PAGE = Path(__file__).parent.parent / "docs" / "reference/file-keys.md"
 
 _HEAD = """\
-<!-- scripts/write_file_keys.py writes this page from the declarations of the keys. -->
-# Keys of files
+<!-- scripts/write_file_keys.py writes this page from the key declarations. -->
+# File keys
 
-All keys of datacenter files and experiment files, with their values and defaults.
+This page lists every key in datacenter files and experiment files, with its value type and default.
 [The datacenter file](datacenter-file.md) and [the experiment file](experiment-file.md) explain the
 formats with examples. Your editor can show the same descriptions
 [while you type](datacenter-file.md#completion-in-your-editor).
 
-In a heading, `[]` stands for an entry of a list, and `NAME` for a name of your choice.
+In a heading, `[]` means a list entry, and `NAME` is a name that you choose.
 [Sizes, durations and other quantities](datacenter-file.md#quantities) are written with units.
 """
-_ON_KINDS = """\
-Each [kind of fault](faults.md) that can be drawn at random is a key here, such as `host_crash`.
-That page has the further keys of each kind."""
+_ON_KINDS = (
+    "Each [fault kind](faults.md) that can occur at random is a key here, such as "
+    "`host_crash`.\nThat page lists each kind's additional keys."
+)
 _WORDS = {
     str: "text",
     int: "whole number",
@@ -46,7 +47,7 @@ _WORDS = {
     bool: "`true`",
     written.DateText: "date",
     WrittenCondition: "condition",
-    Any: "as in the datacenter file",
+    Any: "same as in the datacenter file",
 }
 #: Stands for the entries of all kinds of faults, whose own keys are on another page.
 _FAULT = entry_class("Fault", fault_schema.COMMON)
@@ -132,7 +133,7 @@ def _marked(kind: Any, marks: tuple[Any, ...], headings: Headings) -> Iterator[s
     if kind in (int, float):
         is_percent = before and before[0].change is values.percent
         bounds = "".join(_range(mark) for mark in marks if isinstance(mark, Limits))
-        yield "per cent" if is_percent else f"{_WORDS[kind]}{bounds}"
+        yield "percentage" if is_percent else f"{_WORDS[kind]}{bounds}"
         return
     if any(mark.change is values.listed for mark in before):
         yield from (each.replace("list of", "one or more", 1) for each in _values(kind, headings))

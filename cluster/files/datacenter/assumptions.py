@@ -13,20 +13,20 @@ from fusion.units import format_mhz, format_rate
 def assumptions(hosts: Sequence[HostPlan], vms: Sequence[VmPlan]) -> Iterator[str]:
     """Yield a sentence for each default that stands in for a figure of the hardware."""
     if plans := [plan for plan in hosts if "mhz" not in plan.group.given]:
-        yield f"no mhz is given for {_named(plans)}; assuming {format_mhz(DEFAULT_MHZ)} per core"
+        yield f"mhz isn't set for {_named(plans)}; assuming {format_mhz(DEFAULT_MHZ)} per core"
     by_speed: dict[float, list[VmPlan]] = {}
     for vm_plan in vms:
         if vm_plan.assumed_mhz:
             by_speed.setdefault(vm_plan.assumed_mhz, []).append(vm_plan)
     for mhz, groups in by_speed.items():
         yield (
-            f"no mhz is given for {_named(groups)}; assuming {format_mhz(mhz)} per vCPU, the speed "
+            f"mhz isn't set for {_named(groups)}; assuming {format_mhz(mhz)} per vCPU, the speed "
             "of the slowest host in the cluster"
         )
     with_cards = [plan for plan in hosts if "nics" in plan.group.given]
     if plans := [it for it in with_cards if any("link" not in nic.given for nic in it.group.nics)]:
         speed = format_rate(DEFAULT_LINK_BPS)
-        yield f"no link is given for network cards of {_named(plans)}; assuming {speed}"
+        yield f"link isn't set for NICs on {_named(plans)}; assuming {speed}"
 
 
 def _named(plans: Sequence[HostPlan | VmPlan]) -> str:

@@ -29,7 +29,7 @@ class Dropped(NamedTuple):
     @property
     def sentence(self) -> str:
         which = f" ({some_of(self.names)})" if self.names else ""
-        guess = "the import's guess " if self.key.startswith("unknown.") else ""
+        guess = "the import's assumption " if self.key.startswith("unknown.") else ""
         return f"{guess}{self.key}{which}: {self.why}"
 
     def document(self) -> dict[str, Any]:

@@ -66,7 +66,7 @@ def with_chosen_hosts(
             plans[place] = replace(plan, disk_hosts=[chosen[it].host or "" for it in plan.names])
             for name in islice((it for it in plan.names if chosen[it].host is None), 1):
                 mistakes.add(
-                    plan.place, f"the volumes of VM {name} get no host: {chosen[name].why}"
+                    plan.place, f"no host can take VM {name}'s volumes: {chosen[name].why}"
                 )
     return VmPlans(plans)
 
@@ -88,8 +88,8 @@ def _violations(vm: PlannedVm, host: HostSpec | None) -> Iterator[tuple[str, str
     if spec.fault_tolerance is not None:
         yield (
             ".fault_tolerance",
-            "a VM with local volumes cannot have a standby on another host; leave it out, or "
-            "choose a datastore that hosts share",
+            "a VM with local volumes can't have a standby on another host; remove this key, or "
+            "use a shared datastore",
         )
     if host is None:
         return
@@ -98,12 +98,13 @@ def _violations(vm: PlannedVm, host: HostSpec | None) -> Iterator[tuple[str, str
             lacked = f"local datastore {volume.datastore}".rstrip()
             yield (
                 "",
-                f"{host.name} has no {lacked} for VM {spec.name}; give it one in storage.local",
+                f"{host.name} doesn't have the {lacked} that VM {spec.name} needs; add it in "
+                "storage.local",
             )
     if vm.initial_host not in ("", host.name):
         yield (
             ".initial_host",
-            f"the VM {binding(spec)}, so it cannot start on {vm.initial_host}; leave it out",
+            f"the VM {binding(spec)}, so it can't start on {vm.initial_host}; remove this key",
         )
     try:
         check_spec(spec, [host] if host.cluster == spec.cluster else [])

@@ -26,9 +26,9 @@ def with_own_hosts(
         else:
             mistakes.add(
                 f"{plan.place}.belongs_to_host",
-                f"the group has {format_count(span.total, 'VM')}, and its cluster "
-                f"{format_count(len(owners), 'host')}; name their hosts in initial_host, or give "
-                "the group one VM for each host",
+                f"the group has {format_count(span.total, 'VM')}, but its cluster has "
+                f"{format_count(len(owners), 'host')}; list the VMs' hosts in initial_host, or "
+                "use one VM per host",
             )
     return replace(plan, group=plan.group.changed(initial_host=owners, ha=False, autostart=True))
 
@@ -45,11 +45,11 @@ def _given_hosts(file: DatacenterFile, plan: VmPlan) -> list[str]:
 def _contradictions(plan: VmPlan) -> Iterator[tuple[str, str]]:
     group = plan.group
     if "ha" in group.given and group.ha:
-        yield "ha", "restarts on no other; leave it out"
+        yield "ha", "can't restart on another host; remove this key"
     if "autostart" in group.given and not group.autostart:
-        yield "autostart", "always returns with it; leave it out"
+        yield "autostart", "always starts with the host; remove this key"
     if group.fault_tolerance:
-        yield "fault_tolerance", "has no standby on another; leave it out"
+        yield "fault_tolerance", "can't have a standby on another host; remove this key"
     for key in ("created_at", "deleted_at", "hibernation"):
         if key in group.given:
-            yield key, "runs for as long as that does; leave it out"
+            yield key, "runs for as long as the host does; remove this key"

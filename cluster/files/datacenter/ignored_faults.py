@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from fusion.spec import Datacenter
 
-_IGNORED = "a launch ignores the 'faults' in its file; they are for 'fusion sim'"
+_IGNORED = "a launch ignores the file's 'faults' section, which is for 'fusion sim'"
 
 
 def has_faults(datacenter: Datacenter) -> bool:

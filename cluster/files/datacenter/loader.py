@@ -234,7 +234,7 @@ def check_file(
     top = read_source(source)
     if is_resolved(top.text):
         raise DatacenterFileError(
-            [f"{source} is the state of a datacenter; this needs the file that describes it"]
+            [f"{source} is a datacenter's state; specify the datacenter file instead"]
         )
     replaced = replaced or {}
     if source == NO_FILE and keys is None:
@@ -358,9 +358,9 @@ def _validate(
         name = "datacenter" if source == NO_FILE else name_of_file(source, "datacenter")
         tree = {"datacenter": name, **own, **given}
         if "base" in tree:
-            raise DatacenterFileError([f"base: only {source} itself can name its base"])
+            raise DatacenterFileError([f"base: this key can only be set in {source}"])
         if "replaces" in tree:
-            raise DatacenterFileError([f"replaces: only {source} itself can have this key"])
+            raise DatacenterFileError([f"replaces: this key can only be set in {source}"])
         if too_large := excesses(tree):
             raise DatacenterFileError(too_large)
     try:
@@ -379,7 +379,9 @@ def _with_first_names(tree: dict[Any, Any]) -> dict[str, str]:
     written = {}
     for later, first in LATER_NAMES.items():
         if later in tree and first in tree:
-            raise DatacenterFileError([f"{later}: {first} is the same key; write only one of them"])
+            raise DatacenterFileError(
+                [f"{later}: {first} is another name for the same key; use only one of them"]
+            )
         if later in tree:
             tree[first] = tree.pop(later)
             written[first] = later

@@ -205,4 +205,4 @@ def _mistakes(site: Datacenter) -> Iterator[str]:
         if problem := short_lease(cluster.name, cluster.quorum, site.lease_s):
             yield f"platform: with {site.platform}, a storage.lease of {problem}"
         if problem := no_majority(cluster.name, cluster.quorum, on):
-            yield f"platform: with {site.platform}, {problem}; export it with more hosts on"
+            yield f"platform: with {site.platform}, {problem}; export it with more hosts powered on"

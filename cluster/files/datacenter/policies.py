@@ -50,8 +50,8 @@ def _with_planner_policies(
         if written in packaged:
             continue
         if not is_reference(written):
-            hint = did_you_mean(written, packaged, "there are")
-            mistakes.add(f"{place}.{setting}", f"there is no policy {written!r}; {hint}")
+            hint = did_you_mean(written, packaged, "available")
+            mistakes.add(f"{place}.{setting}", f"unknown policy {written!r}; {hint}")
             continue
         try:
             resolved[setting] = resolve(written, [folder.absolute(), Path.cwd()])

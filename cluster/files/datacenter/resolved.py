@@ -48,8 +48,7 @@ def read_resolved(
         changes["policy"] = policy
     if changes:
         raise DatacenterFileError(
-            f"{key}: {source} is the state of a datacenter, which cannot be changed; leave the key "
-            "out"
+            f"{key}: {source} is a datacenter's state, which can't be changed; remove this key"
             for key in changes
         )
     try:

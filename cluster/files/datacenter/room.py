@@ -69,9 +69,9 @@ def why_outvoted(datacenter: Datacenter) -> str:
         if 0 < on[name] - lost < least_hosts(quorums[name], sizes[name]) < on[name]:
             advice = more_votes(datacenter, name, {it.name for it in voters if it.rack == rack})
             return (
-                f"without rack {rack}, cluster {name} has no quorum: its other hosts reset if they "
-                f"have VMs with HA, and nothing restarts; {advice}. "
-                "Each rack has to have fewer than half of the votes"
+                f"without rack {rack}, cluster {name} loses quorum: its other hosts reset if they "
+                f"have HA VMs, and nothing restarts; {advice}. Each rack must hold fewer than "
+                "half of the votes"
             )
     return ""
 
@@ -84,5 +84,5 @@ def _named(vms: Sequence[str]) -> str:
 
 def why_unprotected(launch: Launch) -> str:
     """Return a sentence about protected VMs that will have no standby; empty without any."""
-    found = sentences(grouped(launch.standbys.why_none), "will have no standby", most_reasons=1)
+    found = sentences(grouped(launch.standbys.why_none), "won't get a standby", most_reasons=1)
     return found[0] if found else ""

@@ -37,17 +37,23 @@ def with_second_site(
         if second.name == first.name:
             raise DatacenterFileError(
                 [
-                    f"second_site.file: {site.file} is also called {first.name}; rename one of "
-                    "them with the key datacenter"
+                    f"second_site.file: {site.file} is also named {first.name}; rename one of the "
+                    "sites with the datacenter key"
                 ]
             )
         if has_further_site:
             raise DatacenterFileError(
-                [f"second_site.file: {site.file} has a second site itself; leave that out there"]
+                [
+                    f"second_site.file: {site.file} has its own second site; remove second_site "
+                    "from that file"
+                ]
             )
     if second.programs is not None:
         raise DatacenterFileError(
-            [f"second_site.file: {site.file} has programs or probes; only the first site can"]
+            [
+                f"second_site.file: {site.file} has programs or probes, which only the first site "
+                "can have"
+            ]
         )
     line = spec.LineSpec(site.delay, site.bandwidth, site.loss)
     return replace(

@@ -35,8 +35,8 @@ def read_chain(top: Layer, origins: Origins) -> list[Layer]:
             raise _refusal(chain[-1], str(error), origins) from None
         tree, mistakes = document.parse(file.text, file.name)
         if not isinstance(tree, dict) or "question" in tree:
-            kind = "an experiment" if isinstance(tree, dict) else "no mapping of keys"
-            raise _refusal(chain[-1], f"{file.name} is {kind}; name a datacenter file", origins)
+            kind = "an experiment" if isinstance(tree, dict) else "not a mapping"
+            raise _refusal(chain[-1], f"{file.name} is {kind}; specify a datacenter file", origins)
         chain.append(Layer(file, tree, mistakes))
     return chain[::-1]
 
@@ -46,8 +46,8 @@ def _base_of(chain: Sequence[Layer]) -> Source:
     written = chain[-1].tree["base"]
     if not isinstance(written, str) or written in ("", NO_FILE) or "\0" in written:
         raise InvalidInput(
-            f"{shown(written)} is not one file or packaged scenario; write for example "
-            "base: estate.yaml"
+            f"{shown(written)} is not a single file or packaged scenario; for example, base: "
+            "estate.yaml"
         )
     base = read_source(written, chain[-1].file.folder or Path())
     files = [layer.file for layer in chain]
@@ -55,15 +55,17 @@ def _base_of(chain: Sequence[Layer]) -> Source:
     if _identity(base) in identities:
         circle = [*files[identities.index(_identity(base)) :], base]
         names = " -> ".join(file.name for file in circle)
-        raise InvalidInput(f"the bases form a circle: {names}; leave out one of them")
+        raise InvalidInput(f"the bases form a cycle: {names}; remove one of them")
     if len(chain) > MAX_BASES:
-        raise InvalidInput(f"a file has at most {MAX_BASES} bases below it; combine some of them")
+        raise InvalidInput(
+            f"a file can have at most {MAX_BASES} levels of bases; combine some of them"
+        )
     if sum(len(file.text) for file in (*files[1:], base)) > MAX_FILE_BYTES:
-        raise InvalidInput(f"the bases are too large; at most {MAX_FILE_BYTES >> 20} MiB are read")
+        raise InvalidInput(f"the bases are too large; the limit is {MAX_FILE_BYTES >> 20} MiB")
     if is_resolved(base.text):
         raise InvalidInput(
-            f"{base.name} is the state of a datacenter, which cannot be changed; name the file "
-            "that describes it"
+            f"{base.name} is a datacenter's state, which can't be changed; specify the datacenter "
+            "file instead"
         )
     return base
 

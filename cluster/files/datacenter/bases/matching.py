@@ -87,6 +87,6 @@ def _patterns(match: object) -> list[str]:
     for pattern in patterns or [match]:
         if not isinstance(pattern, str) or not pattern:
             raise InvalidInput(
-                f'{shown(pattern)} is not a name or a pattern; write one in quotes, such as "db-*"'
+                f'{shown(pattern)} is not a name or pattern; put one in quotes, such as "db-*"'
             )
     return list(dict.fromkeys(map(composed, patterns)))

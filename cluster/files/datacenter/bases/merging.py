@@ -126,7 +126,9 @@ class Merger:
         for each in written:
             name = each.value.get("name")
             if isinstance(name, str) and "count" not in each.value and name in taken:
-                advice = f"{name!r} is in the base; write match instead of name to change it"
+                advice = (
+                    f"{name!r} already exists in the base; use match instead of name to change it"
+                )
                 self._add(each.origin.at_key("name"), advice)
             else:
                 new.append(each)
@@ -214,7 +216,7 @@ class Merger:
     def _spend(self, values: int, origin: Origin) -> None:
         self._matched_values += values
         if self._matched_values > MAX_MATCHED:
-            sentence = f"matches stand for more than {MAX_MATCHED:,} values; write fewer of them"
+            sentence = f"the matches expand to more than {MAX_MATCHED:,} values; use fewer matches"
             raise self._origins.error([self._mistake(origin, sentence)])
 
     def _add(self, origin: Origin, sentence: str) -> None:
@@ -251,14 +253,14 @@ def _entries_of(layer: _Written) -> list[_Written]:
 
 
 def _why_nothing(pattern: str, index: EntryIndex, added: Sequence[ChangedEntry]) -> str:
-    hint = did_you_mean(pattern, index.names, "there is")
+    hint = did_you_mean(pattern, index.names, "available")
     if any(pattern == it.pattern or fnmatchcase(it.pattern, pattern) for it in added):
-        hint = "an entry of this file is changed where it is written"
-    return f"{pattern!r} matches nothing in the base; {hint}"
+        hint = "to change an entry from this file, edit it directly"
+    return f"{pattern!r} doesn't match anything in the base; {hint}"
 
 
 def _why_not_for_some(entry: ChangedEntry) -> str:
     return (
-        f"only some members of {entry.pattern} match, and this key belongs to the whole group; "
-        f'write match: "{entry.pattern}", or leave the key out'
+        f"only some members of {entry.pattern} match, but this key applies to the whole group; "
+        f'use match: "{entry.pattern}", or remove the key'
     )

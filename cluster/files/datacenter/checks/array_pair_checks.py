@@ -21,15 +21,14 @@ def check_array_pairs(
         f"storage.arrays[{index}]": array(entry, file.storage)
         for index, entry in enumerate(file.storage.arrays)
     }
-    owners = {node: f"the array {spec.name}" for spec in arrays.values() for node in spec.nodes}
+    owners = {node: f"array {spec.name}" for spec in arrays.values() for node in spec.nodes}
     if owners:
         _check_lease(file, mistakes)
     for place, spec in arrays.items():
         if spec.standby and reserved.fullmatch(spec.name):
             mistakes.add(
                 f"{place}.name",
-                f"{spec.name!r} is reserved for another component of the datacenter; "
-                "choose another name",
+                f"{spec.name!r} is reserved for another datacenter component; choose another name",
             )
         if file.vrm.standby and spec.name in VRM_NODES:
             mistakes.add(f"{place}.name", _taken(spec.name, "the VRM"))
@@ -41,7 +40,7 @@ def check_array_pairs(
 
 
 def _taken(name: str, owner: str) -> str:
-    return f"{name!r} is the name of a node of {owner}; choose another name"
+    return f"{name!r} is already used by a node of {owner}; choose another name"
 
 
 def _check_lease(file: DatacenterFile, mistakes: Mistakes) -> None:
@@ -52,8 +51,8 @@ def _check_lease(file: DatacenterFile, mistakes: Mistakes) -> None:
         gap_s = longest_gap_s(interval_s=interval_s, renewal_s=renewal_s)
         mistakes.add(
             "storage.lease",
-            f"{format_duration(lease_s)} can end before the standby of an array has taken over, "
-            f"which takes up to {format_duration(gap_s)}, so VMs would freeze; lease >= renewal + "
-            f"that time must hold: write at least {format_duration(least_s)} with a renewal of "
-            f"{format_duration(renewal_s)} as storage.renewal, or a shorter heartbeat.interval",
+            f"{format_duration(lease_s)} can expire before an array's standby has taken over (up "
+            f"to {format_duration(gap_s)}), which would freeze VMs; the lease must cover the "
+            f"renewal interval plus that time: use at least {format_duration(least_s)} with a "
+            f"storage.renewal of {format_duration(renewal_s)}, or a shorter heartbeat.interval",
         )

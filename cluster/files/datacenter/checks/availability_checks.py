@@ -22,7 +22,7 @@ def check_own_vms(datacenter: Datacenter, mistakes: Mistakes) -> None:
             has, needed = distinct_sizes(host.vm_memory_bytes, needed_bytes[host.name])
             mistakes.add(
                 "vms",
-                f"those with belongs_to_host need {needed} of memory on {host.name}, which has "
+                f"VMs with belongs_to_host need {needed} of memory on {host.name}, which has only "
                 f"{has} for VMs",
             )
 
@@ -33,6 +33,4 @@ def check_admission(datacenter: Datacenter, mistakes: Mistakes) -> None:
     for index, cluster in enumerate(datacenter.clusters):
         verdict = reserves.verdict(cluster)
         if verdict is not None and not verdict.admitted:
-            mistakes.add(
-                f"clusters[{index}].admission", f"the cluster {cluster.name} {verdict.why}"
-            )
+            mistakes.add(f"clusters[{index}].admission", f"cluster {cluster.name} {verdict.why}")

@@ -55,8 +55,8 @@ def _check_settings(place: str, cluster: Cluster, members: Members, mistakes: Mi
     if least > max(count, 1):
         mistakes.add(
             f"{place}.power_management.least_hosts",
-            f"{least} hosts must stay on, but cluster {cluster.name} has {count}; write at most "
-            f"{max(count, 1)}",
+            f"{least} hosts must stay on, but cluster {cluster.name} has only {count}; use at "
+            f"most {max(count, 1)}",
         )
 
 
@@ -68,7 +68,7 @@ def _check_rules(place: str, cluster: Cluster, members: Members, mistakes: Mista
         if first != row:
             mistakes.add(
                 f"{place}[{row}].name",
-                f"{entry.name!r} is also the name of rules[{first}]; give one of them another name",
+                f"{entry.name!r} is already used by rules[{first}]; rename one of them",
             )
         elif not found:
             rules.append(rule(entry))

@@ -32,25 +32,28 @@ def check_boot_keys(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> N
     matcher = NeedMatcher(names)
     needs = dict.fromkeys(need for plan in with_needs for need in plan.group.boot_needs)
     unmatched = [need for need in needs if not matcher.vms_of(need)]
-    hints = {need: did_you_mean(need, names, "there is") for need in unmatched[:_MOST_HINTS]}
+    hints = {need: did_you_mean(need, names, "available") for need in unmatched[:_MOST_HINTS]}
     for plan in with_needs:
         place = f"{plan.place}.boot_needs"
         if plan.group.program is not None:
             refusal = NotWithProgram.BOOT_NEEDS.about(plan.names[0])
-            mistakes.add(place, f"{refusal}; leave it out")
+            mistakes.add(place, f"{refusal}; remove it")
         for need in plan.group.boot_needs:
             if not matcher.vms_of(need):
                 hint = hints.get(need, "check the name")
-                mistakes.add(place, f"{need!r} matches no VM; {hint}")
+                mistakes.add(place, f"{need!r} doesn't match any VM; {hint}")
 
 
 def _idle_keys(group: VmGroup) -> Iterator[tuple[str, str]]:
     if group.boot_needs_timeout is not None and not group.boot_needs:
-        yield "boot_needs_timeout", "this has no effect without boot_needs; write that too"
+        yield "boot_needs_timeout", "this has no effect without boot_needs; add that key"
     if group.autostart_delay and group.belongs_to_host:
-        yield "autostart_delay", "a VM that belongs to its host returns with it; leave it out"
+        yield (
+            "autostart_delay",
+            "a VM that belongs to its host starts with the host; remove this key",
+        )
     elif group.autostart_delay and not group.autostart:
-        yield "autostart_delay", "this has no effect without autostart: true; write that too"
+        yield "autostart_delay", "this has no effect without autostart: true; add that key"
 
 
 def boot_warnings(datacenter: Datacenter) -> Iterator[str]:
@@ -61,4 +64,4 @@ def boot_warnings(datacenter: Datacenter) -> Iterator[str]:
         yield f"after a power cut, {format_cycle(cycle)} (vms.boot_needs)"
     delayed = [vm.name for vm in vms if vm.autostart_delay_s and vm.name in with_ha]
     if delayed:
-        yield f"HA restarts {some_of(delayed)}, and ignores autostart_delay"
+        yield f"HA restarts {some_of(delayed)} and ignores autostart_delay"

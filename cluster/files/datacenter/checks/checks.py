@@ -59,7 +59,7 @@ MIN_HEARTBEAT_WALL_S = 0.25
 def check_speed(speed: float) -> None:
     """Raise ``InvalidInput`` unless time can pass at ``speed``."""
     if not (speed > 0 and math.isfinite(speed)):
-        raise InvalidInput(f"speed: {speed:g} is not possible; write a number above 0")
+        raise InvalidInput(f"speed: {speed:g} is not valid; it must be above 0")
 
 
 def check_heartbeat_speed(speed: float, heartbeat_interval_s: float) -> None:
@@ -69,9 +69,9 @@ def check_heartbeat_speed(speed: float, heartbeat_interval_s: float) -> None:
         rounded_down = Context(prec=4, rounding=ROUND_FLOOR)
         possible = rounded_down.create_decimal(heartbeat_interval_s / MIN_HEARTBEAT_WALL_S)
         raise InvalidInput(
-            f"speed: {speed:g} makes a heartbeat of {heartbeat_interval_s:g} s last {wall_s:.3g} s "
-            f"of wall time; at least {MIN_HEARTBEAT_WALL_S} s is needed: "
-            f"write a speed of at most {float(possible):g}"
+            f"speed: at {speed:g}, a {heartbeat_interval_s:g} s heartbeat takes {wall_s:.3g} s of "
+            f"wall time, but the minimum is {MIN_HEARTBEAT_WALL_S} s; use a speed of at most "
+            f"{float(possible):g}"
         )
 
 
@@ -87,14 +87,12 @@ def check(
     _check_unique(((plan.place, plan.names) for plan in hosts), mistakes)
     _check_unique(((plan.place, plan.names) for plan in vms), mistakes)
     for plan in hosts:
-        _check_names(
-            plan, RESERVED, "is reserved for another component of the datacenter", mistakes
-        )
+        _check_names(plan, RESERVED, "is reserved for another datacenter component", mistakes)
         if file.vrm.standby:
-            _check_names(plan, _VRM_NODES, "is the name of a node of the VRM", mistakes)
+            _check_names(plan, _VRM_NODES, "is already used by a VRM node", mistakes)
         _check_host(plan, mistakes)
     for vm_plan in vms:
-        _check_names(vm_plan, IDENTITY, "looks like the ID of a VM", mistakes)
+        _check_names(vm_plan, IDENTITY, "looks like a VM ID", mistakes)
     for index, group in enumerate(file.vms):
         _check_workload(f"vms[{index}]", group.workload, mistakes)
         for violation in plan_violations(
@@ -197,8 +195,8 @@ def _check_takes(file: DatacenterFile, mistakes: Mistakes) -> None:
             part = path.partition(".")[0]
             mistakes.add(
                 f"{path}[{row}].takes",
-                f"only a new entry of a file with replaces: [{part}] can take over old ones; add "
-                "that beside base, or leave this key out",
+                f"only a new entry in a file with replaces: [{part}] can take over old ones; add "
+                "that next to base, or remove this key",
             )
 
 
@@ -206,9 +204,9 @@ def _check_times(file: DatacenterFile, mistakes: Mistakes) -> None:
     if file.tick is not None and file.tick > file.heartbeat.interval:
         mistakes.add(
             "tick",
-            f"{format_duration(file.tick)} is longer than the heartbeat interval of "
-            f"{format_duration(file.heartbeat.interval)}, so reports would repeat; "
-            "write a tick no longer than that",
+            f"{format_duration(file.tick)} is longer than the "
+            f"{format_duration(file.heartbeat.interval)} heartbeat interval, so reports would "
+            "repeat; the tick must not exceed that interval",
         )
     try:
         check_speed(file.speed)
@@ -229,8 +227,8 @@ def _check_unique(groups: Iterable[tuple[str, Sequence[str]]], mistakes: Mistake
             more = f" (and {len(shared) - 1} more)" if len(shared) > 1 else ""
             mistakes.add(
                 f"{place}.name",
-                f"{shared[0]!r}{more} is also a name in {first}; "
-                "change the name, or the first number",
+                f"{shared[0]!r}{more} is already used in {first}; change the name or the first "
+                "number",
             )
 
 
@@ -252,20 +250,20 @@ def _check_host(plan: HostPlan, mistakes: Mistakes) -> None:
     if dom0.vcpus >= cpus:
         mistakes.add(
             f"{plan.place}.dom0",
-            f"{dom0.vcpus} vCPUs{kind} for Dom0 leave VMs none of the {cpus} {what}; "
-            "give it fewer, or write dom0: none",
+            f"{dom0.vcpus} vCPUs{kind} for Dom0 would leave none of the {cpus} {what} for VMs; "
+            "give it fewer, or set dom0: none",
         )
     if dom0.memory >= group.memory:
         mistakes.add(
             f"{plan.place}.dom0",
-            f"{format_size(dom0.memory)}{kind} for Dom0 leave VMs nothing of "
-            f"{format_size(group.memory)}; give it less, or write dom0: none",
+            f"{format_size(dom0.memory)}{kind} for Dom0 would leave none of the host's "
+            f"{format_size(group.memory)} for VMs; give it less, or set dom0: none",
         )
     if cores % group.numa_nodes:
         mistakes.add(
             f"{plan.place}.numa_nodes",
-            f"{cores} cores cannot be divided evenly among {group.numa_nodes} nodes; "
-            "write for example one node per socket",
+            f"{cores} cores can't be divided evenly among {group.numa_nodes} nodes; try one node "
+            "per socket",
         )
     _check_unique(
         ((f"{plan.place}.nics[{index}]", [nic.name]) for index, nic in enumerate(group.nics)),

@@ -30,27 +30,29 @@ def check_faults(
         _check_only_site(faults, mistakes, key)
     for kind in PLANNED_KINDS:
         if kind.spec.destroys_host_disks and not disks and getattr(faults, kind) is not None:
-            mistakes.add(f"{key}.{kind}", "no host has a pool or a local datastore; leave it out")
+            mistakes.add(
+                f"{key}.{kind}", "no host has a pool or a local datastore; remove this key"
+            )
         if kind.spec.targets == (PartyRole.ARRAY,) and not arrays and getattr(faults, kind):
             mistakes.add(
-                f"{key}.{kind}", "all disks are on hosts, and fail with these; leave it out"
+                f"{key}.{kind}", "all disks are on hosts and go down with them; remove this key"
             )
         if kind.spec.needs_switch and not switched and getattr(faults, kind) is not None:
             mistakes.add(
                 f"{key}.{kind}",
-                "there is no distributed switch; write 'networks: {}', or leave it out",
+                "there is no distributed switch; add 'networks: {}', or remove this key",
             )
         of_nodes = kind.spec.targets == (PartyRole.VRM_NODE,)
         if of_nodes and not standby_vrm and getattr(faults, kind) is not None:
             mistakes.add(
                 f"{key}.{kind}",
-                "the VRM has no standby; write 'vrm: {standby: true}', or leave it out",
+                "the VRM doesn't have a standby; add 'vrm: {standby: true}', or remove this key",
             )
         of_arrays = kind.spec.targets == (PartyRole.ARRAY_NODE,)
         if of_arrays and not standby_array and getattr(faults, kind) is not None:
             mistakes.add(
                 f"{key}.{kind}",
-                "no array has a standby; write 'storage: {standby: true}', or leave it out",
+                "no array has a standby; add 'storage: {standby: true}', or remove this key",
             )
     for kind in Faults.key_names():
         fault = getattr(faults, kind)
@@ -59,16 +61,16 @@ def check_faults(
             if isinstance(time, UniformTime) and time.high <= time.low:
                 mistakes.add(
                     f"{key}.{kind}.{name}.high",
-                    f"{format_duration(time.high)} is not above the low of "
-                    f"{format_duration(time.low)}; raise it, or swap the two",
+                    f"{format_duration(time.high)} must be greater than low, which is "
+                    f"{format_duration(time.low)}; increase it, or swap the two",
                 )
     lossy = faults.lossy_link
     if lossy is not None and not (lossy.loss or lossy.duplication):
-        mistakes.add(f"{key}.lossy_link.loss", "missing; write a loss or a duplication, or both")
+        mistakes.add(f"{key}.lossy_link.loss", "missing; specify loss, duplication or both")
     slow = faults.slow_link
     if slow is not None and not (slow.latency or slow.jitter):
         mistakes.add(
-            f"{key}.slow_link.latency", "a latency of 0s has no effect; write for example 200ms"
+            f"{key}.slow_link.latency", "a latency of 0s has no effect; use a value such as 200ms"
         )
 
 
@@ -76,11 +78,11 @@ def _check_only_site(faults: Faults, mistakes: Mistakes, key: str) -> None:
     if getattr(faults, FaultKind.SITE_PARTITION) is not None:
         mistakes.add(
             f"{key}.{FaultKind.SITE_PARTITION}",
-            "there is no other site; write 'second_site: {name: lyon}', or leave it out",
+            "there is no second site; add 'second_site: {name: lyon}', or remove this key",
         )
     if key == "faults" and getattr(faults, FaultKind.SITE_LOSS) is not None:
         mistakes.add(
             f"{key}.{FaultKind.SITE_LOSS}",
-            "there is no other site, and random faults never strike the only one; try a power "
-            "cut in an experiment, or give it a rate under 'failure_rates'",
+            "there is no second site, and random faults never hit the only site; test a power cut "
+            "in an experiment, or give it a rate under 'failure_rates'",
         )

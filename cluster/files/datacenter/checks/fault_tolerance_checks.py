@@ -26,8 +26,8 @@ def check_pairs(hosts: Sequence[HostPlan], vms: Sequence[VmPlan], mistakes: Mist
         if pair is not None and number[plan.cluster] == 1:
             mistakes.add(
                 f"{plan.place}.fault_tolerance",
-                f"cluster {plan.cluster} has one host, and a standby has to be on another one; add "
-                "a host",
+                f"cluster {plan.cluster} has only one host, but a standby must run on a different "
+                "host; add a host",
             )
 
 
@@ -55,14 +55,14 @@ def unprotected(datacenter: Datacenter) -> Iterator[str]:
         planned = [vm.name for vm in found if vm.hibernation.at or vm.hibernation.idle_s]
         if planned:
             yield (
-                f"VM {planned[0]} will not hibernate by its plan, since it has a standby; leave "
-                "one of the two out"
+                f"VM {planned[0]} won't hibernate as scheduled because it has a standby; remove "
+                "one of the two settings"
             )
         large = [vm.name for vm in found if vm.vcpus > most_vcpus]
         if large:
             yield (
-                f"VM {large[0]} will have no standby: it has more vCPUs than the {most_vcpus} of "
-                f"protected VMs that a host of cluster {cluster.name} may have; raise its "
+                f"VM {large[0]} won't get a standby: it exceeds the limit of {most_vcpus} "
+                f"protected vCPUs per host in cluster {cluster.name}; increase the cluster's "
                 "protected_vcpus_per_host"
             )
             continue
@@ -70,7 +70,8 @@ def unprotected(datacenter: Datacenter) -> Iterator[str]:
         vcpus = sum(vm.vcpus for vm in found)
         if 2 * len(found) > hosts * most_vms or 2 * vcpus > hosts * most_vcpus:
             yield (
-                f"some protected VMs of cluster {cluster.name} will have no standby: {hosts} hosts "
-                f"may have {most_vms} protected VMs or standbys each, with {most_vcpus} vCPUs; "
-                "protect fewer VMs, or raise protected_vms_per_host and protected_vcpus_per_host"
+                f"some protected VMs in cluster {cluster.name} won't get a standby: its {hosts} "
+                f"hosts are each limited to {most_vms} protected VMs or standbys and {most_vcpus} "
+                "protected vCPUs; protect fewer VMs, or increase protected_vms_per_host and "
+                "protected_vcpus_per_host"
             )

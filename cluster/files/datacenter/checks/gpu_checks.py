@@ -13,7 +13,9 @@ def check_gpus(hosts: Sequence[HostPlan], vms: Sequence[VmPlan], mistakes: Mista
         group = plan.group
         if group.gpu is None:
             if group.gpu_shared:
-                mistakes.add(f"{plan.place}.gpu_shared", "there is no gpu to share; name its model")
+                mistakes.add(
+                    f"{plan.place}.gpu_shared", "there is no GPU to share; set gpu to its model"
+                )
             continue
         there = [
             host.group.gpus
@@ -27,6 +29,6 @@ def check_gpus(hosts: Sequence[HostPlan], vms: Sequence[VmPlan], mistakes: Mista
             models = ", ".join(dict.fromkeys(gpus.model for gpus in there if getattr(gpus, kind)))
             mistakes.add(
                 f"{plan.place}.gpu",
-                f"no host of cluster {plan.cluster} has a {kind} GPU {group.gpu!r}; "
-                f"{f'there are: {models}' if models else 'there are none'}",
+                f"no host in cluster {plan.cluster} has a {kind} GPU {group.gpu!r}; "
+                f"{f'available: {models}' if models else 'none are available'}",
             )

@@ -45,7 +45,9 @@ def check_guest_clusters(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes)
         place = f"guest_clusters[{index}]"
         first = taken.setdefault(entry.name, place)
         if first != place:
-            mistakes.add(f"{place}.name", f"{entry.name!r} is also a name in {first}; change one")
+            mistakes.add(
+                f"{place}.name", f"{entry.name!r} is already used in {first}; rename one of them"
+            )
         for key, sentence in (
             *_of_settings(entry, file),
             *_of_volume(entry, free, catalog_of(file.storage)),
@@ -55,13 +57,13 @@ def check_guest_clusters(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes)
     plans = {plan_of[vm].place: (plan_of[vm], cluster) for vm, cluster in cluster_of.items()}
     for place, (plan, cluster) in plans.items():
         for key, sentence in _of_group(plan):
-            mistakes.add(f"{place}.{key}", f"members of the guest cluster {cluster} {sentence}")
+            mistakes.add(f"{place}.{key}", f"members of guest cluster {cluster} {sentence}")
     for index, group in enumerate(file.site_groups):
         for vm in [vm for vm in service_expansion.members(group.vms, vms) if vm in cluster_of][:1]:
             mistakes.add(
                 f"site_groups[{index}].vms",
-                f"{vm} is a member of the guest cluster {cluster_of[vm]}, whose volume cannot be "
-                "copied to another site; leave it out",
+                f"{vm} is a member of guest cluster {cluster_of[vm]}, whose volume can't be "
+                "copied to another site; remove it",
             )
     _check_clients(file, vms, cluster_of, mistakes)
 
@@ -72,15 +74,18 @@ def _of_settings(entry: GuestCluster, file: DatacenterFile) -> _Found:
         yield "name", f"{entry.name!r} looks like an ID or an index; choose another name"
     elif len(rule) > MAX_NAME_LENGTH:
         most = MAX_NAME_LENGTH - len(rule_name(""))
-        yield "name", f"{entry.name!r} is too long; write at most {most} characters"
+        yield "name", f"{entry.name!r} is too long; use at most {most} characters"
     elif any(each.name == rule for cluster in file.clusters for each in cluster.rules):
-        yield "name", f"its members get the rule {rule}, which the file has; rename that rule"
+        yield (
+            "name",
+            f"its members get a rule named {rule}, which already exists in this file; rename that "
+            "rule",
+        )
     if entry.takeover < SIGN_S:
         yield (
             "takeover",
-            f"{format_duration(entry.takeover)} is so short that a late heartbeat would count as a "
-            "failure; write at "
-            f"least {format_duration(SIGN_S)}",
+            f"{format_duration(entry.takeover)} is so short that a late heartbeat would count as "
+            f"a failure; use at least {format_duration(SIGN_S)}",
         )
 
 
@@ -100,19 +105,21 @@ def _of_volume(entry: GuestCluster, free: Counter[str], catalog: Catalog) -> _Fo
     if datastore in catalog.host_of or catalog.needs_host(datastore):
         yield (
             "volume.datastore",
-            f"{datastore} is local to one host, so it has no shared volumes; choose another",
+            f"{datastore} is local to one host, so it can't hold shared volumes; choose another "
+            "datastore",
         )
     elif datastore not in free:
-        hint = did_you_mean(datastore, list(free), "there is")
-        yield "volume.datastore", f"{datastore!r} is not a datastore of this file; {hint}"
+        hint = did_you_mean(datastore, list(free), "available")
+        yield "volume.datastore", f"{datastore!r} is not a datastore in this file; {hint}"
     elif volume.size < LEAST_VOLUME_BYTES:
         least = format_size(LEAST_VOLUME_BYTES)
-        yield "volume.size", f"{format_size(volume.size)} is too small; write at least {least}"
+        yield "volume.size", f"{format_size(volume.size)} is too small; it must be at least {least}"
     elif not volume.thin and volume.size > free[datastore]:
         yield (
             "volume.size",
-            f"{format_size(volume.size)} does not fit on {datastore}, where other thick volumes "
-            f"leave {format_size(max(free[datastore], 0))}; write less, or thin: true",
+            f"{format_size(volume.size)} doesn't fit on {datastore}, which has "
+            f"{format_size(max(free[datastore], 0))} left after other thick volumes; reduce the "
+            "size, or set thin: true",
         )
     elif not volume.thin:
         free[datastore] -= volume.size
@@ -122,13 +129,20 @@ def _of_members(entry: GuestCluster, vms: VmPlans, cluster_of: dict[str, str]) -
     ours = members(entry.vms, vms)
     patterns = service_expansion.patterns(entry.vms)
     if nobody := [each for each in patterns if not members(each, vms)]:
-        hint = did_you_mean(nobody[0], vms.names, "there is")
-        yield "vms", f"{nobody[0]!r} names no VM of this file; {hint}"
+        hint = did_you_mean(nobody[0], vms.names, "available")
+        yield "vms", f"{nobody[0]!r} doesn't match any VM in this file; {hint}"
     elif not 2 <= len(ours) <= MOST_MEMBERS:
-        yield "vms", f"a guest cluster has 2 to {MOST_MEMBERS} members, and this names {len(ours)}"
+        yield (
+            "vms",
+            f"a guest cluster needs 2 to {MOST_MEMBERS} members, but this one has {len(ours)}",
+        )
     elif shared := [vm for vm in ours if vm in cluster_of]:
         other = cluster_of[shared[0]]
-        yield "vms", f"{shared[0]} is a member of {other} already; give each guest cluster its own"
+        yield (
+            "vms",
+            f"{shared[0]} is already a member of {other}; a VM can belong to only one guest "
+            "cluster",
+        )
     else:
         cluster_of.update(dict.fromkeys(ours, entry.name))
 
@@ -138,16 +152,17 @@ def _of_group(plan: VmPlan) -> _Found:
     if group.fault_tolerance is not None:
         yield (
             "fault_tolerance",
-            "stand by for each other, and cannot use fault tolerance; leave the key out",
+            "already act as standbys for each other, so they can't use fault tolerance; remove "
+            "this key",
         )
     if group.hibernation.idle:
         yield (
             "hibernation.idle",
-            "cannot hibernate when idle, since standby members are always idle; leave the key out",
+            "can't hibernate when idle, because standby members are always idle; remove this key",
         )
     reserves = (group.memory_reservation.of(size.memory) >= size.memory for _, size in plan.sizes)
     if "memory_reservation" in group.given and not all(reserves):
-        yield "memory_reservation", "reserve all their memory; leave it out, or write 100%"
+        yield "memory_reservation", "reserve all their memory; remove this key, or set it to 100%"
 
 
 def _check_clients(
@@ -165,25 +180,25 @@ def _check_clients(
             if entry.volume in {cluster_of.get(vm) for vm in vms.named(entry.vms)}:
                 mistakes.add(
                     f"{place}.volume",
-                    f"{entry.volume} is the volume of a guest cluster; write guest_cluster: "
-                    f"{entry.volume} in place of vms and volume",
+                    f"{entry.volume} is a guest cluster's volume; use guest_cluster: "
+                    f"{entry.volume} instead of vms and volume",
                 )
         elif cluster not in known:
-            hint = did_you_mean(cluster, known, "there is") if known else "add guest_clusters"
+            hint = did_you_mean(cluster, known, "available") if known else "add guest_clusters"
             mistakes.add(
-                f"{place}.guest_cluster", f"{cluster!r} is not a guest cluster of this file; {hint}"
+                f"{place}.guest_cluster", f"{cluster!r} is not a guest cluster in this file; {hint}"
             )
         elif (first := places.setdefault(f"{entry.name}-{cluster}", place)) != place:
             mistakes.add(
                 f"{place}.name",
-                f"{entry.name!r} is also the name of the client in {first}; change one",
+                f"{entry.name!r} is already used by the client in {first}; rename one of them",
             )
         else:
             for key in _unfit_keys(entry):
                 mistakes.add(
                     f"{place}.{key}",
-                    "a guest cluster appends each entry to its volume before it answers; leave the "
-                    "key out",
+                    "a guest cluster always appends an entry to its volume before responding; "
+                    "remove this key",
                 )
 
 

@@ -53,21 +53,21 @@ def _check_rate(place: str, rate: shape.MigrationRate | None, mistakes: Mistakes
 
 def _check_profile(place: str, name: str, profile: shape.MemoryProfile, mistakes: Mistakes) -> None:
     if name in PROFILES:
-        mistakes.add(place, "a packaged profile has that name; choose another name")
+        mistakes.add(place, "a packaged profile already has that name; choose another")
     mix = profile.mix
     total = mix.repetitive + mix.text + mix.code + mix.random
     if not math.isclose(total, 1.0, abs_tol=1e-6):
         mistakes.add(
             f"{place}.mix",
-            f"its shares add up to {100 * total:.4g} %; make it 100 % (of the pages that are "
-            "not zero)",
+            f"the shares add up to {100 * total:.4g} %; they must add up to 100 % (of the "
+            "non-zero pages)",
         )
     written = sum(each.set.share for each in profile.writes)
     if written > 1 - profile.zero + 1e-9:
         mistakes.add(
             f"{place}.writes",
-            f"the sets are {100 * written:.4g} % of the memory, of which only "
-            f"{100 * (1 - profile.zero):.4g} % are not zero; make the sets smaller, or reduce zero",
+            f"the sets cover {100 * written:.4g} % of the memory, but only "
+            f"{100 * (1 - profile.zero):.4g} % is non-zero; make the sets smaller, or reduce zero",
         )
 
 
@@ -76,7 +76,7 @@ def _check_memory(plan: VmPlan, file: DatacenterFile, mistakes: Mistakes) -> Non
     known = [*PROFILES, *file.memory_profiles]
     if name not in known:
         mistakes.add(
-            place, f"{name!r} is not a memory profile; {did_you_mean(name, known, 'there is')}"
+            place, f"{name!r} is not a memory profile; {did_you_mean(name, known, 'available')}"
         )
         return
     for memory_bytes in dict.fromkeys(size.memory for _, size in plan.sizes):
@@ -95,8 +95,8 @@ def _check_generation(plan: HostPlan, file: DatacenterFile, mistakes: Mistakes) 
     if generation and baseline and not has_all_of(generation, baseline):
         mistakes.add(
             f"{plan.place}.cpu_generation",
-            f"{generation!r} lacks features of the baseline {baseline!r} of the cluster "
-            f"{plan.cluster}, so no VM could move here; lower the baseline",
+            f"{generation!r} is missing features required by cluster {plan.cluster}'s baseline "
+            f"{baseline!r}, so no VM could migrate here; lower the baseline",
         )
 
 
@@ -111,8 +111,8 @@ def _check_hosts(plan: VmPlan, plan_of: Mapping[str, HostPlan], mistakes: Mistak
     if elsewhere is not None:
         mistakes.add(
             f"{plan.place}.initial_host",
-            f"the VM is pinned to {pinned_to}, so it cannot start on {elsewhere}; "
-            "leave out one of the two",
+            f"the VM is pinned to {pinned_to}, so it can't start on {elsewhere}; remove one of "
+            "the two keys",
         )
 
 
@@ -122,13 +122,13 @@ def _check_host(
     its_plan = plan_of.get(host)
     if its_plan is None:
         names = [name for name, each in plan_of.items() if each.cluster == plan.cluster]
-        mistakes.add(place, f"{host!r} is not a host of this file; {_nearest(host, names)}")
+        mistakes.add(place, f"{host!r} is not a host in this file; {_nearest(host, names)}")
         return
     if its_plan.cluster != plan.cluster:
         mistakes.add(
             place,
-            f"{host} is in the cluster {its_plan.cluster}, and the VM in {plan.cluster}; "
-            "choose a host of its own cluster",
+            f"{host} is in cluster {its_plan.cluster}, but the VM is in {plan.cluster}; choose a "
+            "host in the VM's cluster",
         )
 
 
@@ -143,20 +143,20 @@ def _check_networks(plan: VmPlan, hosts: Sequence[HostPlan], mistakes: Mistakes)
     if not possible or any(each.group.networks is None for each in possible):
         return
     there = list(dict.fromkeys(one for each in possible for one in each.group.networks or ()))
-    whose = plan.group.pinned_to or f"no host of the cluster {plan.cluster}"
+    whose = plan.group.pinned_to or f"no host in cluster {plan.cluster}"
     for index, nic in enumerate(plan.group.nics):
         if nic.network and nic.network not in there:
             mistakes.add(
                 f"{plan.place}.nics[{index}].network",
-                f"{nic.network!r} is a network that {whose} is "
-                f"{'not ' if plan.group.pinned_to else ''}attached to; "
-                f"{did_you_mean(nic.network, there, 'there is')}",
+                f"{whose} is {'not ' if plan.group.pinned_to else ''}attached to network "
+                f"{nic.network!r}; {did_you_mean(nic.network, there, 'available')}",
             )
             return
     if not any(set(wanted) <= set(each.group.networks or ()) for each in possible):
         mistakes.add(
             f"{plan.place}.nics",
-            f"{whose} is attached to all of: {', '.join(wanted)}; attach one, or leave some out",
+            f"{whose} is attached to all of these networks: {', '.join(wanted)}; attach a host to "
+            "all of them, or remove some",
         )
 
 
@@ -165,4 +165,4 @@ def _nearest(name: str, names: Sequence[str]) -> str:
     # With more than MOST_NAMES, ``did_you_mean`` shortens the list itself.
     if len(names) > _MOST_LISTED and len(set(names)) <= MOST_NAMES:
         return correction(name, names) or "see 'hosts'"
-    return did_you_mean(name, names, "there is")
+    return did_you_mean(name, names, "available")

@@ -29,7 +29,7 @@ def check_mirrors(
         _check_ambiguous(place, entry, ports, mistakes)
         given = [key for key in ("port", "vlan", "address") if getattr(entry.to, key) is not None]
         if len(given) != 1:
-            mistakes.add(f"{place}.to", "name one destination: a port, a vlan or an address")
+            mistakes.add(f"{place}.to", "specify exactly one destination: port, vlan or address")
             continue
         found = mirror(entry, file.vms)
         for violation in mirror_violations(found, config, ports):
@@ -56,7 +56,7 @@ def _check_ambiguous(place: str, entry: shape.Mirror, ports: PortTable, mistakes
         of_vm = ports.of_vm(name) if name not in ports else ()
         if len(of_vm) > 1:
             names = ", ".join(of_vm)
-            mistakes.add(f"{place}.{key}", f"VM {name} has several ports; name one of {names}")
+            mistakes.add(f"{place}.{key}", f"VM {name} has several ports; specify one of {names}")
 
 
 def check_firewalls(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mistakes) -> None:
@@ -68,7 +68,10 @@ def check_firewalls(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: M
         place = f"networks.firewalls[{index}]"
         for number, host in enumerate(entry.hosts):
             if is_pattern(host) and not any(matches((host,), name) for name in names):
-                mistakes.add(f"{place}.hosts[{number}]", f"{host!r} matches no host; change it")
+                mistakes.add(
+                    f"{place}.hosts[{number}]",
+                    f"{host!r} doesn't match any host; check the pattern",
+                )
             elif not is_pattern(host) and host not in names:
                 violation = unknown("hosts", "host", host, names)
                 mistakes.add(f"{place}.hosts[{number}]", violation.sentence)

@@ -75,14 +75,14 @@ def _check_physical(written: shape.Networks, hosts: Sequence[HostPlan], mistakes
         place = f"networks.physical_switches[{index}]"
         for rack in each.racks:
             if hosts and rack not in racks:
-                hint = did_you_mean(rack, racks, "there is")
-                mistakes.add(f"{place}.racks", f"{rack!r} is not the rack of any host; {hint}")
+                hint = did_you_mean(rack, racks, "available")
+                mistakes.add(f"{place}.racks", f"no host is in rack {rack!r}; {hint}")
         for other in each.connected_to:
             if other not in names[:index]:
-                hint = did_you_mean(other, names[:index], "there is")
+                hint = did_you_mean(other, names[:index], "available")
                 mistakes.add(
                     f"{place}.connected_to",
-                    f"{other!r} is not a physical switch above this one in the list; {hint}",
+                    f"{other!r} is not a physical switch listed before this one; {hint}",
                 )
         try:
             parse_vlans(each.vlans or "0")
@@ -93,7 +93,7 @@ def _check_physical(written: shape.Networks, hosts: Sequence[HostPlan], mistakes
         for rack in [rack for rack in racks if rack not in served]:
             mistakes.add(
                 "networks.physical_switches",
-                f"no switch connects the rack {rack!r}; add racks: [{rack}] to one",
+                f"rack {rack!r} isn't connected to any switch; add racks: [{rack}] to a switch",
             )
 
 
@@ -118,7 +118,9 @@ def _checked_port_groups(
     for index, entry in enumerate(written.port_groups):
         place = f"networks.port_groups[{index}]"
         if entry.trunk is not None and entry.vlan is not None:
-            mistakes.add(f"{place}.trunk", "cannot be combined with vlan; keep one of the two")
+            mistakes.add(
+                f"{place}.trunk", "can't be used together with vlan; remove one of the two"
+            )
             continue
         group = groups[entry.name] = expansion.port_group(entry, written)
         _add(place, port_group_violations(group, config), mistakes)
@@ -150,7 +152,7 @@ class _CardChecks:
             if self._switched and len(plan.group.nics) > MOST_CARDS:
                 self._mistakes.add(
                     f"{plan.place}.nics",
-                    f"{len(plan.group.nics)} network cards are too many; at most {MOST_CARDS} work",
+                    f"too many NICs: {len(plan.group.nics)}; the maximum is {MOST_CARDS}",
                 )
             for index, nic in enumerate(plan.group.nics):
                 self._check_card(f"{plan.place}.nics[{index}]", nic, plan)
@@ -161,20 +163,20 @@ class _CardChecks:
             if self._wanted[name] > pool.free:
                 self._mistakes.add(
                     f"networks.subnets[{index}].network",
-                    f"{self._config.subnets[name].network} has addresses for {max(0, pool.free)} "
-                    f"of {self._wanted[name]} network cards; write a larger network",
+                    f"{self._config.subnets[name].network} has addresses for only "
+                    f"{max(0, pool.free)} of {self._wanted[name]} NICs; use a larger network",
                 )
 
     def _check_card(self, place: str, nic: shape.Vnic, plan: VmPlan) -> None:
         add, groups = self._mistakes.add, self._config.port_groups
         if nic.network is None and nic.port_group is None and not self._switched:
-            add(f"{place}.network", "missing; write for example network: office")
+            add(f"{place}.network", "missing; for example, network: office")
         own = ("port_group", "address", "ip_mac_binding")
         if not self._switched and (given := [key for key in own if getattr(nic, key) is not None]):
             key = given[0]
             add(
                 f"{place}.{key}",
-                "this file has no port groups; define them in networks.port_groups",
+                "this file doesn't have any port groups; define them in networks.port_groups",
             )
             return
         security = self._config.security_groups
@@ -198,9 +200,13 @@ class _CardChecks:
     def _why_not(self, address: str, vms: int, group: PortGroup) -> str:
         """Return the reason why the card of ``vms`` VMs cannot have ``address``; else take it."""
         if not group.subnet:
-            return f"port group {group.name} has no subnet; give it one, or leave the address out"
+            return (
+                f"port group {group.name} doesn't have a subnet; give it one, or remove the address"
+            )
         if vms > 1:
-            return f"{vms} VMs cannot share {address}; leave it out, or write single VMs"
+            return (
+                f"{vms} VMs can't share {address}; remove the address, or list the VMs individually"
+            )
         try:
             self._pools[group.subnet].take_named(address)
         except InvalidInput as problem:
@@ -215,7 +221,7 @@ def _check_names(place: str, names: Sequence[str], mistakes: Mistakes) -> None:
         if first != index:
             mistakes.add(
                 f"{place}[{index}].name",
-                f"{name!r} is also the name of {place}[{first}]; choose another name",
+                f"{name!r} is already used by {place}[{first}]; choose another name",
             )
 
 

@@ -34,18 +34,18 @@ def check_quorums(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mis
         if problem := short_lease(cluster.name, quorum, lease_s):
             mistakes.add(*_short_lease_mistake(file, f"clusters[{index}].quorum", problem))
         if problem := no_majority(cluster.name, quorum, on):
-            remedy = "start more hosts, or write quorum: false"
+            remedy = "start more hosts, or set quorum: false"
             mistakes.add(f"clusters[{index}].quorum", f"{problem}; {remedy}")
 
 
 def _short_lease_mistake(file: DatacenterFile, key: str, problem: str) -> tuple[str, str]:
     """Return the place and the text. The file may have been written for another platform."""
-    remedy = "lease > quorum.watchdog must hold: write a longer lease, or a shorter watchdog"
+    remedy = "make the lease longer than quorum.watchdog"
     if needs_quorum(file.platform):
         return "storage.lease", f"{problem}; {remedy}"
     return key, (
-        f"platform {file.platform} has no quorum, and a storage.lease of {problem}; leave this key "
-        f"out, or else {remedy}"
+        f"platform {file.platform} doesn't use a quorum, and its storage.lease of {problem}; "
+        f"remove this key, or else {remedy}"
     )
 
 
@@ -54,7 +54,7 @@ def short_lease(cluster: str, quorum: Quorum, lease_s: float) -> str:
     if lease_s > quorum.watchdog_s:
         return ""
     return (
-        f"{format_duration(lease_s)} can end before the watchdog of cluster {cluster} has reset a "
+        f"{format_duration(lease_s)} can expire before cluster {cluster}'s watchdog has reset a "
         f"host, which takes {format_duration(quorum.watchdog_s)}"
     )
 
@@ -64,8 +64,8 @@ def no_majority(cluster: str, quorum: Quorum, on: Sequence[bool]) -> str:
     if not on or sum(on) >= (least := least_hosts(quorum, len(on))):
         return ""
     return (
-        f"cluster {cluster} needs {least} of its {len(on)} hosts for a quorum, but launches with "
-        f"{sum(on)}"
+        f"cluster {cluster} needs {least} of its {len(on)} hosts for quorum, but launches with "
+        f"only {sum(on)}"
     )
 
 
@@ -73,14 +73,14 @@ def why_no_steps(platform: str) -> str:
     """Return a clause if the HA of ``platform`` cannot restart VMs in steps."""
     if has_setting(platform, "clusters.restart_in_steps"):
         return ""
-    return f"the HA of {PLATFORMS[platform].title} starts all VMs at once"
+    return f"{PLATFORMS[platform].title} HA starts all VMs at the same time"
 
 
 def check_steps(file: DatacenterFile, mistakes: Mistakes) -> None:
     """Add a mistake for each cluster with steps of restarts that its platform lacks."""
     for index, cluster in enumerate(file.clusters):
         if cluster.restart_in_steps and (problem := why_no_steps(file.platform)):
-            mistakes.add(f"clusters[{index}].restart_in_steps", f"{problem}; leave it out")
+            mistakes.add(f"clusters[{index}].restart_in_steps", f"{problem}; remove this key")
 
 
 def idle_delays(written: DatacenterFile) -> Iterator[str]:
@@ -92,7 +92,7 @@ def idle_delays(written: DatacenterFile) -> Iterator[str]:
             if getattr(cluster, response) != wanted:
                 yield (
                     f"clusters[{index}].{key}: this has no effect without {response}: {wanted}; "
-                    "write that too, or leave it out"
+                    "add that, or remove this key"
                 )
 
 
@@ -108,30 +108,35 @@ def check_vrm_vms(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> Non
     """Add the mistakes of ``vrm.vms``."""
     if not file.vrm.vms:
         if "takeover" in file.vrm.given:
-            mistakes.add("vrm.takeover", "this has no effect without vrm.vms; leave it out")
+            mistakes.add("vrm.takeover", "this has no effect without vrm.vms; remove it")
         return
     if file.vrm.standby:
-        mistakes.add("vrm.vms", "a VRM in VMs has a second VM as its standby; leave out standby")
+        mistakes.add(
+            "vrm.vms", "a VRM that runs in VMs uses a second VM as its standby; remove standby"
+        )
     if len(set(file.vrm.vms)) < len(file.vrm.vms):
-        mistakes.add("vrm.vms", "a VM is named twice; name each once")
+        mistakes.add("vrm.vms", "a VM is listed twice; remove the duplicate")
     plans = {name: plan for plan in vms for name in plan.names}
     unknown = [name for name in file.vrm.vms if name not in plans]
     for name in unknown if len(vms) == len(file.vms) else ():
-        mistakes.add("vrm.vms", f"there is no VM {name!r}; {did_you_mean(name, plans, 'there is')}")
+        mistakes.add("vrm.vms", f"VM {name!r} not found; {did_you_mean(name, plans, 'available')}")
     if not unknown and not any(plans[name].group.start for name in file.vrm.vms):
-        mistakes.add("vrm.vms", "none of these VMs starts, so nobody could start one later")
+        mistakes.add(
+            "vrm.vms",
+            "none of these VMs starts at launch, so there would be no VRM to start them later",
+        )
     copied = {name for group in file.site_groups for name in members(group.vms, vms)}
     for name in (name for name in file.vrm.vms if name in plans):
         if plans[name].group.created_at or plans[name].group.deleted_at is not None:
             mistakes.add("vrm.vms", f"{name} must always exist; remove created_at and deleted_at")
         if name in copied:
-            mistakes.add("vrm.vms", f"{name} must stay at its site; leave it out of site_groups")
+            mistakes.add("vrm.vms", f"{name} must stay at its site; remove it from site_groups")
 
 
 def paired_manager(datacenter: Datacenter) -> Iterator[str]:
     """Yield a warning if HA depends on the nodes of the VRM, although it should need no manager."""
     if datacenter.standby_vrm and not datacenter.manager.needed_for_ha:
         yield (
-            "with vrm.standby, crashes and hangs strike the nodes of the VRM: HA waits for the "
-            "takeover, and while both are down"
+            "with vrm.standby, crashes and hangs affect the VRM nodes: HA has to wait during a "
+            "takeover, and while both nodes are down"
         )

@@ -25,7 +25,8 @@ def check_pools(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mista
         return
     if storage.standby and not storage.arrays:
         mistakes.add(
-            "storage.standby", "only arrays have a standby, and there is none; leave it out"
+            "storage.standby",
+            "only arrays can have a standby, and this file doesn't have any; remove this key",
         )
     _check_names(file, hosts, mistakes)
     racks = racks_of(hosts)
@@ -42,30 +43,30 @@ def _why_no_replication(entry: Local, entries: Sequence[Local]) -> str:
     if entry.replication is None:
         return ""
     if entry.replication < LEAST_INTERVAL_S:
-        return f"{format_duration(entry.replication)} is too short; write at least 1m"
+        return f"{format_duration(entry.replication)} is too short; it must be at least 1m"
     hosts = [
         host for it in entries if it.name == entry.name and it.replication for host in it.hosts
     ]
-    return "" if len(hosts) > 1 else "one host has nowhere to copy to; name more hosts"
+    return "" if len(hosts) > 1 else "a single host has nowhere to replicate to; add more hosts"
 
 
 def check_used(datastore: DatastoreSpec, place: str, mistakes: Mistakes) -> None:
     if 0 < datastore.capacity_bytes < datastore.other_bytes:
         used, capacity = distinct_sizes(datastore.other_bytes, datastore.capacity_bytes)
-        mistakes.add(f"{place}.used", f"{used} is more than the capacity of {capacity}; write less")
+        mistakes.add(f"{place}.used", f"{used} exceeds the capacity of {capacity}; reduce it")
 
 
 def _check_names(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mistakes) -> None:
     """Check that names are unique. A pool is both a datastore and a party on the network."""
     parties = {name: plan.place for plan in hosts for name in plan.names}
-    parties |= dict.fromkeys(("vrm-1", "vrm-2") * file.vrm.standby, "a node of the VRM")
+    parties |= dict.fromkeys(("vrm-1", "vrm-2") * file.vrm.standby, "a VRM node")
     stores: dict[str, str] = {}
     for index, array in enumerate(file.storage.arrays):
         place = f"storage.arrays[{index}]"
         parties[array.name] = place
         if file.storage.standby if array.standby is None else array.standby:
             parties |= {f"{array.name}-{node}": f"a node of {place}" for node in "ab"}
-        stores |= {each.name: f"a datastore of {place}" for each in array.datastores}
+        stores |= {each.name: f"a datastore in {place}" for each in array.datastores}
 
     def refuse(place: str, name: str, why: str) -> None:
         mistakes.add(f"{place}.name", f"{name!r} {why}; choose another name")
@@ -73,54 +74,60 @@ def _check_names(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mist
     for index, entry in enumerate(file.storage.pools):
         place = f"storage.pools[{index}]"
         if RESERVED.fullmatch(entry.name):
-            refuse(place, entry.name, "is reserved for another component of the datacenter")
+            refuse(place, entry.name, "is reserved for another datacenter component")
         elif owner := parties.get(entry.name) or stores.get(entry.name):
-            refuse(place, entry.name, f"is also the name of {owner}")
+            refuse(place, entry.name, f"is already used by {owner}")
         parties[entry.name] = stores[entry.name] = place
     if file.storage.local and LOCAL_ROLE in parties:
-        refuse(parties[LOCAL_ROLE], LOCAL_ROLE, "is reserved for the local datastores")
+        refuse(parties[LOCAL_ROLE], LOCAL_ROLE, "is reserved for local datastores")
     for index, each in enumerate(file.storage.local):
         place = f"storage.local[{index}]"
         names = [store.name for store in local_datastores(each)]
         if twice := next((name for name in names if name in stores), ""):
-            refuse(place, twice, f"is also the name of {stores[twice]}")
+            refuse(place, twice, f"is already used by {stores[twice]}")
         elif len(longest := max(names, key=len)) > MAX_NAME_LENGTH:
-            refuse(place, longest, f"has more than {MAX_NAME_LENGTH} characters")
-        stores |= dict.fromkeys(names, f"a datastore of {place}")
+            refuse(place, longest, f"is longer than {MAX_NAME_LENGTH} characters")
+        stores |= dict.fromkeys(names, f"a datastore in {place}")
 
 
 def _violations(entry: Pool, spec: PoolSpec) -> Iterator[tuple[str, str]]:
     if spec.minimum > spec.copies:
-        yield "minimum", f"{spec.minimum} is more than copies; write at most {spec.copies}"
+        yield "minimum", f"{spec.minimum} is greater than copies; it must be at most {spec.copies}"
     if entry.monitors and not spec.striped:
-        yield "monitors", "like vsan, the holders of each volume vote; leave it out"
+        yield (
+            "monitors",
+            "in a vsan pool, the hosts that hold each volume vote instead; remove this key",
+        )
     elif outside := [host for host in spec.monitors if host not in spec.hosts]:
-        why = f"{outside[0]} is not among the hosts of the pool; choose one of these"
+        why = f"{outside[0]} is not in the pool; choose one of the pool's hosts"
         yield "monitors", f"{why}; {STRETCHED_POOL}"
     domains = len(set(spec.domain_of.values()))
     if domains < spec.least_domains:
         needed = f"{spec.least_domains} {entry.domain}s"
         could_have_witness = spec.is_mirror and entry.domain == "host"
         if could_have_witness:
-            needed += " (or 2, with the arbiter as their witness)"
+            needed += " (or 2, with the arbiter as witness)"
         spans_rooms = entry.domain == "rack" and domains > 1
-        advice = STRETCHED_POOL if spans_rooms else f"add {entry.domain}s, or write fewer copies"
-        why = f"{spec.copies} copies like {spec.kind} need {needed}, and the pool has {domains}"
+        advice = STRETCHED_POOL if spans_rooms else f"add {entry.domain}s, or use fewer copies"
+        why = (
+            f"a {spec.kind} pool with {spec.copies} copies needs {needed}, but this one has "
+            f"{domains}"
+        )
         yield "hosts", f"{why}; {advice}"
     elif spec.capacity_bytes > MAX_SIZE_BYTES:
-        yield "disks", "the total size is too large for a pool; write less"
+        yield "disks", "the total size is too large for a pool; reduce it"
     elif entry.used > spec.capacity_bytes:
         used, capacity = distinct_sizes(entry.used, spec.capacity_bytes)
         yield (
             "used",
-            f"{used} is more than the capacity of {capacity}, which is all disks divided by "
-            "copies; count the data once",
+            f"{used} exceeds the capacity of {capacity} (total disk space divided by copies); "
+            "count only one copy of the data",
         )
     elif entry.used > spec.room_bytes(spec.hosts):
         used, room = distinct_sizes(entry.used, spec.room_bytes(spec.hosts))
         yield (
             "used",
-            f"{used} is more than the {room} that fit with each copy in another rack; write less, "
+            f"{used} exceeds the {room} that fits with each copy in a different rack; reduce it, "
             "or add hosts to the smaller racks",
         )
 
@@ -138,6 +145,6 @@ def check_served_at_launch(datacenter: Datacenter, mistakes: Mistakes) -> None:
         if waits and model.spec.kind is not PoolKind.LOCAL:
             mistakes.add(
                 "storage.pools",
-                f"{name} is blocked at the launch without {some_of(model.missing)}; start more of "
-                "its hosts, or none of its VMs",
+                f"{name} would be blocked at launch without {some_of(model.missing)}; start more "
+                "of its hosts, or don't start its VMs",
             )

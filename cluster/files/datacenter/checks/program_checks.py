@@ -24,18 +24,18 @@ def check_programs(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> No
         if timeout_s is not None and timeout_s > group.shutdown:
             mistakes.add(
                 f"vms[{index}].program.stop_timeout",
-                f"{format_duration(timeout_s)} is longer than the shutdown of the VM, which takes "
-                f"{format_duration(group.shutdown)}; write a longer shutdown, too",
+                f"{format_duration(timeout_s)} is longer than the VM's shutdown time of "
+                f"{format_duration(group.shutdown)}; increase shutdown as well",
             )
     for plan in vms:
         if plan.group.program is not None and not plan.names[0].isascii():
             mistakes.add(f"{plan.place}.name", format_invalid_guest_name(plan.names[0]))
         if plan.group.program is not None and plan.group.disk_timeout is not None:
             refusal = NotWithProgram.DISK_TIMEOUT.about(plan.names[0])
-            mistakes.add(f"{plan.place}.disk_timeout", f"{refusal}; leave it out")
+            mistakes.add(f"{plan.place}.disk_timeout", f"{refusal}; remove it")
     names = [name for plan in vms if plan.group.program is not None for name in plan.names]
     if len(names) > MOST_VMS:
-        mistakes.add("vms", f"{len(names):,} VMs have a program; at most {MOST_VMS} can")
+        mistakes.add("vms", f"{len(names):,} VMs have a program; the maximum is {MOST_VMS}")
     if len(vms) == len(file.vms):  # otherwise the names of an invalid group are unknown
         _check_volumes(file, vms, names, mistakes)
     places = {name: plan.place for plan in vms for name in plan.names}  # figures name all alike
@@ -45,7 +45,7 @@ def check_programs(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> No
         if (first := places.setdefault(probe.name, place)) != place:
             mistakes.add(
                 f"{place}.name",
-                f"{probe.name!r} is also the name of {first}; give one of them another name",
+                f"{probe.name!r} is already used by {first}; rename one of them",
             )
         if probe.run is None and len(vms) == len(file.vms):
             host = urlsplit(probe.http or f"//{probe.tcp}").hostname or ""
@@ -64,7 +64,9 @@ def _check_volumes(
     ):
         for index, members in enumerate(groups):
             if vm := next((it for it in members if it in names), ""):
-                mistakes.add(f"{key}[{index}].vms", f"{operation.about(vm)}; leave it out")
+                mistakes.add(
+                    f"{key}[{index}].vms", f"{operation.about(vm)}; remove it from this list"
+                )
 
 
 def _check_target(host: str, names: Sequence[str], place: str, mistakes: Mistakes) -> None:
@@ -72,5 +74,5 @@ def _check_target(host: str, names: Sequence[str], place: str, mistakes: Mistake
         IPv4Address(host)
         return
     if host not in map(str.lower, names):
-        hint = did_you_mean(host, names, "there is")
+        hint = did_you_mean(host, names, "available")
         mistakes.add(place, f"{host!r} is not a VM with a program; {hint}")

@@ -37,13 +37,13 @@ def check_services(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> No
         if first != place:
             mistakes.add(
                 f"{place}.name",
-                f"{entry.name!r} is also the name of {first}; give one of them another name",
+                f"{entry.name!r} is already used by {first}; rename one of them",
             )
         if not 0.0 < entry.objective < 1.0:
             mistakes.add(
                 f"{place}.objective",
-                f"{100 * entry.objective:g}% is not a possible objective; write one below 100%, "
-                "such as 99.95%, which leaves an error budget",
+                f"{100 * entry.objective:g}% is not a valid objective; it must be below 100% to "
+                "leave an error budget, such as 99.95%",
             )
         for key, groups in {"needs": entry.needs, "wants": entry.wants}.items():
             for row, group in enumerate(groups):
@@ -53,7 +53,7 @@ def check_services(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> No
             in_order(services(file.services, VmPlans()))  # their VMs have no part in a circle
         except ValueError as circle:
             mistakes.add(
-                "services", f"{circle} is a circular dependency; a service cannot need itself"
+                "services", f"{circle} is a circular dependency; a service can't depend on itself"
             )
 
 
@@ -86,16 +86,16 @@ class _GroupChecks:
     def _check_traffic_name(self, group: Group, place: str) -> None:
         if not group.over or group.over in self._traffic:
             return
-        hint = did_you_mean(group.over, self._traffic, "there is")
+        hint = did_you_mean(group.over, self._traffic, "available")
         if not self._traffic:
-            hint += ', so leave over out, or add traffic: [{name: sql, from: "web-*", to: db}]'
-        sentence = f"{group.over!r} is not a traffic entry of this file; {hint}"
+            hint += ', so remove over, or add traffic: [{name: sql, from: "web-*", to: db}]'
+        sentence = f"{group.over!r} is not a traffic entry in this file; {hint}"
         self._mistakes.add(f"{place}.over", sentence)
 
     def _check_service_name(self, name: str, place: str) -> None:
         if name not in self._services:
-            hint = did_you_mean(name, self._services, "there is")
-            sentence = f"{name!r} is not a service of this file; {hint}"
+            hint = did_you_mean(name, self._services, "available")
+            sentence = f"{name!r} is not a service in this file; {hint}"
             self._mistakes.add(f"{place}.service", sentence)
 
     def _check_members(self, group: Group, place: str) -> None:
@@ -110,13 +110,13 @@ class _GroupChecks:
                 return
         found = self._members(wanted)
         if group.at_least is not None and group.at_least > len(found):
-            sentence = f"{group.at_least} of {len(found)} VMs can never answer"
+            sentence = f"{group.at_least} VMs must respond, but the group has only {len(found)}"
             self._mistakes.add(f"{place}.at_least", sentence)
         elif unasked := self._without_requests(found, group.over):
             self._mistakes.add(
                 f"{place}.over",
-                f"{group.over} has no requests to {unasked[0]}, which would not be measured; "
-                "name other traffic, or leave it out",
+                f"{group.over} doesn't send requests to {unasked[0]}, so that VM wouldn't be "
+                "measured; use another traffic entry, or remove this key",
             )
 
     def _members(self, text: str) -> list[str]:
@@ -136,12 +136,15 @@ def _check_kind(group: Group, place: str, mistakes: Mistakes) -> bool:
     """Check that ``group`` has the keys of exactly one kind, and return whether it has."""
     kinds = group.kinds
     if len(kinds) != 1:
-        found = f"{' and '.join(kinds)} exclude each other" if kinds else "missing"
+        found = f"{' and '.join(kinds)} can't be used together" if kinds else "missing"
         example = next((it for kind, it in _EXAMPLES.items() if kind in kinds), "any: web-*")
-        mistakes.add(place, f"{found}; write for example {example}")
+        mistakes.add(place, f"{found}; for example, {example}")
         return False
     if (group.at_least is None) != (group.of is None):
-        mistakes.add(f"{place}.of", "it belongs to at_least; write {at_least: 2, of: web-*}")
+        mistakes.add(
+            f"{place}.of",
+            "must be used together with at_least; for example, {at_least: 2, of: web-*}",
+        )
         return False
     return True
 
@@ -153,8 +156,8 @@ def _unmatched(pattern: str, file: DatacenterFile, group: Group, vms: VmPlans) -
         each.name for each in file.services if group not in (*each.needs, *each.wants)
     ]
     if pattern in other_services:
-        hint = f"for that service, write {{service: {pattern}}}"
+        hint = f"to refer to that service, use {{service: {pattern}}}"
     else:
-        hint = did_you_mean(pattern, [*vms.names, *probes], "there is")
+        hint = did_you_mean(pattern, [*vms.names, *probes], "available")
     what = "VM or probe" if probes else "VM"
-    return f"{pattern!r} names no {what} of this file; {hint}"
+    return f"{pattern!r} doesn't match any {what} in this file; {hint}"

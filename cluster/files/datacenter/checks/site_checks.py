@@ -20,21 +20,21 @@ def check_sites(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> None:
         if file.site_groups:
             mistakes.add(
                 "site_groups",
-                "VMs are copied to another site, and there is none; add for example "
-                "second_site: {name: lyon}",
+                "there is no second site to copy the VMs to; add one, such as second_site: {name: "
+                "lyon}",
             )
         return
     if (site.file is None) == (site.name is None):
-        found = "missing" if site.file is None else "file and name exclude each other"
+        found = "missing" if site.file is None else "file and name can't be used together"
         mistakes.add(
             "second_site",
-            f"{found}; write {{file: lyon.yaml}}, or {{name: lyon}} for a site with equal hosts",
+            f"{found}; use {{file: lyon.yaml}}, or {{name: lyon}} for a site with identical hosts",
         )
     if site.name == file.datacenter:
-        mistakes.add("second_site.name", f"{site.name!r} is the name of the first site")
+        mistakes.add("second_site.name", f"{site.name!r} is already the name of the first site")
     if not 0.0 <= site.loss < 1.0:
         mistakes.add(
-            "second_site.loss", "a loss of 100% cuts the link between the sites; write less"
+            "second_site.loss", "a loss of 100% would cut the site link; use a lower value"
         )
     if len(vms) == len(file.vms):  # otherwise the names of an invalid group are unknown
         _check_groups(file, vms, mistakes)
@@ -49,30 +49,35 @@ def _check_groups(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> Non
         if first != place:
             mistakes.add(
                 f"{place}.name",
-                f"{group.name!r} is also the name of {first}; give one of them another name",
+                f"{group.name!r} is already used by {first}; rename one of them",
             )
         if not SHORTEST_S <= group.every <= LONGEST_S:
-            mistakes.add(f"{place}.every", "the interval is out of range; write 10s to 7d")
+            mistakes.add(
+                f"{place}.every", "the interval is out of range; it must be between 10s and 7d"
+            )
         wanted = {"vms": patterns(group.vms), "order": group.order}
         ours = set(members(group.vms, vms))
         for key, written in wanted.items():
             for pattern in written:
                 found = set(members(pattern, vms))
                 if not found:
-                    hint = did_you_mean(pattern, vms.names, "there is")
-                    mistakes.add(f"{place}.{key}", f"{pattern!r} names no VM of this file; {hint}")
+                    hint = did_you_mean(pattern, vms.names, "available")
+                    mistakes.add(
+                        f"{place}.{key}", f"{pattern!r} doesn't match any VM in this file; {hint}"
+                    )
                 elif not found & ours:
                     mistakes.add(
-                        f"{place}.{key}", f"{pattern!r} names no VM of this group; add it to vms"
+                        f"{place}.{key}",
+                        f"{pattern!r} doesn't match any VM in this group; add it to vms",
                     )
         if problem := _need_in_later_step(sorted(ours), group.order, vms):
-            mistakes.add(f"{place}.order", f"{problem}; put the VMs that it needs first")
+            mistakes.add(f"{place}.order", f"{problem}; list the VMs it needs first")
         for vm in sorted(ours):
             other = group_of.setdefault(vm, group.name)
             if other != group.name:
                 mistakes.add(
                     f"{place}.vms",
-                    f"{vm} belongs to the group {other} already, and can have one copy only",
+                    f"{vm} already belongs to group {other}, and a VM can have only one copy",
                 )
                 break
 
@@ -91,5 +96,5 @@ def _need_in_later_step(names: Sequence[str], order: Sequence[str], vms: VmPlans
         for need, vm in first_with.items():
             meeting = matcher.vms_of(need)
             if meeting and later.issuperset(meeting):
-                return f"{vm} starts before {need}, and waits for that (vms.boot_needs)"
+                return f"{vm} starts before {need}, but has to wait for it (vms.boot_needs)"
     return ""

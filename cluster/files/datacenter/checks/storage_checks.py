@@ -54,9 +54,9 @@ def _check_detector(heartbeat: Heartbeat, mistakes: Mistakes) -> None:
     ):  # ``misses`` has a check of its own in the schema
         mistakes.add(
             "heartbeat.phi",
-            f"{heartbeat.phi:g} makes a timeout of {format_duration(limit_s)}, so late heartbeats "
-            "would count as failures; timeout >= 2 * interval must hold, and the interval is "
-            f"{format_duration(interval_s)}: write more, for example 8",
+            f"{heartbeat.phi:g} gives a timeout of {format_duration(limit_s)}, so late heartbeats "
+            "would count as failures; the timeout must be at least twice the "
+            f"{format_duration(interval_s)} interval: use a higher value, such as 8",
         )
 
 
@@ -65,10 +65,9 @@ def _check_lease(file: DatacenterFile, mistakes: Mistakes) -> None:
     if not tolerates_lost_renewal(lease_s=lease_s, renewal_s=renewal_s):
         mistakes.add(
             "storage.lease",
-            f"{format_duration(lease_s)} is shorter than three renewals of "
-            f"{format_duration(renewal_s)}, so a lost one could end it; lease >= 3 * renewal must "
-            f"hold: write at least {format_duration(LEAST_RENEWALS * renewal_s)}, "
-            "or a shorter renewal",
+            f"{format_duration(lease_s)} is shorter than three renewal intervals of "
+            f"{format_duration(renewal_s)}, so it could expire after one lost renewal; use at "
+            f"least {format_duration(LEAST_RENEWALS * renewal_s)}, or a shorter renewal",
         )
 
 
@@ -80,7 +79,7 @@ def _check_arrays(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mis
         if entry.name in taken:
             mistakes.add(
                 f"{place}.name",
-                f"{entry.name!r} is also the name of {taken[entry.name]}; choose another name",
+                f"{entry.name!r} is already used by {taken[entry.name]}; choose another name",
             )
         taken.setdefault(entry.name, place)
         _check_devices(entry, place, mistakes)
@@ -90,7 +89,7 @@ def _check_arrays(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes: Mis
             if first != spot:
                 mistakes.add(
                     f"{spot}.name",
-                    f"{datastore.name!r} is also the name of {first}; choose another name",
+                    f"{datastore.name!r} is already used by {first}; choose another name",
                 )
 
 
@@ -101,8 +100,8 @@ def _check_devices(entry: shape.Array, place: str, mistakes: Mistakes) -> None:
         if rows.setdefault(device.name, row) != row:
             mistakes.add(
                 f"{place}.devices[{row}].name",
-                f"{device.name!r} is also the name of {place}.devices[{rows[device.name]}]; "
-                "choose another name",
+                f"{device.name!r} is already used by {place}.devices[{rows[device.name]}]; choose "
+                "another name",
             )
     users: dict[str, str] = {}
     for row, datastore in enumerate(datastores(entry)):
@@ -110,15 +109,17 @@ def _check_devices(entry: shape.Array, place: str, mistakes: Mistakes) -> None:
         spot = f"{place}.datastores[{row}].devices"
         for index, name in enumerate(datastore.devices):
             if name not in rows:
-                hint = did_you_mean(name, list(rows), "there is") if rows else "list its devices"
-                sentence = f"{name!r} is not a device of array {entry.name}; {hint}"
+                hint = did_you_mean(name, list(rows), "available") if rows else "list its devices"
+                sentence = f"{name!r} is not a device on array {entry.name}; {hint}"
                 mistakes.add(f"{spot}[{index}]", sentence)
             elif name in users:
-                sentence = f"{name} belongs to datastore {users[name]} already; choose a free one"
+                sentence = (
+                    f"{name} already belongs to datastore {users[name]}; choose a free device"
+                )
                 mistakes.add(f"{spot}[{index}]", sentence)
             users.setdefault(name, datastore.name)
         if datastore.capacity_bytes > MAX_SIZE_BYTES:
-            mistakes.add(spot, "the total size is too large for an array; write smaller sizes")
+            mistakes.add(spot, "the total size is too large for an array; use smaller sizes")
 
 
 def _check_volumes(plan: VmPlan, storage: shape.Storage, mistakes: Mistakes) -> None:
@@ -126,17 +127,19 @@ def _check_volumes(plan: VmPlan, storage: shape.Storage, mistakes: Mistakes) -> 
     for index, volume in enumerate(plan.group.volumes or []):
         place = f"{plan.place}.volumes[{index}]"
         if not index and volume.disk is not None and plan.group.disk is not None:
-            both = "the VM's disk already sets the load on its first volume; keep one"
+            both = (
+                "the VM's disk key already sets the load on its first volume; remove one of the two"
+            )
             mistakes.add(f"{place}.disk", both)
         if catalog_of(storage).needs_host(volume.datastore or "") and volume.size > 0:
             continue  # its room is checked with its host
         datastore = volume.datastore or next(iter(capacity))
         if datastore not in capacity:
-            hint = did_you_mean(datastore, list(capacity), "there is")
+            hint = did_you_mean(datastore, list(capacity), "available")
             if "local" in datastore and not storage.local:
-                hint += f"; disks of hosts are storage: {{local: {EXAMPLES['storage.local']}}}"
+                hint += f"; for host disks, use storage: {{local: {EXAMPLES['storage.local']}}}"
             mistakes.add(
-                f"{place}.datastore", f"{datastore!r} is not a datastore of this file; {hint}"
+                f"{place}.datastore", f"{datastore!r} is not a datastore in this file; {hint}"
             )
             continue
         volume_spec = spec.VolumeSpec(datastore, "", volume.size, volume.thin)
@@ -157,8 +160,8 @@ def _check_thick(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> None
         if size_bytes > capacity[name]:
             mistakes.add(
                 "vms",
-                f"thick volumes need {format_size(size_bytes)} of {name}, which has "
-                f"{format_size(capacity[name])}; make some of them thin, or the datastore larger",
+                f"thick volumes need {format_size(size_bytes)} on {name}, which holds only "
+                f"{format_size(capacity[name])}; make some of them thin, or enlarge the datastore",
             )
 
 
@@ -170,16 +173,16 @@ def _check_clients(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> No
         place = f"clients[{index}]"
         for row, wanted in enumerate(entry.vms):
             if not vms.named([wanted]):
-                hint = did_you_mean(wanted, vms.names, "there is")
-                mistakes.add(f"{place}.vms[{row}]", f"{wanted!r} is not a VM of this file; {hint}")
+                hint = did_you_mean(wanted, vms.names, "available")
+                mistakes.add(f"{place}.vms[{row}]", f"{wanted!r} is not a VM in this file; {hint}")
         _check_client_volume(entry, vms, place, mistakes)
         for vm in vms.named(entry.vms):
             first = owner.setdefault(f"{entry.name}-{vm}", place)
             if first != place:
                 mistakes.add(
                     f"{place}.name",
-                    f"{entry.name!r} is also the name of the client of {vm} in {first}; "
-                    "give one of them another name",
+                    f"{entry.name!r} is already used by {vm}'s client in {first}; rename one of "
+                    "them",
                 )
                 break
 
@@ -194,8 +197,8 @@ def _check_client_volume(entry: shape.Client, vms: VmPlans, place: str, mistakes
             has = "1 volume" if count == 1 else f"{count} volumes"
             mistakes.add(
                 f"{place}.volume",
-                f"VM {plan.names[0]} has {has}, and so no volume {entry.volume}: they are counted "
-                "from 0; give it more, or choose another",
+                f"VM {plan.names[0]} has {has}, so volume {entry.volume} doesn't exist (numbering "
+                "starts at 0); add volumes, or choose another one",
             )
             return
 
@@ -210,13 +213,13 @@ def _check_spare_hosts(file: DatacenterFile, hosts: Sequence[HostPlan], mistakes
         members = [name for plan in hosts if plan.cluster == cluster.name for name in plan.names]
         for row, name in enumerate(cluster.admission.hosts):
             if name not in members:
-                hint = did_you_mean(name, members, "there is")
+                hint = did_you_mean(name, members, "available")
                 mistakes.add(
                     f"{place}[{row}]",
-                    f"{name!r} is not a host of the cluster {cluster.name}; {hint}",
+                    f"{name!r} is not a host in cluster {cluster.name}; {hint}",
                 )
         if members and set(members) <= set(cluster.admission.hosts):
-            mistakes.add(place, "all hosts of the cluster are spare; leave some for VMs")
+            mistakes.add(place, "all hosts in the cluster are spares; leave some for VMs")
 
 
 def _capacities(storage: shape.Storage) -> dict[str, int]:

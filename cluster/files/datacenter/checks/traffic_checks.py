@@ -23,14 +23,14 @@ def check_traffic(file: DatacenterFile, vms: VmPlans, mistakes: Mistakes) -> Non
         if first != place:
             mistakes.add(
                 f"{place}.name",
-                f"{entry.name!r} is also the name of {first}; give one of them another name",
+                f"{entry.name!r} is already used by {first}; rename one of them",
             )
         _check_kind(entry, place, mistakes)
         if entry.packet is not None and not _LEAST_PACKET <= entry.packet <= 1 << 16:
             mistakes.add(
                 f"{place}.packet",
-                f"{entry.packet} bytes is out of range for a packet; write {_LEAST_PACKET} to "
-                f"{1 << 16}",
+                f"a packet size of {entry.packet} bytes is out of range; it must be between "
+                f"{_LEAST_PACKET} and {1 << 16}",
             )
         if len(vms) == len(file.vms):  # otherwise the names of an invalid group are unknown
             _check_ends(entry, place, vms, mistakes)
@@ -44,7 +44,7 @@ def _check_kind(entry: Traffic, place: str, mistakes: Mistakes) -> None:
                 own = ", ".join(_KEYS[entry.kind])
                 mistakes.add(
                     f"{place}.{key}",
-                    f"only for kind: {kind}; leave it out, or write one of {own}",
+                    f"only valid with kind: {kind}; remove it, or use one of {own}",
                 )
 
 
@@ -55,15 +55,15 @@ def _check_ends(entry: Traffic, place: str, vms: VmPlans, mistakes: Mistakes) ->
     for key, wanted in ends.items():
         if not wanted:
             example = known[0] if known else "web-01"
-            mistakes.add(f"{place}.{key}", f"missing; write for example {key}: {example}")
+            mistakes.add(f"{place}.{key}", f"missing; for example, {key}: {example}")
         for row, name in enumerate(wanted):
             if not vms.named([name]):
-                hint = did_you_mean(name, known, "there is")
-                mistakes.add(f"{place}.{key}[{row}]", f"{name!r} is not a VM of this file; {hint}")
+                hint = did_you_mean(name, known, "available")
+                mistakes.add(f"{place}.{key}[{row}]", f"{name!r} is not a VM in this file; {hint}")
     if len(mistakes.sentences) > before:
         return
     senders, receivers = (vms.named(wanted) for wanted in ends.values())
     if len(receivers) == 1 and receivers[0] in senders:
         mistakes.add(
-            f"{place}.to", f"{receivers[0]} would send to itself; name another VM, or several"
+            f"{place}.to", f"{receivers[0]} would send to itself; specify another VM, or several"
         )

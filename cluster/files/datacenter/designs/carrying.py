@@ -122,7 +122,9 @@ def _drop_keys(tree: Tree, gone: Part, platform: str, dropped: DroppedList) -> N
     for vm in entries(tree, "vms") if Part.PLATFORM in gone else ():
         for key in [key for key in vm if not has_setting(platform, f"vms.{key}")]:
             del vm[key]
-            dropped.add(f"vms.{key}", names_of(vm), f"{PLATFORMS[platform].title} doesn't have it")
+            dropped.add(
+                f"vms.{key}", names_of(vm), f"{PLATFORMS[platform].title} doesn't support it"
+            )
 
 
 def _drop(owner: Tree, mapping: Tree, path: str, cause: Part, dropped: DroppedList) -> None:
@@ -141,7 +143,7 @@ def _drop(owner: Tree, mapping: Tree, path: str, cause: Part, dropped: DroppedLi
 
 def _drop_shared_disks(flat: FlatFile, dropped: DroppedList) -> None:
     """Remove what works only if several hosts use the same volume."""
-    why = "this needs a datastore that hosts share"
+    why = "this needs a shared datastore"
     for cluster in flat.tree.pop("guest_clusters", ()):
         dropped.add("guest_clusters", names_of(cluster), why)
     for entry in flat.vms:

@@ -64,15 +64,17 @@ def drop_host_settings(cluster: Tree, racks: int, dropped: DroppedList) -> None:
     rules = entries(cluster, "rules")
     for rule in rules:
         if rule["kind"] == "vms-to-hosts":
-            dropped.add("clusters.rules", [str(rule["name"])], "they name the old hosts")
+            dropped.add("clusters.rules", [str(rule["name"])], "they refer to the old hosts")
         elif rule.get("across") == "racks" and racks < 2:
             del rule["across"]
-            why = "the new hosts are in one rack, so the VMs are kept on different hosts"
+            why = (
+                "the new hosts are all in one rack, so the VMs are kept on different hosts instead"
+            )
             dropped.add("clusters.rules.across", [str(rule["name"])], why)
     put(cluster, "rules", [rule for rule in rules if rule["kind"] != "vms-to-hosts"])
     if any("hosts" in each for each in entries(cluster, "admission")):
         del cluster["admission"]
-        dropped.add("clusters.admission", [str(cluster["name"])], "it names the old hosts")
+        dropped.add("clusters.admission", [str(cluster["name"])], "it refers to the old hosts")
 
 
 def add_rules(new: Tree, old: Tree, dropped: DroppedList, *, own: Collection[str]) -> None:
@@ -85,7 +87,7 @@ def add_rules(new: Tree, old: Tree, dropped: DroppedList, *, own: Collection[str
     for rule in entries(old, "rules"):
         name = str(rule["name"])
         if name in own:
-            dropped.add("clusters.rules", [name], "the design has a rule of this name")
+            dropped.add("clusters.rules", [name], "the design already has a rule with this name")
         else:
             rule["name"] = name_of[name]
             rules.append(rule)
@@ -95,13 +97,13 @@ def add_rules(new: Tree, old: Tree, dropped: DroppedList, *, own: Collection[str
 def add_memory_rule(new: Tree, olds: Sequence[Tree], dropped: DroppedList) -> None:
     """Give ``new`` a memory rule that is as strict as all of ``olds``, unless it has its own."""
     if _MEMORY_RULE in new:
-        why = "the new cluster has its own"
+        why = "the new cluster has its own setting"
     else:
         strictest = _strictest([old.get(_MEMORY_RULE, False) for old in olds])
         put(new, _MEMORY_RULE, strictest)
         why = (
-            f"cluster {new['name']} takes the strictest settings of the old rules, "
-            f"{flow(strictest)}; give it a {_MEMORY_RULE} to choose another"
+            f"cluster {new['name']} uses the strictest of the old settings, {flow(strictest)}; "
+            f"set its {_MEMORY_RULE} to override this"
         )
     for old in olds:
         if old.get(_MEMORY_RULE) and old[_MEMORY_RULE] != new.get(_MEMORY_RULE):

@@ -119,17 +119,20 @@ def check_local_room(
         room_bytes = sum(each.capacity for _, each in own)
         if needed_bytes > room_bytes:
             row = local.index(own[0][1])
-            sentence = too_little_room(f"{name} on all its hosts", needed_bytes, room_bytes)
+            sentence = too_little_room(f"{name} across all its hosts", needed_bytes, room_bytes)
             if own[0][1].replication:
-                sentence += f"; to hold all copies too, each host needs {format_size(needed_bytes)}"
+                sentence += (
+                    "; to hold all the replicas as well, each host needs "
+                    f"{format_size(needed_bytes)}"
+                )
             mistakes.add(f"storage.local[{row}]", sentence)
 
 
 def too_little_room(datastore: str, needed_bytes: int, room_bytes: int) -> str:
     needed, room = distinct_sizes(needed_bytes, room_bytes)
     return (
-        f"the VMs don't fit: {datastore} is {format_size(needed_bytes - room_bytes)} short, since "
-        f"they need {needed} and it holds {room}; add disks or hosts"
+        f"the VMs don't fit: {datastore} is short by {format_size(needed_bytes - room_bytes)}, "
+        f"because they need {needed} and it holds {room}; add disks or hosts"
     )
 
 

@@ -122,7 +122,7 @@ class Dependents:
             for each in services:
                 put(each, "wants", [it for it in entries(each, "wants") if not _is_on(it, gone)])
             broken = [it for it in services if any(_is_on(n, gone) for n in entries(it, "needs"))]
-            self._note("services", broken, "they need a service that is dropped")
+            self._note("services", broken, "they need a service that was dropped")
         put(self._tree, "services", services)
 
     def _without_retired(self, services: list[Tree], broken: Sequence[Tree]) -> list[Tree]:
@@ -146,7 +146,9 @@ class Dependents:
                 elif key == "needs" and not (lost and all(vm in self._retired for vm in lost)):
                     return False
                 else:
-                    self._dropped.add(f"services.{key}", names_of(entry), "a group lacks its VMs")
+                    self._dropped.add(
+                        f"services.{key}", names_of(entry), "a group's VMs don't carry over"
+                    )
             put(entry, key, kept)
         return True
 
@@ -183,7 +185,9 @@ class Dependents:
         for entry in self._flat.vms:
             needs = [self._vms.any_of(need) for need in entry.plan.group.boot_needs]
             if not all(needs):
-                self._dropped.add("vms.boot_needs", entry.names, "they wait for VMs that are gone")
+                self._dropped.add(
+                    "vms.boot_needs", entry.names, "they wait for VMs that no longer exist"
+                )
             put(entry.values, "boot_needs", list(filter(None, needs)))
             if not any(needs):
                 entry.values.pop("boot_needs_timeout", None)

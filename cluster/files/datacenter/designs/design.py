@@ -31,9 +31,7 @@ _NO_FOLDER = "<base>"
 
 _UNKNOWN_OF_CLUSTERS = ("ha", "no_ha", "storage_fault", "memory_used")
 
-_WITHOUT_BASE = (
-    "replaces: only a file with a base can replace parts of it; add for example base: estate.yaml"
-)
+_WITHOUT_BASE = "replaces: this key needs a base; add one, such as base: estate.yaml"
 
 
 def merge_design(
@@ -109,7 +107,10 @@ def _target(flat: FlatFile, design: Tree, parts: Sequence[str], mistakes: Mistak
     receiving = {cluster_of[name] for name in _with_vms(flat, gone)}
     for taker in takers if Part.HOSTS in gone and target.hosts else ():
         if taker.name in receiving and not target.hosts_in(taker.name):
-            sentence = f"it gets VMs, but has no hosts; give some hosts cluster: {taker.name}"
+            sentence = (
+                f"this cluster gets VMs but doesn't have any hosts; set cluster: {taker.name} on "
+                "some hosts"
+            )
             mistakes.add(taker.place, sentence)
     return target
 
@@ -157,7 +158,7 @@ def _check_kept_clusters(
     kept = [each for each in old if each["name"] in (*with_vms, *named)] or old[:1]
     if len(kept) < len(old):
         empty = [str(each["name"]) for each in old if each not in kept]
-        dropped.add("clusters", empty, "they have neither VMs nor hosts any more")
+        dropped.add("clusters", empty, "they no longer have any VMs or hosts")
         flat.tree["clusters"] = kept
         for marks in entries(flat.tree, "unknown"):
             for key in _UNKNOWN_OF_CLUSTERS:
@@ -166,7 +167,7 @@ def _check_kept_clusters(
     if not is_only_cluster and (lacking := [name for name in with_vms if name not in named]):
         mistakes.add(
             "replaces",
-            f"the VMs of {some_of(lacking)} get no hosts; write replaces: "
-            f"{flow([*parts, 'clusters'])} to move them to the new hosts, or give each old "
-            f"cluster some of these, as in cluster: {lacking[0]}",
+            f"the VMs in {some_of(lacking)} have no hosts to run on; set replaces: "
+            f"{flow([*parts, 'clusters'])} to move them to the new hosts, or assign new hosts to "
+            f"each old cluster, as in cluster: {lacking[0]}",
         )

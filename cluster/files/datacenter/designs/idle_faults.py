@@ -31,7 +31,7 @@ def drop_idle_faults(flat: FlatFile, design: Tree, dropped: DroppedList) -> None
                 check_faults(Faults.read({kind: faults[kind]}), found, key=key, **parts)
                 if found.sentences:
                     del faults[kind]
-                    dropped.add(key, [kind], "the design has no part that fails in this way")
+                    dropped.add(key, [kind], "nothing in the design can fail this way")
     storage = flat.file.storage
     parties = {array.name for array in storage.arrays} | {pool.name for pool in storage.pools}
     parties -= {str(each.get("name")) for each in (*at("storage.arrays"), *at("storage.pools"))}

@@ -43,7 +43,7 @@ REASONS: Mapping[Part, str] = {
     Part.PLATFORM: "the platform changes",
     Part.CLUSTERS: "the clusters are replaced",
     Part.SWITCH: "the new datacenter has its own switch",
-    Part.SITE: "only VMs and what refers to them move",
+    Part.SITE: "only VMs and the settings that refer to them are moved",
 }
 
 

@@ -131,15 +131,15 @@ def _shared_volumes(flat: FlatFile) -> Iterator[tuple[Tree, str]]:
 
 def _why_without_storage(homeless: Sequence[str]) -> str:
     return (
-        f"no new datastore takes the volumes of {some_of(homeless)}; add one, such as "
-        f"storage: {_EXAMPLE}, or take storage out of replaces to keep the old arrays"
+        f"there is no new datastore for the volumes on {some_of(homeless)}; add one, such as "
+        f"storage: {_EXAMPLE}, or remove storage from replaces to keep the old arrays"
     )
 
 
 def _why_homeless(flat: FlatFile, homeless: Sequence[str]) -> str:
     sentence = (
-        f"the disks of the old hosts hold {some_of(homeless)}, and no new datastore takes their "
-        f"volumes; add one, such as storage: {_EXAMPLE}"
+        f"there is no new datastore for the volumes on {some_of(homeless)}, which are on the old "
+        f"hosts' disks; add one, such as storage: {_EXAMPLE}"
     )
     arrays = placed(entries(flat.tree, "storage.arrays"))
     if not arrays:

@@ -18,7 +18,7 @@ def fit_uplinks(flat: FlatFile, new_hosts: list[Tree], dropped: DroppedList) -> 
         return
     first, *others = entries(flat.tree, "networks.switches")
     first.pop("uplinks", None)
-    why = "the new hosts have other NICs"
+    why = "the new hosts have different NICs"
     dropped.add("networks.switches.uplinks", [switch.name for switch in networks.switches], why)
     if others:
         flat.tree["networks"]["switches"] = [first]

@@ -53,11 +53,10 @@ def assign(
     new = list(dict.fromkeys(taker.name for taker in takers))
     found = destinations(old, new, named, patterns, equal_names_first=True)
     if left_over := [name for name in old if name in needed and name not in found]:
-        goes = "goes" if len(left_over) == 1 else "go"
         mistakes.add(
             takers[0].place,
-            f"it is not clear where the old {noun}{'s' * (len(left_over) > 1)} "
-            f"{format_names(left_over, _MOST_NAMED)} {goes}; add takes: "
+            f"it isn't clear where the old {noun}{'s' * (len(left_over) > 1)} "
+            f"{format_names(left_over, _MOST_NAMED)} should go; add takes: "
             f"{flow([*takes[0], *left_over])} to {new[0]}, or use takes in another new {noun}",
         )
     return dict.fromkeys(left_over, new[0]) | found
@@ -74,8 +73,8 @@ def _pop_takes(taker: Taker) -> list[str]:
 
 def _why_not(name: str, noun: str, old: Sequence[str], named: dict[str, str]) -> str:
     if name in named:
-        return f"{name} is taken by {named[name]} already; name it only once"
+        return f"{name} is already taken by {named[name]}; list it only once"
     if name in old or (is_pattern(name) and any(matches(each, name) for each in old)):
         return ""
-    hint = did_you_mean(name, old, "there is") if old else "add storage to replaces"
-    return f"{name!r} is no {noun} that this file replaces; {hint}"
+    hint = did_you_mean(name, old, "available") if old else "add storage to replaces"
+    return f"{name!r} is not a {noun} that this file replaces; {hint}"

@@ -25,9 +25,9 @@ def memory_shortages(datacenter: Datacenter) -> Iterator[str]:
             needed, room = distinct_sizes(needed_bytes, room_bytes)
             counted = "used" if cluster.counts_used_memory else "configured"
             yield (
-                f"cluster {cluster.name} is {format_size(needed_bytes - room_bytes)} of memory "
-                f"short, since they need {needed} ({counted} memory) and its hosts have {room} "
-                "for VMs"
+                f"cluster {cluster.name} is short of memory by "
+                f"{format_size(needed_bytes - room_bytes)}: its VMs need {needed} ({counted} "
+                f"memory), but its hosts provide {room}"
             )
 
 
@@ -38,9 +38,9 @@ def cpu_shortages(datacenter: Datacenter) -> Iterator[str]:
         room_mhz = sum(host.vm_cpu_mhz for host in hosts)
         if needed_mhz > room_mhz:
             yield (
-                f"cluster {cluster.name} is {format_mhz(needed_mhz - room_mhz)} of CPU short, "
-                f"since they need {format_mhz(needed_mhz)} and its hosts have "
-                f"{format_mhz(room_mhz)} for VMs"
+                f"cluster {cluster.name} is short of CPU by {format_mhz(needed_mhz - room_mhz)}: "
+                f"its VMs need {format_mhz(needed_mhz)}, but its hosts provide "
+                f"{format_mhz(room_mhz)}"
             )
 
 
@@ -60,6 +60,6 @@ def _unused(datacenter: Datacenter) -> Iterator[str]:
     has_array = any(not array.on_hosts for array in datacenter.arrays)
     if has_array and (unused := [name for name in names if name not in used]):
         yield (
-            f"no VM has a volume on {some_of(unused)}; to move the old volumes there, name storage "
-            "in replaces"
+            f"no VM has a volume on {some_of(unused)}; to move the old volumes there, add storage "
+            "to replaces"
         )

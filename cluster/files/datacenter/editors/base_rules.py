@@ -12,9 +12,9 @@ from cluster.files.datacenter.schema.schema import DatacenterFile
 _PATTERN = {"type": "string", "minLength": 1}
 _MATCH = {
     "description": (
-        "In a file with a base, in place of name: changes the entries of the base that have these "
-        'names. A name can have wildcards, such as "db-*", or be the pattern of a group. '
-        "Default: the entry is a new one."
+        "In a file with a base, use this instead of name to change the base's entries with these "
+        'names. A name can contain wildcards, such as "db-*", or be a group\'s pattern. Default: '
+        "the entry is new."
     ),
     **_PATTERN,
     "type": ["string", "array"],

@@ -22,13 +22,13 @@ _TYPES = {str: "string", int: "integer", float: "number", NoneType: "null"}
 _SWITCH = {
     "type": ["boolean", "string"],
     "pattern": "^(?:yes|Yes|YES|no|No|NO|on|On|ON|off|Off|OFF)$",
-    "patternErrorMessage": "Write true or false.",
+    "patternErrorMessage": "Must be true or false.",
 }
 # Some readers of YAML make an object of a date, which has none of the types of JSON.
 _DATE = {
     "not": {"type": ["boolean", "number", "array", "object", "null"]},
     "pattern": rf"^\s*(?:{any_case(['now'])}\s*$|[0-9]{{4}})",
-    "patternErrorMessage": "Write now, or a date such as 2026-03-02 08:00.",
+    "patternErrorMessage": "Must be now, or a date such as 2026-03-02 08:00.",
 }
 
 
@@ -148,7 +148,7 @@ class Builder:
         cases = {get_args(entry.type_of(key))[0]: entry for entry in entries}
         texts = [self.definition(entry)["properties"][key]["description"] for entry in entries]
         choice = {
-            "description": "Selects the other keys of this mapping. Required.",
+            "description": "Determines which other keys this mapping accepts. Required.",
             "enum": list(cases),
             "enumDescriptions": [text.removesuffix(" Required.") for text in texts],
         }
@@ -198,14 +198,14 @@ def _text_of(quantity: Quantity) -> Schema:
     return {
         "type": ["string"],
         "pattern": rf"^\s*{quantity.pattern}\s*$",
-        "patternErrorMessage": f"Write a {quantity.name}, such as {quantity.example}.",
+        "patternErrorMessage": f"Must be a {quantity.name}, such as {quantity.example}.",
     }
 
 
 def _in_any_case(found: Schema) -> Schema:
     if "enum" not in found:
         return found
-    hint = f"Write one of {', '.join(found['enum'])}."
+    hint = f"Must be one of {', '.join(found['enum'])}."
     pattern = rf"^\s*{any_case(found['enum'])}\s*$"
     return either(found, {"type": ["string"], "pattern": pattern, "patternErrorMessage": hint})
 

@@ -11,7 +11,7 @@ from cluster.files.datacenter.schema.vm_schema import VmGroup
 def datacenter_schema() -> Schema:
     """Return the schema of a whole file."""
     builder = Builder()
-    found = builder.document(DatacenterFile, "Datacenter file of fusion")
+    found = builder.document(DatacenterFile, "fusion datacenter file")
     for later, first in LATER_NAMES.items():
         found["properties"][later] = found["properties"][first]
     require_sizes(builder)

@@ -67,7 +67,7 @@ _rate = _in_units({"Gbit/s": 1e9, "Mbit/s": 1e6, "kbit/s": 1e3})
 QUOTED: Mapping[Any, Quantity] = {
     written.WholeText: Quantity("whole number", f"[-+]?{_WHOLE}", "4", _plain),
     written.NumberText: Quantity("number", f"[-+]?{_NUMBER}", "1.5", _plain),
-    written.PercentText: Quantity("per cent", rf"[-+]?{_NUMBER}(?:\s*%)?", "40%", "{:g}%".format),
+    written.PercentText: Quantity("percentage", rf"[-+]?{_NUMBER}(?:\s*%)?", "40%", "{:g}%".format),
 }
 #: Quantities with units.
 WITH_UNITS: Mapping[Any, Quantity] = {

@@ -238,11 +238,11 @@ def _cluster(
     if written is None:
         if len(names) == 1:
             return names[0]
-        mistakes.add(f"{place}.cluster", f"missing; write one of {', '.join(names)}")
+        mistakes.add(f"{place}.cluster", f"missing; specify one of {', '.join(names)}")
         return None
     if written not in names:
-        hint = did_you_mean(written, names, "there is")
-        mistakes.add(f"{place}.cluster", f"{written!r} is not a cluster of this file; {hint}")
+        hint = did_you_mean(written, names, "available")
+        mistakes.add(f"{place}.cluster", f"{written!r} is not a cluster in this file; {hint}")
         return None
     return written
 
@@ -253,15 +253,15 @@ def _names(pattern: str, count: int, first: int, place: str, mistakes: Mistakes)
             return [pattern]
         mistakes.add(
             f"{place}.name",
-            f"{pattern!r} gives all {count} the same name; write a pattern, "
-            f"for example {pattern[:40]}-{{:02d}}",
+            f"{pattern!r} would give all {count} the same name; use a pattern, such as "
+            f"{pattern[:40]}-{{:02d}}",
         )
         return []
     names = [pattern.format(number) for number in range(first, first + count)]
     if size_of_name(names[-1]) > MAX_NAME_LENGTH:
         mistakes.add(
             f"{place}.name",
-            f"{names[-1]!r} is too long; a name has at most {MAX_NAME_LENGTH} "
+            f"{names[-1]!r} is too long; a name can have at most {MAX_NAME_LENGTH} "
             f"{unit_of_size(pattern)}",
         )
         return []
@@ -277,14 +277,14 @@ def _lifetimes(
         return traces.created_s, traces.deleted_s
     if len(traces.created_s) > 1:
         mistakes.add(
-            f"{place}.{written[0]}", "the trace has the lifetimes of its VMs; leave it out"
+            f"{place}.{written[0]}", "the trace already defines its VMs' lifetimes; remove this key"
         )
     deleted_s = math.inf if group.deleted_at is None else group.deleted_at
     if deleted_s <= group.created_at:
         mistakes.add(
             f"{place}.deleted_at",
-            f"{format_duration(deleted_s)} is not after created_at, which is "
-            f"{format_duration(group.created_at)}; write a later time",
+            f"{format_duration(deleted_s)} must be later than created_at, which is "
+            f"{format_duration(group.created_at)}",
         )
     return (group.created_at,), (deleted_s,)
 
@@ -301,7 +301,7 @@ def _sizes(
     if len(named) == 2 or (named and own):
         keys = named + own
         mistakes.add(
-            f"{place}.{keys[-1]}", f"cannot be combined with {keys[0]}; keep one of the two"
+            f"{place}.{keys[-1]}", f"can't be used together with {keys[0]}; remove one of the two"
         )
         return []
     if named:
@@ -317,9 +317,9 @@ def _sizes(
     if group.vcpus is None or group.memory is None:
         missing = [key for key in ("vcpus", "memory") if key not in own]
         examples = ", ".join(f"{key}: {_SIZE[key]}" for key in missing)
-        sentence = f"missing; write for example {examples}"
+        sentence = f"missing; for example, {examples}"
         if not own:
-            sentence = "missing; write a flavour, or vcpus and memory"
+            sentence = "missing; specify a flavour, or vcpus and memory"
         mistakes.add(f"{place}.{missing[0] if own else 'flavour'}", sentence)
         return []
     return [(place, Flavour(vcpus=group.vcpus, mhz=group.mhz or 0.0, memory=group.memory))]
@@ -336,8 +336,8 @@ def _flavours(
         ]
     unknown = [(where, name) for where, name in written if name not in file.flavours]
     for where, name in unknown:
-        hint = did_you_mean(name, file.flavours, "there is")
-        mistakes.add(where, f"{name!r} is not a flavour of this file; {hint}")
+        hint = did_you_mean(name, file.flavours, "available")
+        mistakes.add(where, f"{name!r} is not a flavour in this file; {hint}")
     return [] if unknown else [(where, file.flavours[name]) for where, name in written]
 
 
@@ -367,8 +367,8 @@ def _traces(
             if len(found.workloads) > MAX_COUNT:
                 mistakes.add(
                     f"{place}.count",
-                    f"missing, and {load.folder} has {len(found.workloads):,} VMs; write at most "
-                    f"{MAX_COUNT:,}",
+                    f"missing, and {load.folder} has {len(found.workloads):,} VMs; specify at "
+                    f"most {MAX_COUNT:,}",
                 )
                 return None
             return found if span is None else found.part(span)

@@ -44,7 +44,8 @@ def with_programs(datacenter: Datacenter, found: Programs) -> Datacenter:
     names = {probe.name for probe in found.probes}
     theirs = probed(datacenter.services, names)
     notes = (
-        f"services: {each.name} depends on probes, so only experiments with programs measure it"
+        f"services: {each.name} depends on probes, so it is measured only in experiments that run "
+        "programs"
         for each in theirs
     )
     return replace(

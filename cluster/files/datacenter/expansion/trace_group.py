@@ -65,7 +65,7 @@ class MissingSize(InvalidInput):
 
     def __init__(self, keys: Sequence[str]) -> None:
         examples = " and ".join(_SIZE_KEYS[key] for key in keys)
-        super().__init__(f"missing, and the trace does not have it; write {examples}")
+        super().__init__(f"missing, and the trace doesn't provide it; add {examples}")
         self.keys = keys
 
 

@@ -47,10 +47,10 @@ class TraceFinder:
         if written in self._held:
             return self._held[written]
         path = self._find(
-            written, "make one with: fusion traces FOLDER --count 1, and name its file here"
+            written, "create one with 'fusion traces FOLDER --count 1', and specify its file here"
         )
         if path.is_dir():
-            raise InvalidInput(f"{written!r} is a folder; write kind: traces, or name a file")
+            raise InvalidInput(f"{written!r} is a folder; use kind: traces, or specify a file")
         return self._trace(path, written, interval_s)
 
     def group(self, load: TracesLoad, count: int | None) -> GroupTraces:
@@ -79,11 +79,11 @@ class TraceFinder:
         except OSError as error:
             raise InvalidInput(f"{path} cannot be read: {error.strerror}") from error
         if not found.vms:
-            raise InvalidInput(f"{path} has no VMs, or none in the time that is wanted")
+            raise InvalidInput(f"{path} doesn't have any VMs, or none in the selected period")
         if count is not None and count > len(found.vms):
             raise InvalidInput(
-                f"{path} has {format_count(len(found.vms), 'VM')} for a count of {count}; write at "
-                f"most {len(found.vms)}, or leave count out"
+                f"{path} has only {format_count(len(found.vms), 'VM')}, but count is {count}; use "
+                f"at most {len(found.vms)}, or remove count"
             )
         return from_set(found, load.percent)
 
@@ -108,17 +108,18 @@ class TraceFinder:
         path = self._find(written, way_out)
         if path.is_file() and not is_planetlab(path):
             raise InvalidInput(
-                f"{written!r} is of no known format; a table of loads has the columns time, vm, cpu"
+                f"{written!r} is not in a known format; a load table needs the columns time, vm, "
+                "cpu"
             )
         if not path.is_dir():
-            raise InvalidInput(f"{written!r} is a file; write kind: trace, or name a folder")
+            raise InvalidInput(f"{written!r} is a file; use kind: trace, or specify a folder")
         files = _files_in(path)
         if not files:
-            raise InvalidInput(f"the folder {path} has no files; {way_out}")
+            raise InvalidInput(f"folder {path} doesn't contain any files; {way_out}")
         if count is not None and count > len(files):
             raise InvalidInput(
-                f"the folder {path} has {format_count(len(files), 'trace')} for a count of "
-                f"{count}; write at most {len(files)}, or leave count out"
+                f"folder {path} has only {format_count(len(files), 'trace')}, but count is "
+                f"{count}; use at most {len(files)}, or remove count"
             )
         traces, mistakes = [], []
         for file in files[:count]:
@@ -142,7 +143,7 @@ class TraceFinder:
             except OSError as error:  # an impossible name, or a folder without permission
                 raise InvalidInput(f"{path} cannot be read: {error.strerror}") from error
         searched = ", ".join(str(place) for place in self._places)
-        usual = f"; set FUSION_DATASETS to the folder that has it, or {way_out}"
+        usual = f"; set FUSION_DATASETS to the folder that contains it, or {way_out}"
         hint = backslash_hint(written) or usual
         raise InvalidInput(f"{written!r} was not found in {searched}{hint}")
 
@@ -183,13 +184,13 @@ def _part_of(trace: Trace, load: TracesLoad) -> Trace:
     samples = trace.samples[first:end]
     if not samples:
         ends = format_duration(len(trace.samples) * load.interval)
-        raise InvalidInput(f"{trace.source} ends after {ends}; write a shorter skip")
+        raise InvalidInput(f"{trace.source} ends after {ends}; use a shorter skip")
     return Trace.of(samples, load.interval, trace.source)
 
 
 def _way_out(written: str, count: int | None) -> str:
     command = f"fusion traces {shell.quote(written)} --count {count or 1052}"
-    return f"make synthetic ones with: {command}"
+    return f"generate synthetic traces with: {command}"
 
 
 def _files_in(folder: Path) -> list[Path]:

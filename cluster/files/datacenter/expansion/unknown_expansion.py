@@ -204,6 +204,6 @@ def unmatched_unknowns(
     for kind, noun in _NOUNS.items():
         if missing := [name for name in getattr(marked, kind) if name not in present[noun]]:
             yield (
-                f"unknown.{kind}: there is no {noun} {some_of(missing)}; write the new name there, "
-                "or delete the old one"
+                f"unknown.{kind}: {noun} {some_of(missing)} not found; update the name there, or "
+                "delete it"
             )

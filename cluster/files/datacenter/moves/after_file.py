@@ -13,7 +13,7 @@ from fusion.spec import Trace
 #: Name of the file, and of the folder beside it that has the recorded loads.
 FILE_NAME, TRACES_FOLDER = "after.yaml", "after-traces"
 
-_HEADING = "# The datacenter after a move, as 'fusion study --into' has planned it."
+_HEADING = "# The datacenter after the move planned by 'fusion study --into'."
 
 #: Mappings that have lists of entries, and get a line for each of their keys.
 _SECTIONS = ("storage", "networks", "unknown", "faults", "failure_rates")

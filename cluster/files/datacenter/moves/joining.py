@@ -29,7 +29,11 @@ def join_trees(there: Tree, moved: Tree, vms: Iterable[str], dropped: DroppedLis
             if new != old:
                 arriving[old]["name"] = new
                 _rename(moved, references, old, new)
-                dropped.add(f"{key}.name", [old], f"the name is taken there, so it becomes {new}")
+                dropped.add(
+                    f"{key}.name",
+                    [old],
+                    f"the name is already in use there, so it was renamed to {new}",
+                )
     _join_profiles(there, moved)
     for key in _LISTS:
         put(there, key, [*entries(there, key), *entries(moved, key)])

@@ -74,7 +74,7 @@ class Move:
         moving = []
         for vm in (each for each in present.vms if not each.spec.belongs_to_host):
             if vm.spec.cluster not in cluster_of:
-                self._staying[vm.spec.name] = "their cluster stays behind"
+                self._staying[vm.spec.name] = "their cluster isn't being moved"
             elif vm.created_s:
                 self._staying[vm.spec.name] = "they are created later"
             else:
@@ -116,7 +116,8 @@ class Move:
     ) -> Moved:
         without_room = (vm for vm in self._there.vms.names if vm not in placed)
         draft = self._draft(
-            left_out, dict.fromkeys(without_room, "they have no room there even now")
+            left_out,
+            dict.fromkeys(without_room, "there is no room for them there even before the move"),
         )
         arrivals = {old: placed[new] for old, new in self.name_of.items() if old not in left_out}
         put_hosts(draft.new, placed)
@@ -132,7 +133,7 @@ class Move:
                 raise _Unfit(unfit) from None
             return Moved(self._unchecked(content), None, list(draft.dropped), error.mistakes[0])
         if self._there.file.has_programs:
-            why = "its programs are files beside the one that you gave"
+            why = "its programs are files stored next to the original datacenter file"
             return Moved(datacenter, None, list(draft.dropped), why)
         tree = draft.new.tree
         put_used(tree, checked.file.storage)
@@ -181,7 +182,11 @@ class Move:
         for volume in entries(old.tree, "guest_clusters.volume"):
             volume.pop("datastore", None)
         if unowned := data_without_volumes(self._present):
-            dropped.add("storage.used", unowned, "data moves with volumes, and these have none")
+            dropped.add(
+                "storage.used",
+                unowned,
+                "data moves with its volumes, and these datastores don't have any",
+            )
         return _Draft(old, new, traces, dropped)
 
     def _put_shared_volumes(self, old: FlatFile, placed: Mapping[str, PlannedVm]) -> None:
@@ -230,7 +235,7 @@ def _stopped_vms_in(error: DatacenterFileError, draft: _Draft) -> dict[str, str]
     for mistake in filter(None, map(_OF_VM.match, error.mistakes)):
         row = int(mistake["row"]) - len(draft.new.vms)
         if row >= 0 and not draft.old.vms[row].plan.group.start:
-            why = f"they are off, and couldn't start there: {mistake['problem']}"
+            why = f"they are powered off and wouldn't be able to start there: {mistake['problem']}"
             found |= dict.fromkeys(draft.old.vms[row].names, why)
     return found
 

@@ -30,7 +30,7 @@ def parse(text: str, source: str) -> tuple[object, Sequence[str]]:
         found = tree.read()
     except TooDeep as line:
         mistake = f"{source} is nested too deeply"
-        raise DatacenterFileError([mistake], {mistake: f"{mistake} in {line}"}) from None
+        raise DatacenterFileError([mistake], {mistake: f"{mistake} at {line}"}) from None
     except BadValue as error:
         raise DatacenterFileError([f"{source}, {error}"]) from None
     except yaml.MarkedYAMLError as error:
@@ -38,10 +38,12 @@ def parse(text: str, source: str) -> tuple[object, Sequence[str]]:
     except ReaderError as error:
         character = chr(int(error.character))
         line_number = text.count("\n", 0, max(0, text.find(character))) + 1
-        sentence = f"this is not YAML: it has the control character {character!r}; remove it"
+        sentence = f"invalid YAML: it contains the control character {character!r}; remove it"
         raise DatacenterFileError([f"{source}, line {line_number}: {sentence}"]) from error
     if found is None:
-        raise DatacenterFileError([f"{source} is empty; write for example datacenter: demo"])
+        raise DatacenterFileError(
+            [f"{source} is empty; start with a line such as datacenter: demo"]
+        )
     return found, tuple(tree.mistakes)
 
 
@@ -51,16 +53,16 @@ def _sentence(error: yaml.MarkedYAMLError, text: str, source: str) -> str:
         return f"{source} is nested too deeply"
     mark = error.problem_mark or error.context_mark
     if mark is None:
-        return f"{source}: this is not YAML: {problem}"
+        return f"{source}: invalid YAML: {problem}"
     *before, line = ["", *text.splitlines()[: mark.line + 1]]
     hint = "; indent with spaces, not tabs" if line[mark.column :].startswith("\t") else ""
     # Non-breaking spaces look like plain ones and are copied from web pages. Some are detected only
     # one line later.
     if "\u00a0" in "".join([*before[-1:], line]):
-        hint = "; replace the non-breaking space with a plain one"
+        hint = "; replace the non-breaking space with a regular space"
     hint = hint or _hint(error, line)
     place = f"{source}, line {mark.line + 1}, column {mark.column + 1}"
-    return f"{place}: this is not YAML: {problem}{hint}"
+    return f"{place}: invalid YAML: {problem}{hint}"
 
 
 #: Words with which the parser refuses what follows a backslash. The spelling is libyaml's.
@@ -76,7 +78,7 @@ def _hint(error: yaml.MarkedYAMLError, line: str) -> str:
     if _BAD_ESCAPE.search(error.problem or ""):
         return "; in double quotes, a backslash starts an escape: use / in paths, or single quotes"
     if _OTHER_QUOTES.search(line):
-        return '; write straight quotes (") in place of the typographic ones'
+        return '; use straight quotes (") instead of curly ones'
     bare = _BARE_PATTERN.search(re.sub(r"\"[^\"]*\"|'[^']*'", "", line))
     if bare is not None:
         return f'; put the name in quotes: "{bare[0]}"'
@@ -84,15 +86,15 @@ def _hint(error: yaml.MarkedYAMLError, line: str) -> str:
     if "mapping values" in problem:
         has_colon = error.problem_mark is not None and ": " in line[: error.problem_mark.column]
         return (
-            "; put a text with a colon in quotes"
+            "; put quotes around text that contains a colon"
             if has_colon
-            else "; check its indentation, and the colon in the line before"
+            else "; check the indentation, and the colon on the previous line"
         )
     if began is None:
         return ""
     place = f"line {began.line + 1}, column {began.column + 1}"
     if "',' or" in problem:
-        return f"; a comma is missing, or the bracket of {place} is not closed"
+        return f"; a comma is missing, or the bracket at {place} isn't closed"
     if "expected key" in problem or "'-' indicator" in problem or "<block end>" in problem:
-        return f"; indent it like what begins in {place}"
+        return f"; indent it to match the block that starts at {place}"
     return ""

@@ -78,7 +78,7 @@ class _Node(NamedTuple):
 
 
 def _words(line: int, alias_line: int = 0) -> str:
-    used = f" (used in line {alias_line})" if alias_line not in (0, line) else ""
+    used = f" (used on line {alias_line})" if alias_line not in (0, line) else ""
     return f"line {line}{used}"
 
 

@@ -73,7 +73,7 @@ class Origins:
     def described(self, place: str, seen_from: Source | None = None) -> str:
         """Return ``place`` as users find it, with its file unless that is ``seen_from``."""
         file, written = self.origin_of(place)
-        return written if file is (seen_from or self.top) else f"{written} of {file.name}"
+        return written if file is (seen_from or self.top) else f"{written} in {file.name}"
 
     def with_own_place(self, note: str) -> str:
         """Return a note that begins with a place, with that place as users find it."""

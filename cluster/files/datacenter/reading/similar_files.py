@@ -32,10 +32,10 @@ def hint_for_missing(source: str, packaged: Sequence[str], error: OSError) -> st
     """Return the end of a sentence about ``source``, which could not be opened; often empty."""
     path = Path(source)
     if error.errno == errno.EINVAL and "*" in source:
-        return "; the shells of Windows do not expand *, so name each file, or their folder"
+        return "; Windows shells don't expand *, so specify each file, or their folder"
     if not isinstance(error, FileNotFoundError):
         return ""
     if path.name == source and path.stem in packaged:
-        return f"; {path.stem} is packaged, and 'fusion example {path.stem}' copies it"
+        return f"; {path.stem} is packaged, so you can get a copy with 'fusion example {path.stem}'"
     close = similar_file(path)
     return f"; did you mean {close}?" if close is not None else ""

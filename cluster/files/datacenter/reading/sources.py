@@ -80,7 +80,7 @@ def _remedy(path: Path, mistake: InvalidInput) -> str:
         if not file.read(4).startswith(_WORKBOOKS):
             return str(mistake)
     command = shell.join(["fusion", "import", str(path), path.with_suffix(".yaml").name])
-    return f"is a workbook; make a datacenter file of it first: {command}"
+    return f"is a workbook; convert it to a datacenter file first: {command}"
 
 
 def _scenario(name: str, folder: Path) -> str:
@@ -88,9 +88,14 @@ def _scenario(name: str, folder: Path) -> str:
         raise DatacenterFileError([f"{name} is neither a file nor a packaged scenario{hint}"])
     if name not in scenarios():
         file = with_ending(str(folder / name)) if name else None
-        hint = f"did you mean {file.name}?" if file else did_you_mean(name, scenarios(), "there is")
+        hint = (
+            f"did you mean {file.name}?" if file else did_you_mean(name, scenarios(), "available")
+        )
         raise DatacenterFileError(
-            [f"{name!r} is neither a file nor a packaged scenario; {hint} (a file ends in .yaml)"]
+            [
+                f"{name!r} is neither a file nor a packaged scenario; {hint} (file names must end "
+                "in .yaml)"
+            ]
         )
     return (_scenarios_folder() / f"{name}.yaml").read_text(encoding="utf-8")
 

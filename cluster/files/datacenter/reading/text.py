@@ -23,7 +23,7 @@ def read_text(path: Path, most_bytes: int) -> str:
         if len(content) == _SHORT_BYTES:
             content += file.read(most_bytes + 1 - _SHORT_BYTES)
     if len(content) > most_bytes:
-        raise InvalidInput(f"is too large; at most {most_bytes >> 20} MiB are read")
+        raise InvalidInput(f"is too large; the limit is {most_bytes >> 20} MiB")
     return decoded(content)
 
 
@@ -32,7 +32,7 @@ def decoded(content: bytes) -> str:
     encoding = marked_encoding(content) or "utf-8"
     if encoding == "utf-8" and b"\0" in content[:1000]:
         raise InvalidInput(
-            "is not text in UTF-8; if it is in UTF-16, save it with a byte-order mark, or in UTF-8"
+            "is not UTF-8 text; if it is UTF-16, save it with a byte-order mark, or as UTF-8"
         )
     try:
         text = content.decode(encoding)
@@ -40,9 +40,10 @@ def decoded(content: bytes) -> str:
         if encoding.startswith("utf-8"):
             line = content.count(b"\n", 0, error.start) + 1
             raise InvalidInput(
-                f"is not text in UTF-8; save it as such (line {line} is the first that differs)"
+                "is not UTF-8 text; save it as UTF-8 (the first invalid character is on line "
+                f"{line})"
             ) from None
         raise InvalidInput(
-            f"begins as text in {encoding.upper()} and is not; save it in UTF-8"
+            f"starts like {encoding.upper()} text, but isn't valid; save it as UTF-8"
         ) from None
     return text.replace("\r\n", "\n").replace("\r", "\n")

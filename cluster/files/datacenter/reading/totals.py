@@ -20,12 +20,12 @@ from fusion.errors import InvalidInput
 #: Most of each kind in one file.
 MOST = {
     "hosts": 200_000,
-    "network cards of hosts": 2_000_000,
+    "host NICs": 2_000_000,
     "VMs": 1_000_000,
     "volumes": 2_000_000,
-    "network cards of VMs": 2_000_000,
+    "VM NICs": 2_000_000,
     "clients": 1_000_000,
-    "pairs of VMs": 1_000_000,
+    "VM pairs": 1_000_000,
 }
 
 #: Key of the file with a list below it, and the start of the line of each entry.
@@ -58,12 +58,12 @@ def excesses(tree: Entry) -> list[str]:
     pairs = (named(each, "from") for each in _entries(tree, "traffic"))
     totals = (
         ("hosts", "hosts", sum(map(_count, hosts))),
-        ("hosts", "network cards of hosts", _parts(hosts, "nics")),
+        ("hosts", "host NICs", _parts(hosts, "nics")),
         ("vms", "VMs", sizes["all"]),
         ("vms", "volumes", _parts(vms, "volumes")),
-        ("vms", "network cards of VMs", _parts(vms, "nics")),
+        ("vms", "VM NICs", _parts(vms, "nics")),
         ("clients", "clients", sum(clients)),
-        ("traffic", "pairs of VMs", sum(pairs)),
+        ("traffic", "VM pairs", sum(pairs)),
     )
     return [f"{key}: {too_many(kind, total)}" for key, kind, total in totals if total > MOST[kind]]
 
@@ -79,13 +79,15 @@ def written_excesses(text: str) -> dict[str, int]:
         end = _NEXT_KEY.search(text, start.end())
         entries = text.count(start["entry"], start.start(), end.start() if end else None)
         if entries > MOST[kind]:
-            sentence = f"{entries:,} entries are too many; a file has at most {MOST[kind]:,} {kind}"
+            sentence = (
+                f"too many entries: {entries:,}; a file can have at most {MOST[kind]:,} {kind}"
+            )
             found[f"{key}: {sentence}"] = text.count("\n", 0, start.start()) + 1
     return found
 
 
 def too_many(kind: str, total: int) -> str:
-    return f"{total:,} {kind} in all are too many; a file has at most {MOST[kind]:,}"
+    return f"too many {kind}: {total:,} in total; a file can have at most {MOST[kind]:,}"
 
 
 class _Groups:

@@ -134,7 +134,7 @@ class Tree:
         self._aliased += size
         if self._aliased > MAX_ALIASED:
             raise BadValue(
-                event, f"aliases stand for more than {MAX_ALIASED:,} values; use count instead"
+                event, f"the aliases expand to more than {MAX_ALIASED:,} values; use count instead"
             )
         return self._anchors[event.anchor]
 
@@ -183,7 +183,7 @@ class Tree:
         try:
             return self._loader.construct_object(node, deep=True)
         except (ValueError, OverflowError) as error:  # an invalid date or number
-            raise BadValue(event, f"this is a value that YAML cannot read: {error}") from error
+            raise BadValue(event, f"YAML can't read this value: {error}") from error
 
     def _is_time_of_day(self) -> bool:
         """Return whether a plan of hibernation is read: YAML reads its ``20:00`` as 1200."""
@@ -247,9 +247,9 @@ class Tree:
             if first is None:
                 lines[name] = line
                 continue
-            where = f"in line {line}" if line == first else f"in lines {first} and {line}"
+            where = f"on line {line}" if line == first else f"on lines {first} and {line}"
             place = place_of((*self._path, name))
-            self._twice.append((mark.index, f"{place}: written twice, {where}; keep one"))
+            self._twice.append((mark.index, f"{place}: specified twice, {where}; remove one"))
 
 
 def count_values(tree: object) -> int:
@@ -267,7 +267,7 @@ def count_values(tree: object) -> int:
 
 
 def _too_long(event: Any, number: str) -> BadValue:
-    sentence = f"a number of {len(number):,} digits is too long; at most {MAX_DIGITS:,}"
+    sentence = f"a {len(number):,}-digit number is too long; the maximum is {MAX_DIGITS:,} digits"
     return BadValue(event, sentence)
 
 

@@ -26,8 +26,8 @@ Level = Annotated[Literal["critical", "major", "minor", "warning"], Before(lower
 
 class AlarmReceivers(Entry):
     webhooks: Annotated[list[Annotated[str, _accepted_by(web_address)]], Before(listed)] = []
-    """URLs to which alarms are posted."""
+    """URLs to post alarms to."""
     syslog: Annotated[list[Annotated[str, _accepted_by(syslog_address)]], Before(listed)] = []
-    """Addresses of syslog servers, such as `udp://localhost:514`."""
+    """Syslog server addresses, such as `udp://localhost:514`."""
     levels: Annotated[list[Level], Before(listed)] = []
-    """Levels of the alarms that are forwarded. Default: all."""
+    """Alarm levels to forward. Default: all."""

@@ -44,7 +44,7 @@ def _level(value: object) -> int:
     level = number(value)
     if isinstance(level, bool) or not isinstance(level, int):
         raise InvalidInput(
-            f"{shown(value)} is not a level; write one, or levels by hour such as "
+            f"{shown(value)} is not a level; use a single level, or levels by hour such as "
             "{usual: 7, 8-18: 1}"
         )
     return checked_level(level)
@@ -55,7 +55,7 @@ def _switch(value: object) -> object:
     if isinstance(value, str):
         manual = any(word in value.lower() for word in ("manual", "partial"))
         mapping = f"{{automation: {'manual' if manual else 'automatic'}}}"
-        raise InvalidInput(f"{shown(value)} is not possible; write true, false or {mapping}")
+        raise InvalidInput(f"{shown(value)} is not valid; use true, false or {mapping}")
     return {"automation": value} if isinstance(value, bool) else value
 
 
@@ -69,7 +69,7 @@ def _date(value: object) -> datetime:
         return value.replace(tzinfo=None)
     if isinstance(value, date):
         return datetime.combine(value, time())
-    raise InvalidInput(f"{shown(value)} is not a date; write now, or for example 2026-03-02 08:00")
+    raise InvalidInput(f"{shown(value)} is not a date; use now, or a date such as 2026-03-02 08:00")
 
 
 Automation = Annotated[Literal["off", "manual", "automatic"], Before(_automation, bool)]
@@ -80,25 +80,25 @@ Patterns = Annotated[list[Annotated[Reference, Limits(1)]], Before(listed), Limi
 
 class VmException(Entry):
     vms: Patterns
-    """Names of VMs, or patterns with wildcards such as `db-*`."""
+    """VM names, or wildcard patterns such as `db-*`."""
     automation: Automation
-    """Automation level of these VMs."""
+    """Automation level for these VMs."""
 
 
 class Balancing(Entry):
     automation: Automation = "automatic"
-    """`automatic` applies recommendations, `manual` leaves that to an operator, and `off` makes
-    none."""
+    """`automatic` applies recommendations, `manual` leaves them to an operator, and `off` doesn't
+    make any."""
     criterion: Literal["cpu", "memory", "both", "configured"] = "cpu"
-    """Load that is balanced: the measured `cpu` or `memory` use, `both`, or the `configured` vCPUs
-    and memory."""
+    """What to balance: measured `cpu` or `memory` usage, `both`, or the `configured` vCPUs and
+    memory."""
     aggressiveness: Levels = _BALANCING.levels
     """Migration threshold: 0 (off), 1 (only enforces rules), 3, 5, 7 or 9. It can vary by the hour
     of the day, as in `{usual: 7, 8-18: 1}`, or be a list of 24 levels. Default: `5`."""
     interval: Duration = _BALANCING.interval_s
-    """Time between two rounds of planning."""
+    """Time between planning rounds."""
     exceptions: list[VmException] = []
-    """VMs with an automation level of their own."""
+    """VMs that have their own automation level."""
     overload: str = _BALANCING.overload
     """Policy that decides which hosts are overloaded: `threshold`, `iqr`, `mad`,
     `local-regression`, or your own as `path.py:Name`. See `fusion docs policies`."""
@@ -111,33 +111,33 @@ class Balancing(Entry):
 
 class PowerManagement(Entry):
     automation: Automation = "automatic"
-    """`automatic` applies recommendations, `manual` leaves that to an operator, and `off` makes
-    none."""
+    """`automatic` applies recommendations, `manual` leaves them to an operator, and `off` doesn't
+    make any."""
     aggressiveness: Levels = _BALANCING.levels
-    """Readiness to switch hosts off, with the same values as `aggressiveness` of `drs`. Default:
-    `5`."""
+    """How readily hosts are powered off. Takes the same values as `aggressiveness` under `drs`.
+    Default: `5`."""
     least_hosts: Annotated[Whole, Limits(1, 100_000)] = PowerSettings().least_hosts
     """Number of hosts that always stay on."""
 
 
 class Rule(Entry):
     name: Annotated[str, Limits(1, 255)]
-    """Name of the rule."""
+    """Rule name."""
     kind: Literal["keep-together", "keep-apart", "vms-to-hosts"]
     """`keep-together` is affinity, `keep-apart` is anti-affinity, and `vms-to-hosts` ties VMs to
     certain hosts."""
     strength: Literal["must", "should", "must-not", "should-not"] = "must"
-    """Whether the rule is mandatory or a preference. `must-not` and `should-not` are only for
+    """Whether the rule is mandatory or a preference. `must-not` and `should-not` apply only to
     `vms-to-hosts`."""
     vms: Patterns
-    """Names of VMs, or patterns with wildcards such as `db-*`."""
+    """VM names, or wildcard patterns such as `db-*`."""
     hosts: Annotated[list[Annotated[str, Limits(1)]], Before(listed)] = []
-    """Names or patterns of hosts. Required for `vms-to-hosts`, and only for that kind."""
+    """Host names or patterns. Required for `vms-to-hosts`, and not allowed for other kinds."""
     across: Literal["hosts", "racks"] = "hosts"
-    """For `keep-apart`: VMs run on different `hosts`, or in different `racks`. With the strength
-    `should`, more VMs than racks are spread evenly."""
+    """For `keep-apart`: whether the VMs run on different `hosts` or in different `racks`. With
+    strength `should`, VMs that outnumber the racks are spread evenly."""
     enabled: bool = True
-    """Whether the rule applies."""
+    """Whether the rule is enabled."""
 
 
 BalancingOrSwitch = Annotated[Balancing, Before(_switch, bool)]

@@ -21,37 +21,37 @@ _RateLimit = Annotated[ByteRate, Limits(LEAST_BYTES_S)]
 
 class DiskLoad(Entry):
     iops: _Operations = 0.0
-    """I/O operations per second while the guest works."""
+    """I/O operations per second while the guest is running."""
     rate: ByteRate | None = None
-    """Bytes that the guest reads and writes per second. Default: 4KiB for each operation."""
+    """Bytes the guest reads and writes per second. Default: 4KiB per operation."""
     reads: Proportion = 0.5
-    """Share of reads in the operations and in the bytes."""
+    """Share of the operations and bytes that are reads."""
     follows: Literal["nothing", "cpu"] = "nothing"
-    """With `cpu`, `iops` and `rate` apply at full CPU load, and fall with that load."""
+    """If set to `cpu`, `iops` and `rate` apply at full CPU load and scale down with the load."""
     boot_iops: _Operations = 0.0
-    """I/O operations per second while the guest boots."""
+    """I/O operations per second while the guest is booting."""
     boot_reads: Proportion = BOOT_READ_SHARE
-    """Share of reads while the guest boots."""
+    """Share of reads while the guest is booting."""
 
 
 class Qos(Entry):
     read_iops: _IopsLimit | None = None
-    """Limit of read operations per second."""
+    """Maximum read operations per second."""
     write_iops: _IopsLimit | None = None
-    """Limit of write operations per second."""
+    """Maximum write operations per second."""
     total_iops: _IopsLimit | None = None
-    """Limit of all operations per second."""
+    """Maximum total operations per second."""
     read_rate: _RateLimit | None = None
-    """Limit of the bytes read per second, at least 8kB/s."""
+    """Maximum bytes read per second, at least 8kB/s."""
     write_rate: _RateLimit | None = None
-    """Limit of the bytes written per second, at least 8kB/s."""
+    """Maximum bytes written per second, at least 8kB/s."""
     total_rate: _RateLimit | None = None
-    """Limit of all bytes per second, at least 8kB/s."""
+    """Maximum total bytes per second, at least 8kB/s."""
     weight: Annotated[Number, Limits(0.01, 100)] = VolumeQos().weight
-    """Weight of the volume when its array cannot serve all volumes."""
+    """The volume's weight when its array can't keep up with all volumes."""
 
 
-_VOLUMES = "disks are written as volumes: [{size: 32GiB, datastore: NAME}]"
+_VOLUMES = "to define disks, use volumes: [{size: 32GiB, datastore: NAME}]"
 
 
 def _profile(value: object) -> object:
@@ -59,14 +59,14 @@ def _profile(value: object) -> object:
         return value
     if not isinstance(value, str):
         raise InvalidInput(
-            f"{shown(value)} is not a disk load; write desktop, or a mapping such as "
-            f"{{iops: 50, reads: 70%}}; {_VOLUMES}"
+            f"{shown(value)} is not a disk load; use desktop, or a mapping such as {{iops: 50, "
+            f"reads: 70%}}; {_VOLUMES}"
         )
     if value not in DISK_PROFILES:
-        hint = did_you_mean(value, [*DISK_PROFILES], f"{_VOLUMES}; loads are")
+        hint = did_you_mean(value, [*DISK_PROFILES], f"{_VOLUMES}; available loads")
         if value[:1].isdigit():
             size = f"{value}iB" if value.endswith(("M", "G", "T")) else value
-            hint = f"the sizes of disks are written as volumes: [{{size: {size}}}]"
+            hint = f"to set a disk size, use volumes: [{{size: {size}}}]"
         raise InvalidInput(f"{value!r} is not a disk load; {hint}")
     load = DISK_PROFILES[value].load
     return {

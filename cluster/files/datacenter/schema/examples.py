@@ -66,7 +66,7 @@ EXAMPLES: Mapping[str, str] = {
     **dict.fromkeys(("rules.vms", "site_groups.vms", "exceptions.vms", "tiers.vms"), '"db-*"'),
     **dict.fromkeys(("rules.hosts", "admission.hosts"), "[cna-08]"),
     "vrm.vms": "[vcenter]",
-    "vms.cpu": "{shares: 2000}; the number of vCPUs is vcpus",
+    "vms.cpu": "{shares: 2000}; use vcpus for the number of vCPUs",
     "storage": "{arrays: [{name: san-1, datastores: [{name: ds-1, capacity: 10TiB}]}]}",
     "percent": "40",
     "workload": "{kind: constant, percent: 40}",

@@ -46,20 +46,20 @@ def _constant(value: object) -> object:
 def _distinct(values: list[str]) -> list[str]:
     for index, value in enumerate(values):
         if value in values[:index]:
-            raise InvalidInput(f"{value} is named twice; write it once")
+            raise InvalidInput(f"{value} is listed twice; remove one")
     return values
 
 
 class ConstantTime(Entry):
     kind: Literal["constant"]
-    """Always the same duration. A duration alone, such as `30s`, means the same."""
+    """A fixed duration. A plain duration such as `30s` means the same."""
     value: Duration
     """The duration."""
 
 
 class UniformTime(Entry):
     kind: Literal["uniform"]
-    """A duration that is evenly distributed between two bounds."""
+    """A duration distributed uniformly between two limits."""
     low: DurationOrZero
     """Shortest duration."""
     high: Duration
@@ -77,17 +77,17 @@ class WeibullTime(Entry):
     kind: Literal["weibull"]
     """A Weibull distribution: `P(T > t) = exp(-(t / scale)^shape)`."""
     shape: Annotated[Number, Limits(above=0, most=100)]
-    """The failure rate rises with time for a shape above 1, and falls for a shape below 1."""
+    """Above 1, the failure rate rises over time. Below 1, it falls."""
     scale: Duration
-    """Duration that 63 % of the values stay below."""
+    """Scale parameter: 63 % of the durations are shorter than this."""
 
 
 class LogNormalTime(Entry):
     kind: Literal["lognormal"]
-    """A log-normal distribution, in which a few durations are very long. It is usual for
-    repairs."""
+    """A log-normal distribution, in which a few durations are very long. Commonly used for repair
+    times."""
     median: Duration
-    """Duration that half of the values stay below."""
+    """Median duration: half of the values are shorter than this."""
     sigma: Annotated[Number, Limits(0, 10)]
     """Standard deviation of the logarithm of the duration."""
 
@@ -104,47 +104,47 @@ Planes = Annotated[list[Plane], Before(listed), Limits(1), After(_distinct)]
 
 #: Types, defaults and descriptions of the keys that do not depend on the kind.
 COMMON: dict[str, tuple[Any, Any, str]] = {
-    "after": (Time, ..., "Time until the next fault begins: a duration, or its distribution."),
-    "lasts": (Time, ..., "Length of a fault: a duration, or its distribution."),
+    "after": (Time, ..., "Time until the next fault starts: a duration or a distribution."),
+    "lasts": (Time, ..., "How long a fault lasts: a duration or a distribution."),
     "between": (
         Links,
         [each.value for each in Between],
-        "For faults of links: the two ends, or a list from which they are drawn each time. The "
-        "gateway exists only with clients, `vrm-vrm` and `vrm-arbiter` only with a standby VRM, "
-        "and `array-array` and `array-arbiter` only with a standby of an array. Default: all.",
+        "For link faults: the two ends, or a list to pick from at random each time. The gateway "
+        "exists only if there are clients, `vrm-vrm` and `vrm-arbiter` only with a standby VRM, "
+        "and `array-array` and `array-arbiter` only with a standby array node. Default: all.",
     ),
     "planes": (
         Planes,
         list(parameters.PLANES),
-        "For faults of links: the kinds of traffic that are affected. Default: all.",
+        "For link faults: the traffic types affected. Default: all.",
     ),
     "one_way_share": (
         Proportion,
         0.0,
-        "For faults of links: share of the faults that affect one direction only.",
+        "For link faults: share of faults that affect only one direction.",
     ),
     "rack_share": (
         Proportion,
         0.0,
-        "For `host_crash` and faults of links: share of the faults that affect a whole rack. A "
-        "fault of links then lies between the rack and the other end, or all hosts outside it.",
+        "For `host_crash` and link faults: share of faults that affect a whole rack. A link fault "
+        "is then between the rack and the other end, or all hosts outside the rack.",
     ),
 }
 _OPTIONAL_LASTS = (Time, None, COMMON["lasts"][2])
 #: Descriptions of the keys that only some kinds have, also in experiments.
 PARAMETERS = {
-    "latency": "Extra time that each message takes.",
-    "jitter": "Mean of a random delay that is added to the latency.",
-    "loss": "Share of the calls that never arrive.",
-    "duplication": "Share of the calls that arrive twice.",
-    "bandwidth": "Bandwidth of each direction of each link.",
-    "down": "Time for which the link is down in each cycle.",
-    "up": "Time for which the link is up in each cycle.",
-    "percent": "Size of the effect, in per cent.",
-    "vlan": "The wrong VLAN that the ports get.",
-    "delay": "Time until the ports work.",
-    "rate": "Additional rate at which the guest writes or sends.",
-    "offset": "Time by which the clock is wrong.",
+    "latency": "Extra delay for each message.",
+    "jitter": "Mean random delay added to the latency.",
+    "loss": "Share of calls that never arrive.",
+    "duplication": "Share of calls that arrive twice.",
+    "bandwidth": "Bandwidth of each link, in each direction.",
+    "down": "How long the link is down in each cycle.",
+    "up": "How long the link is up in each cycle.",
+    "percent": "Size of the effect, as a percentage.",
+    "vlan": "The wrong VLAN that the ports are put in.",
+    "delay": "Time until the ports start working.",
+    "rate": "Extra rate at which the guest writes or sends data.",
+    "offset": "How far off the clock is.",
 }
 _TYPES: dict[parameters.Quantity, Any] = {
     parameters.SECONDS: DurationOrZero,
@@ -192,5 +192,5 @@ _Kinds: Any = entry_class(
 
 class Faults(_Kinds):  # type: ignore[misc]  # a class that is made at run time
     heal: DurationOrZero = 120.0
-    """Time without faults at the end of a run, in which the datacenter should recover and hosts
-    boot. Faults that would last longer end when it begins."""
+    """Fault-free time at the end of a run, for the datacenter to recover and hosts to boot. Faults
+    that are still active are healed when it starts."""

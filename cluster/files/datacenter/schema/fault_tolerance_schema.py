@@ -13,9 +13,10 @@ _DEFAULT = PairSettings()
 
 class FaultTolerance(Entry):
     interval: Duration = _DEFAULT.interval_s
-    """Time between two checkpoints."""
+    """Time between checkpoints."""
     timeout: Duration = _DEFAULT.timeout_s
-    """Silence after which the standby takes over, at least two intervals."""
+    """How long the primary can be silent before the standby takes over. Must be at least two
+    intervals."""
 
 
 FaultToleranceOrSwitch = Annotated[

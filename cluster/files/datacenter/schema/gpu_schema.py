@@ -14,14 +14,14 @@ _Count = Annotated[Whole, Limits(0, 64)]
 
 class Gpus(Entry):
     model: Annotated[str, Limits(1, 64)]
-    """Name of the GPU model, such as `a40`."""
+    """GPU model, such as `a40`."""
     passthrough: _Count = 0
-    """Number of GPUs that are passed through to one VM each."""
+    """Number of passthrough GPUs, each dedicated to one VM."""
     shared: _Count = 0
-    """Number of GPUs that VMs share."""
+    """Number of GPUs shared between VMs."""
 
     def check(self) -> None:
         if not self.passthrough + self.shared:
             raise InvalidInput(
-                "the number of GPUs is missing; write for example passthrough: 2, shared: 1"
+                "the number of GPUs is missing; for example, passthrough: 2, shared: 1"
             )

@@ -15,21 +15,20 @@ class SharedVolume(Entry):
     size: VolumeSize
     """Size of the shared volume."""
     datastore: Name | None = None
-    """Datastore of the volume. Default: the first of the file."""
+    """The volume's datastore. Default: the first one in the file."""
     thin: bool = True
     """Whether the volume is thin-provisioned."""
 
 
 class GuestCluster(Entry):
     name: Name
-    """Name of the guest cluster, and of its volume. No VM may have this name."""
+    """Name of the guest cluster and its volume. Must differ from all VM names."""
     vms: Names
-    """Members: names, patterns of groups, or wildcards. A VM is a member of one guest cluster at
-    most."""
+    """Member VMs: names, group patterns or wildcards. A VM can belong to only one guest cluster."""
     volume: SharedVolume = SharedVolume(size=DEFAULT_VOLUME_BYTES)
-    """The volume that the members share. Default: a thin volume of 40GiB."""
+    """The volume that the members share. Default: a 40GiB thin volume."""
     mode: Literal["failover", "together"] = "failover"
     """With `failover`, one member is active and the others stand by. With `together`, all members
     write."""
     takeover: Duration = DEFAULT_TAKEOVER_S
-    """Time for which a member's heartbeat is overdue before the others act, at least 1s."""
+    """How long a member's heartbeat can be overdue before the others act. Must be at least 1s."""

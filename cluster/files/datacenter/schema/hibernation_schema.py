@@ -22,9 +22,7 @@ def _times(value: object) -> tuple[int, ...]:
     assert isinstance(texts, list)
     for text in texts:
         if not isinstance(text, str):
-            raise InvalidInput(
-                f"{shown(text)} is not a time; write for example 20:00, or mon-fri 7:30"
-            )
+            raise InvalidInput(f"{shown(text)} is not a time; for example, 20:00 or mon-fri 7:30")
     return parse_times(texts)
 
 
@@ -38,14 +36,14 @@ Times = Annotated[tuple[int, ...], Parsed(_times, Annotated[list[str | int], Bef
 
 class Hibernation(Entry):
     at: Times = ()
-    """Time at which the VMs hibernate: every day (`20:00`), on one day (`sat 9:00`) or on several
-    (`mon-fri 20:00`). Or a list of such times."""
+    """When the VMs hibernate: every day (`20:00`), on one day (`sat 9:00`) or on several (`mon-fri
+    20:00`). Can also be a list of times."""
     wake_at: Times = ()
-    """Times at which the VMs wake, in the same form."""
+    """When the VMs wake up, in the same format."""
     idle: DurationOrZero = 0.0
-    """Time after which an idle VM hibernates, at least 1m. Default: never."""
+    """How long a VM must be idle before it hibernates, at least 1m. Default: never."""
     idle_load: PercentAboveZero = NO_PLAN.idle_percent
-    """Load below which a VM is idle."""
+    """A VM counts as idle below this load."""
     wake_on_request: Annotated[Literal["no", "yes", "always"], Before(_on_request, bool)] = "no"
-    """`yes` wakes a VM at the first request of a client, unless an operator has hibernated it.
-    `always` wakes it in any case."""
+    """`yes` wakes a VM on the first client request, unless an operator hibernated it. `always`
+    wakes it even then."""

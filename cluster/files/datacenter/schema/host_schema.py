@@ -39,7 +39,7 @@ def _dom0(value: object) -> object:
     if value == "none":
         return {"vcpus": 0, "memory": 0}
     if not isinstance(value, dict):
-        raise InvalidInput("write none, or a mapping such as {vcpus: 2, memory: 3GiB}")
+        raise InvalidInput("must be none, or a mapping such as {vcpus: 2, memory: 3GiB}")
     return value
 
 
@@ -54,9 +54,9 @@ def _power(value: object) -> tuple[tuple[float, ...], ...] | str:
     if isinstance(value, str) and value.isalpha():
         from fusion.base.names import suggestion
 
-        hint = suggestion(value, CLASSES, f"write {', '.join(CLASSES)}, or the watts")
+        hint = suggestion(value, CLASSES, f"use {', '.join(CLASSES)}, or specify the watts")
         raise InvalidInput(
-            f"{shown(value)} is not a CPU generation with a known power consumption; {hint}"
+            f"{shown(value)} is not a CPU generation with known power consumption; {hint}"
         )
     if isinstance(value, list) and value and all(isinstance(each, list) for each in value):
         return tuple(_curve(each) for each in value)
@@ -66,8 +66,8 @@ def _power(value: object) -> tuple[tuple[float, ...], ...] | str:
 def _curve(value: object) -> tuple[float, ...]:
     if not isinstance(value, list) or len(value) != POWER_POINTS:
         raise InvalidInput(
-            f"{shown(value)} is not a power curve; write {POWER_POINTS} numbers, the watts at "
-            "0, 10, ..., 100 % load, or the class of the processors, such as icelake"
+            f"{shown(value)} is not a power curve; specify {POWER_POINTS} numbers (the watts at "
+            "0, 10, ..., 100 % load), or a CPU generation such as icelake"
         )
     return tuple(_watts(each) for each in value)
 
@@ -75,7 +75,7 @@ def _curve(value: object) -> tuple[float, ...]:
 def _watts(value: object) -> float:
     watts = number(value)
     if isinstance(watts, bool) or not isinstance(watts, int | float) or not 0 <= watts < math.inf:
-        raise InvalidInput(f"{shown(value)} is not a number of watts; write 0 or more")
+        raise InvalidInput(f"{shown(value)} is not a number of watts; it must be 0 or more")
     return float(watts)
 
 
@@ -87,73 +87,74 @@ DEFAULT_MIGRATION_BPS = spec.HostSpec("", "", "", 1, 1, 0.0, 0).migration_bps
 
 class Nic(Entry):
     name: Name
-    """Name of the network card, such as `eth0`."""
+    """NIC name, such as `eth0`."""
     link: LinkRate = DEFAULT_LINK_BPS
-    """Speed of its link."""
+    """Link speed."""
     planes: Annotated[list[Literal["management", "storage", "migration"]], Before(listed)] = []
-    """Traffic that the card carries in addition to that of VMs, and that shares its bandwidth and
+    """Traffic the NIC carries besides VM traffic. It shares the NIC's bandwidth and is affected by
     its failures."""
 
 
 class Dom0(Entry):
     vcpus: Annotated[Whole, Limits(0, 1024)] = spec.Dom0().vcpus
-    """Number of CPUs that the management domain takes."""
+    """Number of CPUs reserved for the management domain."""
     memory: MemoryOrZero = spec.Dom0().memory_bytes
-    """Memory that the management domain takes. Include that of Ceph, vSAN or the ZFS cache."""
+    """Memory reserved for the management domain. Include memory used by Ceph, vSAN or the ZFS
+    cache."""
     measured: bool = False
-    """Whether `memory` is what the host used beyond its VMs in an export. Answers that lack memory
-    then say that part of it may be cache."""
+    """Whether `memory` is the host's own usage (excluding VMs) as recorded in an export. If so,
+    results that report a memory shortage point out that some of it may be cache."""
 
 
 class HostGroup(Entry):
     name: NamePattern
-    """Name of the host. A group needs a pattern with a running number, such as `"cna-{:02d}"`."""
+    """Host name. A group needs a pattern with a sequence number, such as `"cna-{:02d}"`."""
     cluster: Name | None = None
-    """Cluster of the hosts. Default: the only cluster."""
+    """Cluster the hosts belong to. Default: the only cluster."""
     count: Count = 1
     """Number of hosts in the group."""
     first: Annotated[Whole, Limits(0, 10**9)] = 1
-    """First running number in the names."""
+    """First sequence number used in the names."""
     rack: Name = "rack-1"
-    """Name of the rack. The hosts of a rack can fail together."""
+    """Rack name. Hosts in the same rack can go down together."""
     sockets: Annotated[Whole, Limits(1, 64)] = 1
     """Number of CPU sockets."""
     cores: Annotated[Whole, Limits(1, 1024)]
-    """Number of cores in each socket."""
+    """Cores per socket."""
     mhz: Annotated[list[CoreSpeed], Before(listed), Limits(1)] = [DEFAULT_MHZ]
-    """Clock speed of each core. The values of a list are assigned to the hosts of the group in
+    """Clock speed per core. If you give a list, its values are assigned to the group's hosts in
     turn."""
     memory: HostMemory
-    """Memory of each host, such as `128GiB`."""
+    """Memory per host, such as `128GiB`."""
     numa_nodes: Annotated[Whole, Limits(1, MOST_NODES)] = 1
     """Number of NUMA nodes, each with the same number of cores. See `fusion docs numa`."""
     nics: list[Nic] = [Nic(name="eth0")]
-    """Physical network cards (uplinks), which carry the traffic of VMs. Default: one card eth0 with
-    10Gbit/s."""
+    """Physical NICs (uplinks), which carry VM traffic. Default: one 10Gbit/s NIC named eth0."""
     dom0: Annotated[Dom0, Before(_dom0, Literal["none"])] = Dom0()
-    """CPUs and memory of the hypervisor's management domain, which VMs cannot use; or `none`."""
+    """CPUs and memory reserved for the hypervisor's management domain and unavailable to VMs, or
+    `none`."""
     cpu_generation: str = ""
-    """CPU generation, such as `broadwell`, `icelake`, `milan` or `kunpeng920`. It decides where VMs
-    can migrate. Hosts without one are compatible with each other."""
+    """CPU generation, such as `broadwell`, `icelake`, `milan` or `kunpeng920`. It determines where
+    VMs can migrate. Hosts without one are compatible with each other."""
     power: Annotated[tuple[tuple[float, ...], ...] | str, Parsed(_power, _WrittenPower)] = ()
-    """Power consumption in watts at 0, 10, ..., 100 % load: 11 numbers, or several such lists,
-    which are assigned to the hosts of the group in turn. Or a CPU generation such as `icelake`, for
-    an estimate. Default: not known."""
+    """Power consumption in watts at 0, 10, ..., 100 % load: a list of 11 numbers, or several lists
+    that are assigned to the group's hosts in turn. For an estimate, specify a CPU generation such
+    as `icelake` instead. Default: unknown."""
     migration_network: migration_schema.MigrationNetwork = DEFAULT_MIGRATION_BPS
-    """Bandwidth in each direction that the migrations of a host share."""
+    """Bandwidth in each direction, shared by all of a host's migrations."""
     networks: Annotated[list[Name], Limits(1)] | None = None
     """Names of the networks that the host is attached to. Default: all."""
     boot: DurationOrZero = 0.0
-    """Time from power-on until the host reports to the VRM, each time except at the launch.
-    Meanwhile the host is `booting`, and draws the power of an idle host."""
+    """Time from power-on until the host reports to the VRM, for every boot except at launch. During
+    this time the host is `booting` and draws idle power."""
     start: bool = True
-    """Whether the host is on at the launch. It can be switched on later."""
+    """Whether the host is powered on at launch. You can power it on later."""
     threads_per_core: processor_schema.ThreadsPerCore = 1
-    """2 for hyper-threading. See `fusion docs scheduling`."""
+    """Set to 2 for hyper-threading. See `fusion docs scheduling`."""
     scheduler: processor_schema.SchedulerOrSwitch = None
-    """Models the time slices of the CPU scheduler and the loss of caches: `true`, or its settings.
-    See `fusion docs scheduling`. Default: `false`."""
+    """Models the CPU scheduler's time slices and cache loss: `true`, or a mapping of settings. See
+    `fusion docs scheduling`. Default: `false`."""
     nested_paging_cost: processor_schema.NestedPagingCost = 0.0
-    """Extra time that memory accesses take for the second address translation."""
+    """Extra memory access time caused by second-level address translation."""
     gpus: gpu_schema.Gpus | None = None
-    """GPUs of each host. See `fusion docs gpus`."""
+    """GPUs in each host. See `fusion docs gpus`."""

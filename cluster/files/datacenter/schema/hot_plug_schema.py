@@ -13,8 +13,8 @@ from fusion.vms.hot_plug.spec import ScaleBounds, parse_bounds
 def _bounds(value: object) -> ScaleBounds | None:
     if isinstance(value, dict):
         raise InvalidInput(
-            "write the least and the most vCPUs of each VM, such as 2..8; the number of VMs does "
-            "not follow the load"
+            "specify the minimum and maximum vCPUs per VM, such as 2..8; the number of VMs "
+            "doesn't scale with the load"
         )
     return None if value is None else parse_bounds(value)
 

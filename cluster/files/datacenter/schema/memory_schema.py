@@ -37,7 +37,7 @@ def _reservation(value: object) -> Reservation:
         if decimal_comma(value) or "; did you mean" in str(error):
             raise
         problem, _, _ = str(error).partition(";")
-        raise InvalidInput(f"{problem}; write for example 3GiB or 100%") from None
+        raise InvalidInput(f"{problem}; for example, 3GiB or 100%") from None
 
 
 def _ratio(value: object) -> object:
@@ -53,14 +53,15 @@ Ratio = Annotated[Number, Limits(1, MOST_MEMORY_RATIO), Before(_ratio, PercentTe
 
 class MemoryOvercommit(Entry):
     ratio: Ratio = DEFAULT_MEMORY_RATIO
-    """Memory of the VMs as a multiple of the memory of their host. `200%` is the same as `2`.
-    It is 1 if only `restart_ratio` or `counts` is written."""
+    """Total VM memory as a multiple of host memory. `200%` is the same as `2`. If you set only
+    `restart_ratio` or `counts`, the ratio is 1."""
     restart_ratio: Ratio | None = None
-    """A higher ratio for failovers alone. Reservations must still fit. Default: the same
-    as for any start."""
+    """A higher ratio that applies only to failovers. Reservations must still fit. Default: the same
+    as for any other start."""
     counts: Literal["configured", "used"] = "configured"
-    """The memory that a VM takes of its host. `used` is its `memory_used`, and at least its
-    reservation; a VM without that key counts in full. Both ratios apply to this memory."""
+    """How much of a VM's memory counts against its host. `used` counts its `memory_used`, but no
+    less than its reservation; a VM without that key counts in full. Both ratios apply to this
+    amount."""
 
     @classmethod
     def prepared(cls, written: dict[Any, Any]) -> dict[Any, Any]:
@@ -70,8 +71,8 @@ class MemoryOvercommit(Entry):
     def check(self) -> None:
         if self.restart_ratio is not None and self.restart_ratio < self.ratio:
             raise InvalidInput(
-                f"restart_ratio {self.restart_ratio:g} is below ratio {self.ratio:g}; write at "
-                "least that, or leave it out"
+                f"restart_ratio {self.restart_ratio:g} is below ratio {self.ratio:g}; increase "
+                "it, or remove it"
             )
 
     @property

@@ -54,7 +54,7 @@ def _part(value: object) -> Part:
         if decimal_comma(value):
             raise
         raise InvalidInput(
-            f"{shown(value)} is not a part of a memory; write for example 400MiB or 10%"
+            f"{shown(value)} is not a memory size or share; for example, 400MiB or 10%"
         ) from None
     if part == Part():
         raise InvalidInput(f"{shown(value)} is too small; it must be above 0")
@@ -71,7 +71,7 @@ def _migration_network(value: object) -> float:
         raise InvalidInput(f"{error}, or {UNLIMITED}") from None
     if rate_bps <= 0:
         raise InvalidInput(
-            f"{shown(value)} is too small: nothing would ever migrate; write for example "
+            f"{shown(value)} is too small: nothing would ever migrate; use a rate such as "
             f"10Gbit/s, or {UNLIMITED}"
         )
     return rate_bps
@@ -81,8 +81,8 @@ def _downtime(value: object) -> float:
     downtime_s = quantity(parse_duration)(value)
     if downtime_s <= 0:
         raise InvalidInput(
-            f"{shown(value)} leaves no time to send the last pages, so that no migration would "
-            "end; write for example 300ms"
+            f"{shown(value)} leaves no time to send the last pages, so migrations would never "
+            "finish; use a value such as 300ms"
         )
     return downtime_s
 
@@ -105,12 +105,12 @@ class MemoryMix(Entry):
 
 class MemoryWrites(Entry):
     set: Annotated[Part, Parsed(_part, SizeText | ShareText)]
-    """Size or share of the memory whose pages are written."""
+    """Size or share of the memory being written to."""
     rate: ByteRate
-    """Bytes written per second. A page counts as often as it is written."""
+    """Bytes written per second. A page counts every time it is written."""
     order: Literal["random", "sequential"] = "random"
-    """Order of the writes. A `sequential` writer repeats no page until it has written the whole
-    set, so a migration has more to send again."""
+    """Write order. A `sequential` writer goes through the whole set before repeating a page, so a
+    migration has more to resend."""
 
 
 class MemoryProfile(Entry):
@@ -122,64 +122,64 @@ class MemoryProfile(Entry):
         code=_MEMORY.mix.code,
         random=_MEMORY.mix.random,
     )
-    """Content of the other pages, in shares that add up to 100 %. Default:
-    `{repetitive: 20%, text: 30%, code: 30%, random: 20%}`."""
+    """Content of the remaining pages, as shares that add up to 100 %. Default: `{repetitive: 20%,
+    text: 30%, code: 30%, random: 20%}`."""
     writes: Annotated[list[MemoryWrites], Limits(most=16)] = []
-    """Sets of pages that the guest keeps writing."""
+    """Sets of pages that the guest keeps writing to."""
     idle: Proportion = _MEMORY.idle_share
-    """Share of the write rates that applies without CPU load. The rates rise to 100 % with the
-    load."""
+    """Share of the write rates that applies when the CPU is idle. The rates rise to 100 % as the
+    load increases."""
     idle_need: Proportion = _MEMORY.idle_need
-    """Share of its memory that the guest needs without load. See `fusion docs memory`."""
+    """Share of its memory that the guest needs when idle. See `fusion docs memory`."""
     busy_need: Proportion = _MEMORY.busy_need
     """Share of its memory that the guest needs at full load."""
     intensity: Proportion = _MEMORY.intensity
-    """Share of its processor time that the guest waits for memory on its own NUMA node. The
-    profiles `database` and `java-heap` have 30 %, and `memory-hog` has 60 %. See
-    `fusion docs numa`."""
+    """Share of its CPU time that the guest spends waiting for memory on its own NUMA node. This is
+    30 % for the `database` and `java-heap` profiles, and 60 % for `memory-hog`. See `fusion docs
+    numa`."""
 
 
 class MigrationRate(Entry):
     floor: Rate
-    """Rate of the first round."""
+    """Transfer rate for the first round."""
     step: Rate
-    """Each later round is sent as fast as pages were written in the round before, plus this
+    """Each later round is sent at the rate that pages were written in the previous round, plus this
     step."""
     ceiling: Rate
-    """Highest rate."""
+    """Maximum rate."""
 
 
 class Migration(Entry):
     compression: Literal["zstd", "lz4", "none"] = "zstd"
-    """Compression of memory pages."""
+    """Compression method for memory pages."""
     threads: Annotated[Whole, Limits(1, 64)] = _SETTINGS.compression_threads
-    """Number of compression threads. They use processor time of the host."""
+    """Number of compression threads. They use host CPU time."""
     downtime: Annotated[float, Parsed(_downtime, DurationText)] = _SETTINGS.downtime_s
     """The guest is paused once the remaining pages can be sent within this time."""
     rounds: Annotated[Whole, Limits(1, 1000)] = _SETTINGS.rounds
-    """Number of copy rounds after which `no_convergence` applies."""
+    """Number of copy rounds before `no_convergence` applies."""
     sent_limit: Annotated[Number, Limits(1, 1000)] = _SETTINGS.sent_share
     """`no_convergence` also applies once this multiple of the VM's memory has been sent."""
     no_convergence: Literal["auto-converge", "stop-and-copy", "give-up"] = "auto-converge"
-    """Action when pages are written faster than they are sent. `auto-converge` slows the guest down
-    in steps, `stop-and-copy` pauses it for as long as needed, and `give-up` leaves it on its
-    host."""
+    """What to do when pages are written faster than they can be sent. `auto-converge` gradually
+    throttles the guest, `stop-and-copy` pauses it for as long as needed, and `give-up` leaves it on
+    its host."""
     skip_hot: bool = _SETTINGS.skip_hot
-    """Pages that are written again before their turn wait for the next round."""
+    """Defers a page to the next round if it is written again before its turn."""
     stream: LinkRate | None = None
-    """Highest payload rate of one migration, also in its pause. Other migrations can use the rest
-    of the link. Default: no limit."""
+    """Maximum payload rate for a single migration, even while the guest is paused. Other migrations
+    can use the rest of the link. Default: no limit."""
     overhead: DurationOrZero = _SETTINGS.overhead_s
-    """Time for which a migration holds its slots before it copies, while the guest runs."""
+    """How long a migration holds its slots before it starts copying. The guest keeps running."""
     rate: MigrationRate | None = None
     """An adaptive transfer rate."""
     per_host: Annotated[Whole, Limits(1, 1000)] = _SETTINGS.per_host
-    """Simultaneous migrations of a host, incoming and outgoing together. Further ones wait."""
+    """Maximum concurrent migrations per host, incoming and outgoing combined. Any others have to
+    wait."""
     per_cluster: Annotated[Whole, Limits(1, 100_000)] | None = None
-    """Number of simultaneous migrations in the cluster. Default: no limit."""
+    """Maximum concurrent migrations in the cluster. Default: no limit."""
 
 
 class DataPlane(Entry):
     sample: Proportion = DEFAULT_SAMPLE
-    """Share of the migrated pages that a launched datacenter really generates, sends and
-    compares."""
+    """Share of migrated pages that a launched datacenter actually generates, sends and compares."""

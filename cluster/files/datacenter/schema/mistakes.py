@@ -69,7 +69,7 @@ def place_of(path: Path) -> str:
 
 
 def did_you_mean(
-    written: str, possible: Collection[str], label: str = "possible", *, after_list: str = ""
+    written: str, possible: Collection[str], label: str = "choices", *, after_list: str = ""
 ) -> str:
     """Return the end of a sentence with the name that is misspelt, or with all ``possible``.
 
@@ -78,10 +78,10 @@ def did_you_mean(
     if corrected := correction(written, possible):
         return corrected
     if not possible:
-        return "there is none"
+        return "none are defined"
     names = list(dict.fromkeys(possible))
     if len(names) > MOST_NAMES:
-        listed = f"{label} for example: {', '.join(names[:MOST_SHOWN])}"
+        listed = f"{label} (among others): {', '.join(names[:MOST_SHOWN])}"
     else:
         listed = f"{label}: {', '.join(names)}"
     return f"{listed}; {after_list}" if after_list else listed
@@ -90,9 +90,7 @@ def did_you_mean(
 def correction(written: str, possible: Collection[str]) -> str:
     """Return the end of a sentence with what ``written`` probably means; empty without a guess."""
     if "," in written and {each.strip() for each in written.split(",")} <= {*possible}:
-        return (
-            f"write one of them, or where several are possible, write them as a list: [{written}]"
-        )
+        return f"specify just one, or use a list if the key accepts several: [{written}]"
     close = closest(written, possible)
     if close and (is_misspelt(written, close) or len(possible) > MOST_NAMES):
         return f"did you mean {close}?"
@@ -137,7 +135,7 @@ def _is_left_to_base(flaw: Flaw) -> bool:
 
 
 #: Meaning of the key that selects those of an entry.
-_CHOICES: dict[str | int, str] = {"workload": "a kind of workload", "admission": "a policy"}
+_CHOICES: dict[str | int, str] = {"workload": "a workload kind", "admission": "a policy"}
 
 
 def _sentence(
@@ -148,11 +146,11 @@ def _sentence(
     example = _fitted_example(path, document, value) or _example(path, examples)
     if path == ("faults",) and flaw.kind == "mapping" and isinstance(value, list):
         return (
-            "faults: a list of planned faults belongs in an experiment, whose datacenter: names "
-            f"this file. Here are only random faults{example}"
+            "faults: planned faults belong in an experiment whose datacenter: key points to this "
+            f"file. This section is for random faults only{example}"
         )
     if value is None:
-        return f"{place_of(path) or 'the file'}: empty; write a value, or leave the key out"
+        return f"{place_of(path) or 'the file'}: empty; add a value, or remove the key"
     match flaw.kind:
         case "sentence":
             text = str(flaw.details["sentence"])
@@ -163,17 +161,19 @@ def _sentence(
         case "key":
             text = "this key is not text; put it in quotes"
         case "kind":
-            what = _CHOICES.get(path[-2], "a kind of distribution")
+            what = _CHOICES.get(path[-2], "a distribution kind")
             hint = did_you_mean(str(value), flaw.details["possible"])
             text = f"{shown(str(value))} is not {what}; {hint}"
         case "list" if isinstance(value, dict) and _is_by_names(value):
-            text = f"entries by their names; write a list, with the name in each entry{example}"
+            text = (
+                f"expected a list, not a mapping by name; put the name inside each entry{example}"
+            )
         case "list" if isinstance(value, dict):
-            text = f"one entry without a list; begin it with a dash{example}"
+            text = f"expected a list, not a single entry; start it with a dash{example}"
         case "mapping" if isinstance(value, list) and not path:
             text = (
-                "the file is a list; write its keys without a dash before them, or convert an "
-                "export with 'fusion import'"
+                "the file is a list; remove the dashes before its keys or, if it is an export, "
+                "convert it with 'fusion import'"
             )
         case _:
             text = f"{shown(value)} {_describe_flaw(flaw, example)}"
@@ -197,17 +197,15 @@ def _example_of_nics(document: object, value: object) -> str:
     names = [name for entry in entries if isinstance(name := entry.get("name"), str)]
     if not names:
         return ""
-    return f"; write for example nics: [{{port_group: {value if value in names else names[0]}}}]"
+    return f"; for example, nics: [{{port_group: {value if value in names else names[0]}}}]"
 
 
 def _example_of_storage(value: object) -> str:
     """Return the end of a sentence with an example of the kind of storage that ``value`` names."""
     if found := re.search("ceph|rbd|vsan", _SHORT.repr(value).lower()):
         pools = EXAMPLES["storage.pools"].replace("ceph", "vsan" if found[0] == "vsan" else "ceph")
-        return (
-            f"; write for example storage: {{pools: {pools}}} (disks is the raw space of each host)"
-        )
-    return f"{_example(('storage',), EXAMPLES)} (a SAN or NAS is an array, and in no rack)"
+        return f"; for example, storage: {{pools: {pools}}} (disks is the raw space per host)"
+    return f"{_example(('storage',), EXAMPLES)} (a SAN or NAS is an array, and isn't in a rack)"
 
 
 def _is_by_names(entries: dict[object, object]) -> bool:
@@ -218,12 +216,12 @@ def _meant_key(path: Path, keys: Collection[str], top: type[Entry] | None) -> st
     """Return the end of a sentence with the key or the place that was meant, or with all keys."""
     from cluster.files.datacenter.schema.unknown_keys import hint  # only mistakes need it
 
-    return hint(path, keys, top) or suggest_key(str(path[-1]), keys, "possible here")
+    return hint(path, keys, top) or suggest_key(str(path[-1]), keys, "valid keys")
 
 
 def suggest_key(key: str, keys: Collection[str], label: str) -> str:
     """Return ``did_you_mean`` for a key, and what to do if none of the ``keys`` is meant."""
-    return did_you_mean(key, keys, label, after_list="if none fits, leave it out")
+    return did_you_mean(key, keys, label, after_list="if none of these fits, remove it")
 
 
 def _describe_flaw(flaw: Flaw, example: str) -> str:
@@ -234,15 +232,15 @@ def _describe_flaw(flaw: Flaw, example: str) -> str:
         case "number":
             return f"is not a number{example}"
         case "switch":
-            beside = "; write true, and further settings beside this key"
-            return f"is neither true nor false{beside if isinstance(flaw.value, dict) else ''}"
+            beside = "; set it to true, and put other settings next to this key"
+            return f"is not true or false{beside if isinstance(flaw.value, dict) else ''}"
         case "text":
             return _not_text(flaw.value, example)
         case "list":
             return f"is not a list; start each entry with a dash{example}"
         case "mapping":
             keys = ", ".join(flaw.details.get("possible", ()))
-            pairs = f"; write key: value pairs{f' with the keys {keys}' if keys else ''}"
+            pairs = f"; use key: value pairs{f' with the keys {keys}' if keys else ''}"
             others = (
                 f"; its keys are {keys}"
                 if example and keys and isinstance(flaw.value, list)
@@ -250,16 +248,16 @@ def _describe_flaw(flaw: Flaw, example: str) -> str:
             )
             return f"is not a mapping{example or pairs}{others}"
         case "choice":
-            return f"is not possible; {_meant_choice(flaw)}"
+            return f"is not valid; {_meant_choice(flaw)}"
         case "above":
             return f"is too small; it must be above {flaw.details['limit']:g}"
         case "least":
-            return f"is too small; write at least {flaw.details['limit']:g}"
+            return f"is too small; it must be at least {flaw.details['limit']:g}"
         case "most":
-            return f"is too large; write at most {flaw.details['limit']:g}"
+            return f"is too large; it must be at most {flaw.details['limit']:g}"
         case "empty":
             return f"is empty{example}"
-    return f"is too long; at most {flaw.details['limit']:g} are possible"
+    return f"is too long; the maximum length is {flaw.details['limit']:g}"
 
 
 def _meant_choice(flaw: Flaw) -> str:
@@ -268,22 +266,25 @@ def _meant_choice(flaw: Flaw) -> str:
     if (meant := _USUAL_WORDS.get(written)) in possible:
         return f"did you mean {meant}?"
     if flaw.path[-1] == "restart_priority" and written in _NEVER:
-        return "for no restart, write ha: false in place of this key"
+        return "to disable restarts, use ha: false instead of this key"
     if "pools" in flaw.path and means_stretching(written):
         return STRETCHED_POOL
     if flaw.path[-1] == "platform" and (lacking := not_modelled(written)):
         return lacking
     *first, last = possible
-    return f"write {', '.join(first)} or {last}" if first else f"write {last}"
+    return f"use {', '.join(first)} or {last}" if first else f"use {last}"
 
 
 def _not_text(value: object, example: str) -> str:
     if isinstance(value, list):
-        return f"is a list; write one value, and another entry for each further one{example}"
+        return (
+            "is a list; specify one value, and add a separate entry for each of the "
+            f"others{example}"
+        )
     if isinstance(value, dict) and any(value.values()):  # text in braces has only keys
-        return f"is a mapping{example or '; write a single name or word'}"
+        return f"is a mapping{example or '; use a single name or word'}"
     if example:  # a number is more often misplaced than a name
-        return f"is not text{example}, or put it in quotes if it is meant as text"
+        return f"is not text{example}, or put it in quotes if you meant it as text"
     return "is not text; put it in quotes"
 
 
@@ -293,7 +294,7 @@ def _example(path: Path, examples: Mapping[str, str]) -> str:
     last = keys[-1] if keys else ""
     for wanted in (".".join(keys), ".".join(keys[-2:]), last, ".".join([*keys[-2:-1], "*"])):
         if wanted in examples:
-            return f"; write for example {keys[-1]}: {examples[wanted]}"
+            return f"; for example, {keys[-1]}: {examples[wanted]}"
     return ""
 
 

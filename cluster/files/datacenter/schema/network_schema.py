@@ -58,10 +58,10 @@ class Switch(VlanEntry):
     vlans: VlanList = "1-4094"
     """VLANs that the switch carries, such as `1-5,9`."""
     uplinks: Annotated[Names, Limits(1)] | None = None
-    """Names of the network cards of the hosts that the switch uses. Default: all."""
+    """Names of the host NICs that the switch uses. Default: all."""
     bonding: Annotated[Literal["active-backup", "balanced"], Before(lower)] = "active-backup"
-    """NIC teaming: one uplink is active and the others stand by, or the ports are balanced over all
-    uplinks."""
+    """NIC teaming: either one uplink is active and the others are on standby, or ports are balanced
+    across all uplinks."""
 
 
 class RateLimit(Entry):
@@ -83,12 +83,12 @@ Limit = Annotated[RateLimit, Before(_limit, RateText | None)]
 
 class Bandwidth(Entry):
     sent: Limit = RateLimit()
-    """Limit of the traffic that the VM sends: a rate, or average, peak and burst. Default: no
+    """Limit on the VM's outbound traffic: a single rate, or average, peak and burst. Default: no
     limit."""
     received: Limit = RateLimit()
-    """Limit of the traffic that the VM receives, in the same form. Default: no limit."""
+    """Limit on the VM's inbound traffic, in the same format. Default: no limit."""
     priority: Whole = LAST_PRIORITY
-    """Priority on a congested uplink, from 2, which is served first, to 7."""
+    """Priority on a congested uplink, from 2 (highest) to 7."""
     weight: Whole = USUAL_WEIGHT
     """Weight on a congested uplink, from 1 to 100."""
 
@@ -105,29 +105,31 @@ class PortGroup(VlanEntry):
     name: Name
     """Unique name of the port group."""
     switch: Name | None = None
-    """Distributed switch of the port group. Default: the only switch."""
+    """Distributed switch that the port group is on. Default: the only switch."""
     vlan: VlanList | None = None
-    """VLAN of the ports, whose VMs see no tags; 0 for untagged frames. A port group needs `vlan`,
-    `trunk` or `subnet`."""
+    """VLAN for the ports, or 0 for untagged frames. The VMs don't see the tags. A port group needs
+    `vlan`, `trunk` or `subnet`."""
     trunk: VlanList | None = None
-    """In place of `vlan`: several VLANs with tags, such as `1-5,9`."""
+    """Instead of `vlan`: several tagged VLANs, such as `1-5,9`."""
     native: Whole | None = None
-    """VLAN of the untagged frames of a trunk."""
+    """VLAN for untagged frames on a trunk."""
     subnet: Name | None = None
-    """In place of `vlan`: the subnet whose VLAN and addresses the ports get."""
+    """Instead of `vlan`: the subnet that provides the ports' VLAN and addresses."""
     binding: Annotated[Literal["static", "dynamic"], Before(lower)] = "static"
-    """A `static` port exists as long as its VM, a `dynamic` one while the VM is on."""
+    """A `static` port exists as long as its VM does, and a `dynamic` port only while the VM is
+    powered on."""
     bandwidth: Annotated[Bandwidth, Before(_bandwidth, RateText)] = Bandwidth()
-    """Traffic shaping of each port: one rate for both directions, or its settings. See
+    """Traffic shaping for each port: one rate for both directions, or a mapping of settings. See
     `fusion docs bandwidth`. Default: no limit."""
     dhcp_isolation: bool = False
-    """Keeps VMs from serving DHCP."""
+    """Prevents VMs from acting as DHCP servers."""
     ip_mac_binding: bool = False
-    """Lets VMs use only the addresses of their ports. Not possible for trunks."""
+    """Restricts VMs to the addresses of their ports. Not available on trunks."""
     arp_suppression: ArpSuppression = 0
-    """Limit of each port's ARP broadcasts in kbit/s, up to 1024. `true` is 2, and 0 is no limit."""
+    """Per-port limit on ARP broadcasts in kbit/s, up to 1024. `true` means 2, and 0 means no
+    limit."""
     ip_suppression: IpSuppression = 0
-    """Limit of each port's other broadcasts in kbit/s, up to 1024. `true` is 10, and 0 is no
+    """Per-port limit on other broadcasts in kbit/s, up to 1024. `true` means 10, and 0 means no
     limit."""
 
 
@@ -135,37 +137,38 @@ class Subnet(Entry):
     name: Name
     """Name of the subnet."""
     vlan: Whole
-    """VLAN of the subnet."""
+    """The subnet's VLAN."""
     network: Network
     """IPv4 network, such as `10.0.10.0/24`."""
     gateway: GatewayAddress | None = None
-    """Address of the gateway. With `none`, the subnet reaches no other subnet. Default: the first
+    """Gateway address. With `none`, the subnet can't reach other subnets. Default: the first
     address."""
     reserved: Annotated[list[AddressRange], Before(words)] = []
-    """Addresses that are not given to VMs, such as `10.0.10.2-10.0.10.9`."""
+    """Addresses that are never assigned to VMs, such as `10.0.10.2-10.0.10.9`."""
 
 
 class PhysicalSwitch(VlanEntry):
     name: Name
     """Name of the physical switch."""
     racks: Names = []
-    """Racks whose hosts the switch connects. The switches without racks connect the arrays, the
-    VRM, the users and the arbiter; if each has racks, all switches do."""
+    """Racks whose hosts are connected to this switch. The arrays, the VRM, the users and the
+    witness (`arbiter`) connect to the switches without racks, or to all switches if every one has
+    racks."""
     connected_to: Names = []
-    """Switches that it has cables to. They must stand above it in the list."""
+    """Switches that this one is cabled to. They must come earlier in the list."""
     vlans: VlanList | None = None
     """VLANs that the switch carries. Default: all."""
 
 
 class MirrorTarget(Entry):
     port: NameInAnyScript | None = None
-    """Port or VM that gets the copies."""
+    """Port or VM that receives the copies."""
     vlan: Whole | None = None
-    """VLAN into which the copies are sent."""
+    """VLAN to send the copies to."""
     address: Address | None = None
-    """IPv4 address to which the copies are sent in a tunnel."""
+    """IPv4 address to tunnel the copies to."""
     session: Whole = 1
-    """Number of that tunnel."""
+    """Session number of that tunnel."""
 
 
 def _target(value: object) -> object:
@@ -187,68 +190,67 @@ class Mirror(Entry):
     sources: Annotated[list[NameInAnyScript], Before(words), Limits(1)]
     """Ports or VMs whose traffic is copied."""
     to: Annotated[MirrorTarget, Before(_target, str | int)]
-    """Destination of the copies: a port, a VLAN or an address."""
+    """Where to send the copies: a port, a VLAN or an address."""
     directions: Annotated[list[Literal["in", "out"]], Before(lower_words), Limits(1)] = [
         "in",
         "out",
     ]
-    """Directions of the traffic that is copied."""
+    """Traffic directions to copy."""
 
 
 class FirewallRule(Entry):
     direction: TrafficDirection = "in"
     """`in` for connections that others open to the host, `out` for those that the host opens."""
     planes: Annotated[list[Text], Before(lower_words)] = []
-    """Kinds of traffic: `management`, `storage`, `migration` or `service`. Default: all."""
+    """Traffic types: `management`, `storage`, `migration` or `service`. Default: all."""
     peers: Texts = []
-    """Names or patterns of hosts and arrays, or `vrm`, `arbiter` or `gateway`. Default: all."""
+    """Host and array names or patterns, or `vrm`, `arbiter` or `gateway`. Default: all."""
     action: Action = "refuse"
-    """Action on a connection that matches the rule."""
+    """What to do with a connection that matches the rule."""
 
 
 class Firewall(Entry):
     hosts: Annotated[Texts, Limits(1)]
-    """Names or patterns of the hosts that have this firewall."""
+    """Names or patterns of the hosts that use this firewall."""
     rules: Annotated[list[FirewallRule], Before(listed)]
-    """Rules, of which the first that matches decides. A connection that matches no rule passes."""
+    """Firewall rules; the first match wins. Connections that don't match any rule are allowed."""
 
 
 class Networks(Entry):
     switches: Annotated[list[Switch], Before(listed), Limits(1)] = [Switch(name="production")]
     """Distributed switches. Default: one switch named production."""
     port_groups: Annotated[list[PortGroup], Before(listed)] = []
-    """Settings that the ports of VMs share. Network cards without a `port_group` are in the port
-    group `default`."""
+    """Shared settings for VM ports. NICs without a `port_group` are in the `default` port group."""
     subnets: Annotated[list[Subnet], Before(listed)] = []
-    """IPv4 subnets, from which VMs get their addresses."""
+    """IPv4 subnets that VMs get their addresses from."""
     physical_switches: Annotated[list[PhysicalSwitch], Before(listed), Limits(1)] | None = None
-    """Physical switches, to which the uplinks of hosts lead. Default: one for each rack, and one
-    that connects these."""
+    """Physical switches that host uplinks connect to. Default: one per rack, plus one that links
+    them."""
     mirrors: Annotated[list[Mirror], Before(listed)] = []
-    """Port mirrors, which copy the traffic of ports."""
+    """Port mirrors, which copy port traffic."""
     firewalls: Annotated[list[Firewall], Before(listed)] = []
-    """Firewalls of hosts, for their connections with other hosts, arrays and the VRM."""
+    """Host firewalls, which filter connections with other hosts, arrays and the VRM."""
 
 
 class SecurityRule(Entry):
     direction: TrafficDirection = "in"
-    """Direction of the connection, as the VM sees it."""
+    """Direction of the connection, from the VM's point of view."""
     protocol: Annotated[Literal["tcp", "udp", "icmp"], Before(lower)] | None = None
-    """Protocol of the connection. Default: all."""
+    """Protocol to match. Default: all."""
     ports: Text | None = None
     """One port such as `80`, or a range such as `8000-8080`. Default: all."""
     peer: Text | None = None
     """The other end: a security group, or an IPv4 address or network such as `10.0.0.0/8`. Default:
     all."""
     action: Action = "allow"
-    """Action on a connection that matches the rule."""
+    """What to do with a connection that matches the rule."""
 
 
 class SecurityGroup(Entry):
     name: Name
     """Name of the security group."""
     rules: Annotated[list[SecurityRule], Before(listed)] = []
-    """Rules, of which the first that matches decides."""
+    """Firewall rules; the first match wins."""
 
 
 class Vnic(Entry):
@@ -256,14 +258,14 @@ class Vnic(Entry):
     """Name of a network that the host must be attached to. Required without a distributed
     switch. It doesn't select a port group; `port_group` does."""
     kind: Annotated[Literal["virtio", "vmdq", "sr-iov", "emulated"], Before(lower)] = "virtio"
-    """Type of the virtual network card."""
+    """Virtual NIC type."""
     queues: Annotated[Whole, Limits(1, 8)] = 1
-    """Number of queues of a `virtio` card."""
+    """Number of queues on a `virtio` NIC."""
     port_group: Name | None = None
-    """Port group of the card on the distributed switch. Default: the port group named default."""
+    """The NIC's port group on the distributed switch. Default: the port group named default."""
     address: Address | None = None
-    """Fixed IPv4 address in the subnet of the port group. Default: a free address."""
+    """Static IPv4 address in the port group's subnet. Default: a free address."""
     ip_mac_binding: bool | None = None
-    """Lets the VM use only the addresses of this port. Default: the setting of the port group."""
+    """Restricts the VM to this port's addresses. Default: the port group's setting."""
     security_groups: Names = []
-    """Names of the security groups of the card."""
+    """Names of the NIC's security groups."""

@@ -109,9 +109,7 @@ def _suppression(default_kbps: int) -> Parsed:
             value = f"{value} kbit/s"
         kbps = parse_rate(value) / 1000
         if 0 < kbps < 1 or kbps != round(kbps):
-            raise InvalidInput(
-                f"{shown(value)} is not a whole number of kbit/s; write for example 10"
-            )
+            raise InvalidInput(f"{shown(value)} is not a whole number of kbit/s; for example, 10")
         return round(kbps)
 
     return Parsed(validate, RateText | bool)

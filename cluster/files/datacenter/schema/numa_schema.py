@@ -19,7 +19,7 @@ def _numbers(value: object, most: int) -> tuple[int, ...]:
     if not parts or any(
         isinstance(part, bool) or not isinstance(part, int | str) for part in parts
     ):
-        raise InvalidInput(f"{shown(value)} is not a list of numbers; write for example 0-3,8")
+        raise InvalidInput(f"{shown(value)} is not a list of numbers; for example, 0-3,8")
     return parse_numbers(",".join(map(str, parts)), most)
 
 
@@ -40,9 +40,9 @@ def _binding(value: object) -> object:
 
 class Numa(Entry):
     nodes: Annotated[tuple[int, ...], Parsed(_nodes, _Numbers)] = ()
-    """NUMA nodes of the host to which the VM is bound, such as `0` or `0-1`."""
+    """Host NUMA nodes to bind the VM to, such as `0` or `0-1`."""
     cpus: Annotated[tuple[int, ...], Parsed(_cpus, _Numbers)] = ()
-    """Physical CPUs to which the VM is bound, such as `0-3,8`."""
+    """Physical CPUs to bind the VM to, such as `0-3,8`."""
     virtual_nodes: Annotated[Whole, Limits(1, MOST_NODES)] | None = None
     """Number of NUMA nodes that the guest sees. Default: chosen automatically."""
 

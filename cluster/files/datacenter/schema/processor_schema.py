@@ -20,17 +20,17 @@ from fusion.units import format_duration
 def _time_slice(duration_s: float) -> float:
     if not spec.LEAST_RUN_S <= duration_s <= spec.LONGEST_SLICE_S:
         raise InvalidInput(
-            f"{format_duration(duration_s)} is out of range for a time slice; write 1ms to 1s"
+            f"a time slice of {format_duration(duration_s)} is out of range; it must be between "
+            "1ms and 1s"
         )
     return duration_s
 
 
 class Scheduler(Entry):
     time_slice: Annotated[Duration, After(_time_slice)] = spec.TIME_SLICE_S
-    """Time for which a vCPU runs before another one gets its turn, from 1ms to 1s."""
+    """How long a vCPU runs before another one gets its turn, from 1ms to 1s."""
     cache_loss: Proportion = spec.CACHE_LOSS
-    """Extra time that memory accesses take for a vCPU that changes between processors, and so loses
-    its caches."""
+    """Extra memory access time for a vCPU that moves between CPUs and loses its caches."""
 
 
 SchedulerOrSwitch = Annotated[Scheduler | None, switch("scheduler", "{time_slice: 30ms}")]

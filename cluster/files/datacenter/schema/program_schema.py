@@ -32,14 +32,15 @@ def _text(value: object) -> object:
 def _list(value: object) -> object:
     if isinstance(value, str):
         raise InvalidInput(
-            "a command is a list, since no shell reads it; write for example [etcd, --name, a]"
+            "a command must be a list, because it isn't run through a shell; for example, [etcd, "
+            "--name, a]"
         )
     return value
 
 
 def _named(command: list[str]) -> list[str]:
     if not command[0]:
-        raise InvalidInput("the first word names the program, and is empty")
+        raise InvalidInput("the first item is the program name, and can't be empty")
     return command
 
 
@@ -52,14 +53,14 @@ def _variable(name: str) -> str:
 def _path(path: str) -> str:
     parts = PurePosixPath(path).parts
     if not parts or path.startswith("/") or ".." in parts or "\0" in path:
-        raise InvalidInput(f"{shown(path)} is not a path inside DATA; write for example redis.conf")
+        raise InvalidInput(f"{shown(path)} is not a path inside DATA; for example, redis.conf")
     return path
 
 
 def _target(value: object) -> str:
     found = _TARGET.fullmatch(value) if isinstance(value, str) else None
     if found is None or not 0 < int(found[1]) < 65536:
-        raise InvalidInput(f"{shown(value)} is not a VM with a port; write for example db-1:5432")
+        raise InvalidInput(f"{shown(value)} is not a VM and port; for example, db-1:5432")
     return found[0]
 
 
@@ -71,7 +72,7 @@ def _url(value: object) -> str:
         is_url = False
     if not is_url or not re.fullmatch("[!-~]+", str(value)):
         raise InvalidInput(
-            f"{shown(value)} is not a plain HTTP URL; write for example http://web-1:8080/health"
+            f"{shown(value)} is not a plain HTTP URL; for example, http://web-1:8080/health"
         )
     return str(value)
 
@@ -81,9 +82,7 @@ def _own_url(value: object) -> str:
     text = str(value).removeprefix("http://${ADDRESS}").removeprefix("http://${VM}")
     found = _PORT_AND_PATH.fullmatch(text)
     if found is None or not 0 < int(found[1]) < 65536:
-        raise InvalidInput(
-            f"{shown(value)} is not a port with a path; write for example 8008/health"
-        )
+        raise InvalidInput(f"{shown(value)} is not a port and path; for example, 8008/health")
     return words.check(f"http://${{ADDRESS}}:{found[1]}{found[2] or '/'}", words.OF_VMS)
 
 
@@ -100,20 +99,20 @@ ClientEnvironment = dict[Annotated[str, After(_variable)], ClientText]
 def _check_one_way(entry: Ready | Probe, example: str) -> None:
     ways = [key for key in ("run", "tcp", "http") if getattr(entry, key) is not None]
     if len(ways) > 1:
-        raise InvalidInput(f"{' and '.join(ways)} exclude each other; keep one")
+        raise InvalidInput(f"{' and '.join(ways)} can't be used together; keep only one")
     if not ways:
-        raise InvalidInput(f"run, tcp or http is missing; write for example {example}")
+        raise InvalidInput(f"run, tcp or http is missing; for example, {example}")
 
 
 class Ready(Entry):
     """Sign that a program serves."""
 
     run: VmCommand | None = None
-    """A command that must exit with 0."""
+    """A command that must exit with status 0."""
     tcp: Annotated[Whole, Limits(1, 65535)] | None = None
     """A port that must accept connections."""
     http: Annotated[str, Parsed(_own_url, int | str)] | None = None
-    """A port and a path that must answer, such as `8008/health`."""
+    """A port and path that must respond, such as `8008/health`."""
 
     def check(self) -> None:
         _check_one_way(self, "{tcp: 2379}")
@@ -123,50 +122,50 @@ class Program(Entry):
     """Program of each VM of a group."""
 
     run: VmCommand
-    """The command as a list of words, since no shell reads it. It starts in the folder `${DATA}`. A
-    program with a relative path is searched beside the datacenter file."""
+    """The command as a list of arguments, because it isn't run through a shell. It starts in the
+    `${DATA}` folder. A relative program path is resolved from the datacenter file's folder."""
     ready: Ready | None = None
-    """Check that the program serves, tried inside the VM: one of `tcp`, `http` and `run`. Default:
-    ready after half a second."""
+    """Readiness check, run inside the VM: `tcp`, `http` or `run`. Default: ready after half a
+    second."""
     restart: Literal["always", "on-failure", "never"] = "on-failure"
-    """Whether the program is restarted after it has ended by itself."""
+    """Whether to restart the program if it exits on its own."""
     restart_delay: DurationOrZero = 1.0
-    """Time until that restart."""
+    """Delay before that restart."""
     stop_timeout: DurationOrZero | None = None
-    """Time from SIGTERM to SIGKILL when the VM is shut down or rebooted. At most the `shutdown` of
-    the VM. Default: the shutdown time of the VM."""
+    """Time from SIGTERM to SIGKILL when the VM is shut down or rebooted. Can't exceed the VM's
+    `shutdown`. Default: the VM's shutdown time."""
     environment: dict[Annotated[str, After(_variable)], VmText] = {}
-    """Environment variables, in addition to those of the launch and to `VM`, `DATA`, `ADDRESS` and
+    """Environment variables, in addition to the launch environment and `VM`, `DATA`, `ADDRESS` and
     `FOLDER`."""
     files: dict[Annotated[str, After(_path)], VmText] = {}
-    """Contents of files, by their paths inside `${DATA}`. Each file is written before a start if it
-    is missing."""
+    """File contents, keyed by path inside `${DATA}`. Any missing file is written before the program
+    starts."""
     root: bool = False
-    """Whether the processes of the VM run as root, with rights over its network and no others.
-    They can then add floating addresses and send raw packets, as keepalived does."""
+    """Whether the VM's processes run as root, with privileges limited to the VM's network. They can
+    then add floating addresses and send raw packets, as keepalived does."""
     intercept_syncs: bool = True
-    """Whether `fsync` and its relatives wait for the emulated storage. With `false`, they go to
-    the real disk and never fail with EINTR, but an experiment with a fault of this VM's storage
-    cannot pass."""
+    """Whether `fsync` and related calls wait for the emulated storage. With `false`, they go to the
+    real disk and never fail with EINTR, but an experiment that injects a fault into this VM's
+    storage can't pass."""
 
 
 class Probe(Entry):
     """Command, connection or request from among the clients."""
 
     name: Name
-    """Name of the probe. No other probe and no VM may have it."""
+    """Probe name. Must differ from all other probe and VM names."""
     run: ClientCommand | None = None
-    """A command that must exit with 0. A probe needs one of `run`, `tcp` and `http`."""
+    """A command that must exit with status 0. A probe needs one of `run`, `tcp` or `http`."""
     tcp: Annotated[str, Parsed(_target, str)] | None = None
     """A `VM:PORT` that must accept a connection."""
     http: Annotated[str, Parsed(_url, str)] | None = None
-    """A URL that must answer with a status below 400."""
+    """A URL that must respond with a status below 400."""
     every: Duration = 1.0
-    """Time between two attempts, at least 10ms."""
+    """Time between attempts, at least 10ms."""
     timeout: Duration = 1.0
-    """Time after which an attempt has failed."""
+    """How long to wait before an attempt counts as failed."""
 
     def check(self) -> None:
         _check_one_way(self, "tcp: db-1:5432")
         if self.every < LEAST_INTERVAL_S:
-            raise InvalidInput(f"every {self.every:g} s is too often; write 10ms or more")
+            raise InvalidInput(f"every {self.every:g} s is too often; it must be 10ms or more")

@@ -33,25 +33,28 @@ class Group(Entry):
     """VMs of which so many have to answer. Names may have wildcards, and there may be several."""
 
     any: Names | None = None
-    """VMs of which one must answer, as behind a load balancer. Names can have wildcards."""
+    """At least one of these VMs must respond, as behind a load balancer. Names can contain
+    wildcards."""
     all: Names | None = None
-    """VMs that must all answer."""
+    """All of these VMs must respond."""
     majority: Names | None = None
-    """VMs of which more than half must answer (a quorum). With `takeover`, one of them leads."""
+    """More than half of these VMs must respond (a quorum). With `takeover`, one of them is the
+    leader."""
     primary: Names | None = None
-    """VMs of which one leads and must answer, while the others stand by."""
+    """One of these VMs is the leader and must respond, while the others are on standby."""
     service: Reference | None = None
     """Another service that must be up."""
     at_least: Annotated[Whole, Limits(1)] | None = None
-    """Number of the VMs in `of` that must answer."""
+    """How many of the VMs in `of` must respond."""
     of: Names | None = None
-    """The VMs to which `at_least` refers."""
+    """The VMs that `at_least` refers to."""
     takeover: Duration | None = None
-    """Time for which users still ask a VM that has failed, before another VM takes over. Default:
-    no delay, but a `primary` of the members of a guest cluster waits for their takeover."""
+    """How long users keep sending requests to a failed VM before another VM takes over. Default: no
+    delay, except that a `primary` made up of guest cluster members waits for that cluster's
+    takeover."""
     over: str = ""
-    """Name of an entry of `traffic`, whose requests show whether these VMs answer. Default: clients
-    ask the VMs directly."""
+    """Name of a `traffic` entry whose requests show whether these VMs are responding. Default:
+    clients send requests directly to the VMs."""
 
     @property
     def kinds(self) -> list[str]:
@@ -63,10 +66,10 @@ class Service(Entry):
     """A service, with the VMs that it needs, and those that it only wants."""
 
     name: NameInAnyScript
-    """Name of the service, in any script."""
+    """Service name, in any writing system."""
     needs: Annotated[list[Group], Before(listed), Limits(1)]
-    """Groups of VMs without which the service is down."""
+    """Required groups of VMs: the service is down without them."""
     wants: Annotated[list[Group], Before(listed)] = []
-    """Groups of VMs without which the service is only degraded."""
+    """Optional groups of VMs: the service is only degraded without them."""
     objective: Proportion = USUAL_OBJECTIVE
-    """Availability objective (SLO): the share of the time for which the service should be up."""
+    """Availability objective (SLO): the share of time that the service should be up."""

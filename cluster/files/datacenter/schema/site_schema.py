@@ -26,16 +26,16 @@ class SecondSite(Entry):
     """
 
     file: Annotated[str, Limits(1)] | None = None
-    """In place of `name`: the datacenter file of the second site, beside this file, or a packaged
-    scenario."""
+    """Instead of `name`: the second site's datacenter file, in the same folder as this file, or a
+    packaged scenario."""
     name: Name | None = None
-    """Name of a second site that has the hosts and arrays of this one, and no VMs."""
+    """Name of a second site with the same hosts and arrays as this one, but no VMs."""
     delay: DurationOrZero = LineSpec().delay_s
-    """Time that a message takes from one site to the other."""
+    """One-way latency between the sites."""
     bandwidth: LinkRate = LineSpec().bandwidth_bps
-    """Bandwidth of the link between the sites, which all messages in one direction share."""
+    """Bandwidth of the site link, shared by all messages going in the same direction."""
     loss: Proportion = 0.0
-    """Share of lost packets. Below 10 %, they only delay calls, as with the fault `lossy_link`."""
+    """Packet loss. Below 10 %, it only delays calls, as with the `lossy_link` fault."""
 
 
 class SiteGroup(Entry):
@@ -44,13 +44,13 @@ class SiteGroup(Entry):
     name: Name
     """Name of the group."""
     vms: Names
-    """VMs that are copied at the same instant. Names can have wildcards. A VM belongs to one group
-    at most."""
+    """VMs that are copied at the same point in time. Names can contain wildcards. A VM can belong
+    to only one group."""
     every: Duration = GroupSpec("", ()).every_s
-    """Greatest age of the last complete copy (the RPO), from 10s to 7 days."""
+    """Maximum age of the last complete copy (the RPO), from 10s to 7 days."""
     order: Annotated[list[Reference], Before(listed)] = []
-    """Order in which the VMs start at the second site. VMs that it does not name start last.
-    Default: all at once."""
+    """Order in which the VMs start at the second site. Unlisted VMs start last. Default: all
+    together."""
     port_groups: dict[Name, Name] = {}
-    """Port groups of the second site that replace those of this site, such as `{web: web-lyon}`.
-    Default: the same names."""
+    """Maps this site's port groups to the second site's, such as `{web: web-lyon}`. Default: the
+    same names."""

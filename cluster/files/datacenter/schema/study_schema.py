@@ -16,34 +16,34 @@ class Tier(Entry):
     name: Name
     """Name of the tier."""
     vms: Patterns
-    """Patterns of the VMs in the tier. A VM belongs to the first tier that it matches."""
+    """Patterns matching the VMs in the tier. A VM belongs to the first tier that it matches."""
     vcpu_hour: Price = 0.0
-    """Price of a vCPU for an hour."""
+    """Price per vCPU per hour."""
     gib_hour: Price = 0.0
-    """Price of a GiB of memory for an hour."""
+    """Price per GiB of memory per hour."""
     level: Percent = 0.0
-    """Share of the demanded processor time that is promised."""
+    """Share of a VM's CPU demand that the tier promises to meet."""
     credit: Percent = 0.0
-    """Share of its price that a VM gets back if it had less than was promised."""
+    """Share of a VM's price that is refunded if it got less than promised."""
 
 
 class Prices(Entry):
     currency: Name | None = None
     """Name of the currency, such as `EUR`."""
     kwh: Price = 0.0
-    """Price of a kWh. Prices that vary with time are given in a table. See `fusion docs study`."""
+    """Price per kWh. For prices that vary over time, use a table. See `fusion docs study`."""
     tiers: list[Tier] = []
-    """Service tiers of a hosting provider. See `fusion docs worked-studies`."""
+    """A hosting provider's service tiers. See `fusion docs worked-studies`."""
 
 
 class Study(Entry):
     pue: Annotated[Number, Limits(1, 10)] = 1.0
-    """Power usage effectiveness: the energy of the building divided by the energy of its hosts."""
+    """Power usage effectiveness: the building's energy use divided by the hosts' energy use."""
     operation: Duration | None = None
-    """Processor time of an operation that the user of a virtual desktop waits for. See
-    `fusion docs worked-studies`."""
+    """CPU time needed for an operation that a virtual desktop user waits for. See `fusion docs
+    worked-studies`."""
     prices: Prices | None = None
-    """Prices of energy and of VMs."""
+    """Energy and VM prices."""
     carbon: Annotated[Number, Limits(0, 10_000)] | None = None
-    """Grams of CO2 for each kWh. Values that vary with time are given in a table. See
-    `fusion docs study`."""
+    """Grams of CO2 per kWh. For values that vary over time, use a table. See `fusion docs
+    study`."""

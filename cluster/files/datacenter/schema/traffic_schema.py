@@ -20,7 +20,7 @@ from fusion import spec
 #: Names of VMs, wildcards, patterns of groups, or ``all``, as in ``clients``.
 Vms = Annotated[list[Reference], Before(listed), Limits(1)]
 
-_FROM = "VMs that send: names, wildcards, patterns of groups, or `all`. Default: required."
+_FROM = "Sending VMs: names, wildcards, group patterns or `all`. Default: required."
 # ``from`` is a word of Python, so that no class can declare it.
 _Senders: Any = entry_class("_Senders", {"from": (Vms | None, None, _FROM)})
 
@@ -29,27 +29,28 @@ class Traffic(_Senders):  # type: ignore[misc]
     """Requests or bulk data. Keys that belong to the other kind are ``None``."""
 
     to: Vms | None = None
-    """VMs that receive: names, wildcards, patterns of groups, or `all`. Default: required."""
+    """Receiving VMs: names, wildcards, group patterns or `all`. Default: required."""
     name: Name = "traffic"
-    """Name of the traffic, unique in the file."""
+    """Name of this traffic entry, unique within the file."""
     kind: Literal["requests", "bulk"] = "requests"
-    """`requests` that are answered, or `bulk` data in one direction."""
+    """`requests` that get responses, or one-way `bulk` data."""
     port: Annotated[Whole, Limits(1, 65535)] = spec.SERVICE_PORT
-    """TCP port of the receiver, which matters for security groups."""
+    """TCP port on the receiver, which matters for security groups."""
     every: Duration | None = None
-    """For requests: time between two requests. Default: `1s`."""
+    """For requests: time between requests. Default: `1s`."""
     time_limit: Duration | None = None
-    """For requests: time after which a request without an answer is lost. Default: `2s`."""
+    """For requests: how long to wait for a response before the request counts as lost. Default:
+    `2s`."""
     request: Size | None = None
     """For requests: size of a request. Default: `1KiB`."""
     response: Size | None = None
     """For requests: size of a response. Default: `16KiB`."""
     rate: Rate | None = None
-    """For bulk data: limit of the rate. Default: no limit."""
+    """For bulk data: maximum rate. Default: no limit."""
     size: Size | None = None
-    """For bulk data: amount after which the transfer ends. Default: it never ends."""
+    """For bulk data: total amount to transfer. Default: the transfer never ends."""
     packet: Size | None = None
-    """For bulk data: bytes in each packet. Default: `1500`."""
+    """For bulk data: bytes per packet. Default: `1500`."""
 
     @property
     def senders(self) -> list[str]:

@@ -93,7 +93,7 @@ SYNONYMS: Mapping[str, Sequence[str]] = {
 }
 
 
-_RULE = 'write it in clusters[].rules, such as {{name: web, kind: {}, vms: "web-*"{}}}'.format
+_RULE = 'add a rule to clusters[].rules, such as {{name: web, kind: {}, vms: "web-*"{}}}'.format
 _APART = (
     f"{_RULE('keep-apart', '')}; add across: racks for separate racks, and strength: should to "
     "spread more VMs than there are hosts or racks"
@@ -101,13 +101,13 @@ _APART = (
 
 _COPIED = 'site_groups: [{name: shop, vms: "web-*", every: 5m}] copies VMs to the second_site'
 _MIRRORED = (
-    "within a site, an array with standby: true is mirrored, and a pool has copies; "
-    f"{_COPIED}; see 'fusion docs array-pairs' and 'fusion docs sites'"
+    f"within a site, an array with standby: true is mirrored, and a pool keeps copies; {_COPIED}; "
+    "see 'fusion docs array-pairs' and 'fusion docs sites'"
 )
 
 _MATCH_INSIDE = (
-    "match does not work inside an entry, and a value under match replaces the old one whole; "
-    "write the whole list"
+    "match doesn't work inside an entry, and a value under match replaces the old one completely; "
+    "write out the whole list"
 )
 
 #: Advice on keys of other programs that no single key replaces. A place, or the section of the
@@ -115,16 +115,16 @@ _MATCH_INSIDE = (
 _ADVICE = {
     **dict.fromkeys(("clusters.rules.match", "hosts.nics.match"), _MATCH_INSIDE),
     "match": (
-        "match changes the entries of a base, so it needs a datacenter file with base: FILE, and a "
-        "list whose entries require a name; other lists are written whole"
+        "match changes entries in a base, so it needs a datacenter file with base: FILE, and a "
+        "list whose entries require a name; other lists must be written out in full"
     ),
     **dict.fromkeys(
         (".extends", ".include", ".includes", ".import", ".inherits"),
-        "a datacenter file builds on another one with base: FILE",
+        "to build on another datacenter file, use base: FILE",
     ),
-    **dict.fromkeys(("id", "vmid", "uuid"), "IDs are assigned at the launch, so leave it out"),
+    **dict.fromkeys(("id", "vmid", "uuid"), "IDs are assigned at launch, so remove this key"),
     "vms[].network": (
-        "it belongs in vms[].nics[].network; for a port group, write nics: [{port_group: web}]"
+        "it belongs in vms[].nics[].network; for a port group, use nics: [{port_group: web}]"
     ),
     **dict.fromkeys(("vms.spread", "vms.topology_spread"), _APART),
     **dict.fromkeys(
@@ -132,32 +132,33 @@ _ADVICE = {
         _RULE("vms-to-hosts", ', hosts: "pve-*"'),
     ),
     **dict.fromkeys(
-        (".racks", ".rooms", ".zones"), "give each entry of hosts its rack, such as rack: r1"
+        (".racks", ".rooms", ".zones"), "set the rack in each hosts entry, such as rack: r1"
     ),
     **dict.fromkeys(
         ("vms.depends_on", "vms.startup", "vms.start_order", "vms.boot_order", "vms.start_delay"),
-        "boot_needs has the VMs that a guest waits for, and autostart_delay delays its start; see "
-        "'fusion docs cold-starts'",
+        "use boot_needs for the VMs that a guest waits for, and autostart_delay to delay its "
+        "start; see 'fusion docs cold-starts'",
     ),
     **dict.fromkeys(
         ("clients.rate", "clients.frequency", "traffic.frequency", "rps", "qps"),
-        "clients and traffic have the time between requests, such as every: 200ms for 5 a second",
+        "for clients and traffic, specify the time between requests, such as every: 200ms for 5 "
+        "per second",
     ),
     **dict.fromkeys(
         ("osds", "osds_per_node", "osds_per_host", "disks_per_host"),
-        "leave it out; storage.pools[].disks is their sum for one host, such as 8TiB",
+        "remove it; set storage.pools[].disks to the total per host, such as 8TiB",
     ),
     **dict.fromkeys(
         ("networks.speed", "networks.bandwidth"),
-        "give the hosts their links, such as nics: [{name: eth0, link: 10Gbit/s}]",
+        "set the link speed on the hosts, such as nics: [{name: eth0, link: 10Gbit/s}]",
     ),
     **dict.fromkeys(
         ("services.needs.vms", "services.wants.vms"),
-        "say how many must answer: any, all, majority or primary, or {at_least: 2, of: web-*}",
+        "specify how many must respond: any, all, majority or primary, or {at_least: 2, of: web-*}",
     ),
     **dict.fromkeys(
         ("storage.rack", "storage.room", "storage.zone"),
-        "only hosts are in racks; to lose an array with its room, add the fault array_crash",
+        "only hosts are in racks; to lose an array along with its room, add an array_crash fault",
     ),
     **dict.fromkeys(
         ("storage.pools.rack", "storage.pools.room", "storage.pools.zone"),
@@ -165,53 +166,54 @@ _ADVICE = {
     ),
     **dict.fromkeys(
         (".sites", "hosts.site", "vms.site", "storage.site", "second_site.hosts"),
-        "a file describes one site; write second_site: {name: dr} for the same hardware again, or "
-        "second_site: {file: dr.yaml}; the rooms of a stretched cluster are racks",
+        "a file describes one site; use second_site: {name: dr} for a second site with the same "
+        "hardware, or second_site: {file: dr.yaml}; model the rooms of a stretched cluster as "
+        "racks",
     ),
     **dict.fromkeys(("storage.rpo", "vms.rpo", "second_site.rpo"), _COPIED),
     **dict.fromkeys(
         ("services.standby", "services.secondary", "services.replica"),
-        'primary names all members, of which the first leads, such as primary: "db-*"',
+        'list all members under primary, such as primary: "db-*"; the first one is the leader',
     ),
     **dict.fromkeys(
         ("hosts.standby", "hosts.spare"),
-        "start: false leaves a host off; to keep it for failovers, give its cluster "
+        "start: false leaves a host powered off; to reserve it for failovers, give its cluster "
         "admission: {policy: spare-hosts, hosts: [NAME]}",
     ),
-    ".rules": "rules for placement belong to a cluster, such as clusters: [{name: production, "
-    'rules: [{name: spread, kind: keep-apart, vms: "db-*"}]}]; others to a security group',
+    ".rules": "placement rules belong in a cluster, such as clusters: [{name: production, rules: "
+    '[{name: spread, kind: keep-apart, vms: "db-*"}]}]; other rules belong in a security group',
     **dict.fromkeys(
         (f"faults.targets.{key}" for key in ("between", "from", "to", "source", "destination")),
-        "targets are one side of a cut, and peers the other, such as targets: {rack: room-a}, "
+        "targets are one side of a cut and peers are the other, such as targets: {rack: room-a}, "
         "peers: {rack: room-b}; without peers, the targets also lose storage, clients and the VRM",
     ),
     **dict.fromkeys(
         ("services.needs.quorum", "services.wants.quorum"),
-        "write the group as {majority: db-*}, with the VMs and no number; with a takeover, it also "
-        "has a leader, so it needs no primary",
+        "use {majority: db-*}, listing the VMs rather than a number; with takeover, the group "
+        "also has a leader, so it doesn't need primary",
     ),
-    "vms.pool": "for storage, write volumes: [{size: 40GiB, datastore: NAME}]",
-    ".hypothesis": "write a sentence as question, and conditions as a list in hypotheses",
-    "clusters.rules.restricted": "write strength: must for true, and strength: should for false",
+    "vms.pool": "for storage, use volumes: [{size: 40GiB, datastore: NAME}]",
+    ".hypothesis": "put a sentence in question, and a list of conditions in hypotheses",
+    "clusters.rules.restricted": "use strength: must for true, and strength: should for false",
     **dict.fromkeys(
         ("nofailback", "failback"),
-        "leave it out; only DRS moves VMs back, to the hosts that a rule prefers",
+        "remove it; only DRS moves VMs back to the hosts that a rule prefers",
     ),
     **dict.fromkeys(
         ("labels", "annotations", "vms[].tags", "hosts[].tags"),
-        'leave it out; VMs and hosts are selected by names, "db-*"',
+        'remove it; VMs and hosts are selected by name, such as "db-*"',
     ),
     **dict.fromkeys(
         ("vms.readiness_probe", "vms.liveness_probe", "vms.health_check", "vms.healthcheck"),
-        "write the time until a failed VM gets no more requests as services[].needs[].takeover",
+        "use services[].needs[].takeover to set how long a failed VM keeps getting requests",
     ),
     **dict.fromkeys(
         ("services.needs.optional", "services.needs.required"),
-        "write optional groups under wants, beside needs",
+        "put optional groups under wants, next to needs",
     ),
     **dict.fromkeys(
         ("hosts[].cpu", "hosts[].cpus"),
-        "write sockets for the number of processors, and cores for the cores of each",
+        "use sockets for the number of CPUs, and cores for the cores per CPU",
     ),
     **dict.fromkeys(
         ("services[].rto", "services[].rpo", "services[].max_downtime"),
@@ -219,22 +221,25 @@ _ADVICE = {
     ),
     **dict.fromkeys(
         ("orders.lasts", "orders.for", "orders.duration", "orders.until"),
-        "an order has no duration; undo it by another one, such as "
-        "{at: 8m, exit_maintenance: HOST} or {at: 8m, power_on: HOST}",
+        "an operation doesn't have a duration; undo it with another operation, such as {at: 8m, "
+        "exit_maintenance: HOST} or {at: 8m, power_on: HOST}",
     ),
-    "clients.count": "one client asks each VM; for more users, write a shorter time in every",
-    "clients.retries": "leave it out; a client repeats no request, but sends the next one",
-    "vms[].reservation": "write memory_reservation: 8GiB, or for CPU cpu: {reservation: 2GHz}",
-    "vms[].type": "for a size, write flavour; containers are not modelled, so write each as a VM",
-    "clusters.drs.enabled": "leave it out; drs: false switches DRS off",
-    "clients.service": 'clients ask VMs; name all those of the service, such as vms: "web-*"',
+    "clients.count": "each VM gets one client; to model more users, set every to a shorter time",
+    "clients.retries": "remove it; a client doesn't retry a request, it just sends the next one",
+    "vms[].reservation": "use memory_reservation: 8GiB for memory, or cpu: {reservation: 2GHz} "
+    "for CPU",
+    "vms[].type": "for a size, use flavour; containers aren't modelled, so describe each one as a "
+    "VM",
+    "clusters.drs.enabled": "remove it; use drs: false to disable DRS",
+    "clients.service": "clients send requests to VMs; list all of the service's VMs, such as vms: "
+    '"web-*"',
 }
 
 _OF_MIRRORING = re.compile("mirror|replica|stretch|metro")
 _OF_REPLICATION = re.compile("replication|^a?sync(hronous)?$")
 _OF_ADMISSION = re.compile("failures|tolera|failover_(cap|lev|host)|spare|reserve|n_?(plus|\\+)")
 _ADMISSION = (
-    "capacity for the VMs of dead hosts is the admission of a cluster, such as {policy: slots, "
+    "to reserve failover capacity, set a cluster's admission, such as {policy: slots, "
     "tolerated_hosts: 1} or {policy: percentage, cpu: 25%, memory: 25%}"
 )
 
@@ -354,7 +359,7 @@ def _suggestion(key: _UnknownKey, meant: str) -> str:
         shown = f", such as {meant}: {example}" if f" {key.written}: " in example else ""
         return f"it belongs in {_either(inside)}{shown}"
     if key.without_unit != key.plain:
-        return f"did you mean {meant}? Write the unit in the value"
+        return f"did you mean {meant}? Put the unit in the value"
     ours = (entry for _, entry in entries_of(key.top) if [*entry.key_names()] == [*key.possible])
     return f"did you mean {meant}?{_meaning(meant, ours)}"
 
@@ -364,8 +369,8 @@ def _other_place(key: _UnknownKey) -> str:
     nearest = key.places[0]
     if not _is_on_the_way(nearest, key.here):
         return (
-            f"possible here: {', '.join(key.possible)}; if none fits, leave it out; a key of this "
-            f"name, perhaps with another meaning, is in {_either(key.places)}"
+            f"valid keys: {', '.join(key.possible)}; if none of these fits, remove it; a key with "
+            f"this name, which may mean something else, exists in {_either(key.places)}"
         )
     parent = nearest[:-1]
     there = (entry for place, entry in entries_of(key.top) if place == parent)

@@ -22,59 +22,59 @@ _CLEARABLE = Before(_cleared, Annotated[list[Name], Limits(0, 0)])
 
 class Unknowns(Entry):
     rack: Names = []
-    """Racks that are assumed. This applies to those of their hosts that have no key `rack`."""
+    """Assumed racks. Applies to any of their hosts that don't have a `rack` key."""
     array: Names = []
-    """Arrays that are assumed. This applies to the datastores that are still on them."""
+    """Assumed arrays. Applies to the datastores that are still on them."""
     type: Names = []
-    """Datastores of arrays that may really be on the disks of hosts. If `array` is given, this
-    applies only while they are on one of those arrays."""
+    """Array datastores that may actually be on host disks. If `array` is set, applies only while
+    they are on one of those arrays."""
     vsan: Names = []
-    """Pools that are taken for a vSAN because of the hardware of their hosts."""
+    """Pools that are assumed to be vSAN, based on their hosts' hardware."""
     replication: Names = []
     """Local datastores whose VMs may have ZFS replicas on other hosts."""
     other_clusters: Names = []
-    """Clusters of the export that were not imported."""
+    """Clusters in the export that weren't imported."""
     cluster_vms: Names = []
     """Clusters that were imported without their VMs, because a pool needs their hosts."""
     shared_datastores: Annotated[dict[Name, UsedSpace], _CLEARABLE] = {}
-    """Datastores that also have volumes of clusters that were not imported, each with the part
-    of its `used` that these take. Studies do not count that as data of the VMs in the file."""
+    """Datastores that also hold volumes from clusters that weren't imported, each with the part of
+    `used` that those volumes take up. Studies don't count that part as data of this file's VMs."""
     shared_vcenter: Vms = []
-    """VMs with the vCenter that also manages clusters that were not imported."""
+    """vCenter VMs that also manage clusters that weren't imported."""
     shared_services: Vms = []
-    """VMs that are named like VMs of clusters that were not imported. This applies once the file
-    has `services`."""
+    """VMs with names similar to VMs in clusters that weren't imported. Applies once the file has
+    `services`."""
     datastore: Annotated[dict[Name, Vms], _CLEARABLE] = {}
-    """Datastores, each with the VMs whose disks are only assumed to be on it. This applies while a
-    VM has a volume there."""
+    """Datastores, each with the VMs whose disks are assumed to be on it. Applies while a VM has a
+    volume there."""
     capacity: Names = []
     """Datastores whose size is assumed."""
     copies: Annotated[dict[Name, Whole], _CLEARABLE] = {}
-    """Pools, each with its assumed number of copies. This applies while it has that number."""
+    """Pools, each with its assumed number of copies. Applies until you change that number."""
     preferred_host: Names = []
-    """Hosts that are assumed to be the preferred one of a two-node vSAN. This applies while they
-    are first in the `hosts` of their pool."""
+    """Hosts assumed to be the preferred host of a two-node vSAN. Applies while they come first in
+    their pool's `hosts`."""
     ha: Names = []
-    """Clusters in which HA is assumed to be on. This applies until they have the key `ha`."""
+    """Clusters where HA is assumed to be enabled. Applies until you set their `ha` key."""
     no_ha: Names = []
-    """Clusters in which HA is assumed to be off. This applies until it is on."""
+    """Clusters where HA is assumed to be disabled. Applies until you enable it."""
     storage_fault: Names = []
-    """Clusters whose VMs are assumed to wait for lost storage. This applies until they have the key
-    `storage_fault`."""
+    """Clusters whose VMs are assumed to wait for lost storage. Applies until you set their
+    `storage_fault` key."""
     manager: Vms = []
-    """VMs that may run vCenter or the VRM. This applies until the file has `vrm.vms`."""
+    """VMs that may be running vCenter or the VRM. Applies until you set `vrm.vms`."""
     qdevice: Names = []
-    """Clusters that may have a QDevice. This applies until their `quorum` has the key `arbiter`."""
+    """Clusters that may have a QDevice. Applies until you set `arbiter` in their `quorum`."""
     autostart: Vms = []
-    """VMs without HA that may have `onboot`. This applies until they have `autostart`, or HA."""
+    """VMs without HA that may have `onboot` set. Applies until you give them `autostart` or HA."""
     initial_host: Vms = []
-    """VMs whose real host is not in the export."""
+    """VMs whose actual host isn't in the export."""
     containers: Vms = []
-    """VMs that are containers, which a real migration restarts."""
+    """VMs that are actually containers, which a real migration would restart."""
     mhz: Annotated[dict[Name, Whole], _CLEARABLE] = {}
-    """Hosts, each with its assumed core speed. This applies while it has that speed."""
+    """Hosts, each with its assumed core speed. Applies until you change that speed."""
     memory_used: Names = []
-    """Clusters in which the `memory_used` of running VMs is estimated."""
+    """Clusters where `memory_used` is estimated for running VMs."""
     host_memory: Annotated[dict[Name, UsedSpace], _CLEARABLE] = {}
-    """Hosts, each with the memory that it used beyond the VMs in the file. This applies until its
-    `dom0` has memory."""
+    """Hosts, each with the memory it used on top of the VMs in this file. Applies until you give
+    its `dom0` memory."""

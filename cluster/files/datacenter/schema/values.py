@@ -71,8 +71,8 @@ def quantity(
 def _name(value: str) -> str:
     if len(value) > MAX_NAME_LENGTH:
         raise InvalidInput(
-            f"a name of {len(value)} characters is too long; at most {MAX_NAME_LENGTH}, for "
-            f"example {similar_name(value)}"
+            f"a {len(value)}-character name is too long; use at most {MAX_NAME_LENGTH}, such as "
+            f"{similar_name(value)}"
         )
     if not is_name(value):
         raise _no_name(value, name_remedy(value))
@@ -84,8 +84,8 @@ def _name_in_any_script(value: str) -> str:
     size_bytes = size_of_name(name)
     if size_bytes > MAX_NAME_LENGTH:
         raise InvalidInput(
-            f"a name of {size_bytes} {unit_of_size(name)} is too long; at most {MAX_NAME_LENGTH}, "
-            f"for example {similar_name_in_any_script(name)}"
+            f"a name of {size_bytes} {unit_of_size(name)} is too long; use at most "
+            f"{MAX_NAME_LENGTH}, such as {similar_name_in_any_script(name)}"
         )
     if not is_name_in_any_script(name):
         raise _no_name(name, remedy_in_any_script(name))
@@ -100,11 +100,11 @@ def unit_of_size(name: str) -> str:
 def _no_name(value: str, remedy: str) -> InvalidInput:
     if "{" in value and _PATTERN.fullmatch(value):
         return InvalidInput(
-            f"{value!r} is not a name, and this key takes no pattern; write one name, and another "
-            "entry for each further one"
+            f"{value!r} is not a valid name, and this key doesn't accept patterns; add a separate "
+            "entry for each name"
         )
-    hint = "; {:02d} is the running number" if any(sign in value for sign in "%*#$[") else ""
-    return InvalidInput(f"{value!r} is not a name; {remedy}{hint}")
+    hint = "; {:02d} is the sequence number" if any(sign in value for sign in "%*#$[") else ""
+    return InvalidInput(f"{value!r} is not a valid name; {remedy}{hint}")
 
 
 def _group_of(before: str, first: str, last: str, after: str) -> str:
@@ -116,17 +116,17 @@ def _group_of(before: str, first: str, last: str, after: str) -> str:
 
 def _pattern(value: str, checked: Callable[[str], str] = _name) -> str:
     if found := _RANGE.fullmatch(value):
-        raise InvalidInput(f"{value!r} is not a name; write {_group_of(*found.groups())}")
+        raise InvalidInput(f"{value!r} is not a valid name; use {_group_of(*found.groups())}")
     if "{" not in value and "}" not in value:
         return checked(value)
     if not _PATTERN.fullmatch(value):
         before, *rest = re.split(r"(\{[^{}]*\})", value)
         if len(rest) == 2 and _PATTERN.fullmatch(rest[0]):  # only the text around it is wrong
             valid = "-".join(filter(None, (similar_name(before), rest[0], usable(rest[1]))))
-            raise InvalidInput(f'{value!r} is not a pattern of names; write for example "{valid}"')
+            raise InvalidInput(f'{value!r} is not a valid name pattern; for example, "{valid}"')
         raise InvalidInput(
-            f"{value!r} is not a pattern of names; write one {{}} or {{:02d}} for the number, "
-            "for example web-{:02d}"
+            f"{value!r} is not a valid name pattern; use exactly one {{}} or {{:02d}} for the "
+            "number, such as web-{:02d}"
         )
     checked(value.format(1))
     return value
@@ -158,7 +158,7 @@ def percent(value: object) -> object:
 
 def _step(duration_s: float) -> float:
     if duration_s < LEAST_STEP_S:
-        raise InvalidInput(f"{duration_s:g} s is too short for a step of a load; write 1ms or more")
+        raise InvalidInput(f"{duration_s:g} s is too short for a load step; it must be 1ms or more")
     return duration_s
 
 
@@ -189,7 +189,7 @@ def _plausible(kind: plausible.Plausible, written: Any) -> Parsed:
 
 
 _NAME_HINT = "Use letters, digits, - _ . and start with a letter or digit."
-_PATTERN_HINT = 'Write a name, or a pattern such as "web-{:02d}" together with count.'
+_PATTERN_HINT = 'Use a name, or a pattern such as "web-{:02d}" together with count.'
 
 Name = Annotated[str, After(_name), Matching(NAME.pattern, _NAME_HINT)]
 NamePattern = Annotated[
@@ -247,7 +247,9 @@ def switch(noun: str, example: str) -> Before:
         if value is True:
             return {}
         if not isinstance(value, dict):
-            raise InvalidInput(f"{shown(value)} is not a {noun}; write true, false or {example}")
+            raise InvalidInput(
+                f"{shown(value)} is not a valid {noun}; use true, false or {example}"
+            )
         return value
 
     return Before(mapping, bool)

@@ -28,10 +28,10 @@ class ConstantLoad(Entry):
     kind: Literal["constant"] = "constant"
     """A constant load. Default: required."""
     percent: Percent
-    """Load in per cent of the VM's vCPUs × MHz."""
+    """Load as a percentage of the VM's vCPUs × MHz."""
     assumed: bool = False
-    """Marks a load that was not measured, or only at one instant, so that `fusion study` calls no
-    VM too large because of it."""
+    """Marks a load that wasn't measured, or was measured only once, so that `fusion study` doesn't
+    report a VM as oversized because of it."""
 
 
 class SineLoad(Entry):
@@ -40,19 +40,19 @@ class SineLoad(Entry):
     mean: Percent
     """Mean load."""
     amplitude: Percent
-    """Greatest distance of the load from its mean."""
+    """Maximum deviation from the mean load."""
     period: Duration
     """Length of a cycle, such as `24h`."""
     phase: Annotated[float | Literal["spread"], Parsed(_phase, OffsetText | Literal["spread"])] = (
         0.0
     )
-    """Shift in time, which may be negative. `spread` distributes the phases evenly over the VMs of
-    the group."""
+    """Time shift, which can be negative. `spread` distributes the phases evenly across the group's
+    VMs."""
 
 
 class Level(Entry):
     at: DurationOrZero
-    """Time since the launch at which the level begins."""
+    """How long after launch the level starts."""
     percent: Percent
     """Load from that time on."""
 
@@ -61,13 +61,13 @@ class StepLoad(Entry):
     kind: Literal["step"]
     """A load that changes in steps."""
     levels: Annotated[list[Level], Limits(1)]
-    """Levels in the order of time. The first level also applies before its `at`."""
+    """Load levels in chronological order. The first level also applies before its `at`."""
 
 
 class BurstsLoad(Entry):
     kind: Literal["bursts"]
-    """A base load with random bursts. The lengths of gaps and bursts are exponentially distributed,
-    and drawn from the seed."""
+    """A base load with random bursts. Gap and burst lengths are exponentially distributed and
+    depend on the seed."""
     base: Percent
     """Load between bursts."""
     peak: Percent
@@ -80,32 +80,32 @@ class BurstsLoad(Entry):
 
 class TraceLoad(Entry):
     kind: Literal["trace"]
-    """A recorded load from one file, which starts again at its end."""
+    """A recorded load from one file, played in a loop."""
     file: Annotated[str, Limits(1)]
-    """File with one sample on each line."""
+    """File with one sample per line."""
     interval: StepDuration = 300.0
-    """Time for which a sample holds."""
+    """How long each sample lasts."""
     assumed_peak: Literal["together", "spread"] | None = None
-    """Marks a peak whose time was not measured: the peaks of VMs are assumed to come `together`, or
-    to be `spread`. See `fusion docs import-formats`."""
+    """Marks a peak whose time wasn't measured: the VMs' peaks are assumed to occur `together` or be
+    `spread` out. See `fusion docs import-formats`."""
 
 
 class TracesLoad(Entry):
     kind: Literal["traces"]
     """One VM for each trace in a set of recorded loads. See `fusion docs traces`."""
     folder: Annotated[str, Limits(1)]
-    """Folder or file with the traces."""
+    """Folder or file containing the traces."""
     interval: StepDuration = 300.0
-    """Time for which a sample holds. Default: that of the trace, or 300s for PlanetLab files, which
-    have no times."""
+    """How long each sample lasts. Default: taken from the trace, or 300s for PlanetLab files, which
+    don't have timestamps."""
     format: Literal["planetlab", "bitbrains", "azure", "huawei-east-1", "csv"] | None = None
-    """Format of the traces. Default: recognised from the files."""
+    """Trace format. Default: detected from the files."""
     percent: Percent = 10.0
-    """Load of the VMs whose trace has none."""
+    """Load for VMs whose trace doesn't include one."""
     skip: DurationOrZero = 0.0
-    """Time at the beginning of the traces that is left out."""
+    """How much to skip at the start of the traces."""
     length: Duration | None = None
-    """Time after `skip` that is used, such as `24h`. Default: all."""
+    """How much of the traces to use after `skip`, such as `24h`. Default: all."""
 
 
 Load = Annotated[

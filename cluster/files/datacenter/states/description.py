@@ -25,7 +25,7 @@ from fusion.storage.load_spec import VolumeQos
 from fusion.studies.settings import NO_SETTINGS
 from fusion.unknowns.spec import UnknownKind
 
-_WHY = "this isn't read from a state; use the file that describes the datacenter"
+_WHY = "this can't be read from a state; use the datacenter file instead"
 
 
 def describe(state: Datacenter) -> CheckedFile:
@@ -125,6 +125,10 @@ def undescribed(state: Datacenter) -> Iterator[Dropped]:
     }
     yield from (Dropped(key, tuple(names), _WHY) for key, names in named.items() if names)
     if off := tuple(host.name for host in state.hosts if host.maintenance):
-        yield Dropped("hosts.maintenance", off, "these hosts count as off")
+        yield Dropped("hosts.maintenance", off, "these hosts are treated as powered off")
     if pools := tuple(name for name, pool in state.shared_pools.items() if pool.state.absences):
-        yield Dropped("storage.pools", pools, "they lack hosts in this state, but count as healthy")
+        yield Dropped(
+            "storage.pools",
+            pools,
+            "they are missing hosts in this state, but are treated as healthy",
+        )

@@ -47,32 +47,32 @@ def test_arrays_with_a_standby(tmp_path: Path, storage: str, nodes: tuple[str, .
     [
         (
             "storage: {standby: true, lease: 6s}",
-            "storage.lease: 6s can end before the standby of an array has taken over, which takes "
-            "up to 4.5s, .* write at least 6.5s with a renewal of 2s",
+            r"storage.lease: 6s can expire before an array's standby has taken over \(up to "
+            r"4.5s\), .* use at least 6.5s with a storage.renewal of 2s",
         ),
         (
             "heartbeat: {interval: 2s}\nstorage: {standby: true, renewal: 3s}",
-            "storage.lease: 9s can end before",
+            "storage.lease: 9s can expire before",
         ),
         (
             f"storage: {{{arrays('x, standby: true', 'x-b')}}}",
-            r"storage.arrays\[1\].name: 'x-b' is the name of a node of the array x",
+            r"storage.arrays\[1\].name: 'x-b' is already used by a node of array x",
         ),
         (
             f"storage: {{{arrays('cna, standby: true')}}}",
-            r"hosts\[0\].name: 'cna-a' is the name of a node of the array cna",
+            r"hosts\[0\].name: 'cna-a' is already used by a node of array cna",
         ),
         (
             f"storage: {{{arrays('vrm, standby: true')}}}",
-            r"storage.arrays\[0\].name: 'vrm' is reserved for another component",
+            r"storage.arrays\[0\].name: 'vrm' is reserved for another datacenter component",
         ),
         (
             f"vrm: {{standby: true}}\nstorage: {{{arrays('vrm-1, standby: true')}}}",
-            r"storage.arrays\[0\].name: 'vrm-1' is the name of a node of the VRM",
+            r"storage.arrays\[0\].name: 'vrm-1' is already used by a node of the VRM",
         ),
         (
             "faults: {array_node_loss: {after: 1m, lasts: 1s}}",
-            "faults.array_node_loss: no array has a standby; write",
+            "faults.array_node_loss: no array has a standby; add",
         ),
     ],
 )

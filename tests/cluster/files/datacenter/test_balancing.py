@@ -39,7 +39,7 @@ def loaded(folder: Path, settings: str) -> Datacenter:
         (
             "power_management: {least_hosts: 3}",
             "clusters[0].power_management.least_hosts: 3 hosts must stay on, but cluster "
-            "production has 2; write at most 2",
+            "production has only 2; use at most 2",
         ),
         (
             "rules: [{name: r, kind: keep-apart, vms: [db-1, old]}]",
@@ -54,8 +54,7 @@ def loaded(folder: Path, settings: str) -> Datacenter:
         (
             "rules: [{name: r, kind: keep-apart, vms: 'db-*'}, "
             "{name: r, kind: keep-together, vms: 'db-*'}]",
-            "clusters[0].rules[1].name: 'r' is also the name of rules[0]; give one of them another "
-            "name",
+            "clusters[0].rules[1].name: 'r' is already used by rules[0]; rename one of them",
         ),
         (
             "rules: [{name: a, kind: keep-apart, vms: 'db-*'}, "

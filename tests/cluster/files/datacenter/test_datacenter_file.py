@@ -54,7 +54,7 @@ class Write:
         lines = str(refused.value).splitlines()
         for line, mistake in zip(lines, refused.value.mistakes, strict=True):
             assert re.fullmatch(
-                rf"(.*test\.yaml, line .*: )?{re.escape(mistake)}( in line 1)?", line
+                rf"(.*test\.yaml, line .*: )?{re.escape(mistake)}( at line 1)?", line
             )
         return tuple(each.replace(f"{self.folder}/", "") for each in refused.value.mistakes)
 
@@ -309,9 +309,9 @@ def test_traces_are_searched_beside_the_file_in_datasets_and_in_the_current_fold
     with pytest.raises(DatacenterFileError) as refused:
         load(str(path), datasets=datasets)
     assert "\n".join(refused.value.mistakes) == (
-        f"vms[0].workload.file: 't' was not found in {write.folder}, {datasets}, {here}; "
-        "set FUSION_DATASETS to the folder that has it, "
-        "or make one with: fusion traces FOLDER --count 1, and name its file here"
+        f"vms[0].workload.file: 't' was not found in {write.folder}, {datasets}, {here}; set "
+        "FUSION_DATASETS to the folder that contains it, or create one with 'fusion traces FOLDER "
+        "--count 1', and specify its file here"
     )
     found = []
     for percent, folder in ((1, here), (2, datasets), (3, write.folder)):
@@ -335,7 +335,7 @@ def test_invalid_trace_files(write: Write) -> None:
         f"{place}: day/c, line 2: a load of -2 % is negative; write 0 to 100",
         f"{place}: day/d, line 2: a load of 101 % is over 100; write 0 to 100",
         f"{place}: day/e, line 2: 'x' is not a percentage from 0 to 100",
-        f"{place}: day/f begins as text in UTF-16 and is not; save it in UTF-8",
+        f"{place}: day/f starts like UTF-16 text, but isn't valid; save it as UTF-8",
     )
 
 
@@ -353,11 +353,14 @@ def test_a_wrong_folder_is_not_read_to_its_end(write: Write) -> None:
     [
         (
             "kind: trace, file: day",
-            "file: 'day' is a folder; write kind: traces, or name a file",
+            "file: 'day' is a folder; use kind: traces, or specify a file",
         ),
-        ("kind: traces, folder: day/a", "folder: 'day/a' is a file; write kind: trace"),
+        ("kind: traces, folder: day/a", "folder: 'day/a' is a file; use kind: trace"),
         ("kind: traces, folder: away", "folder: 'away' was not found in "),
-        ("kind: traces, folder: bare", "folder: the folder bare has no files; make synthetic"),
+        (
+            "kind: traces, folder: bare",
+            "folder: folder bare doesn't contain any files; generate synthetic",
+        ),
         (f"kind: trace, file: {'x' * 300}", "cannot be read: File name too long"),
     ],
 )
@@ -374,8 +377,8 @@ def test_more_vms_than_traces(write: Write) -> None:
     assert write.vm_mistakes(
         f"name: 'a-{{}}', count: 3, {SMALL}, workload: {{kind: traces, folder: day}}"
     ) == (
-        "vms[0].workload.folder: the folder day has 2 traces for a count of 3; "
-        "write at most 2, or leave count out",
+        "vms[0].workload.folder: folder day has only 2 traces, but count is 3; use at most 2, or "
+        "remove count",
     )
 
 
@@ -386,7 +389,7 @@ def test_later_names_of_keys_mean_the_same(write: Write) -> None:
     assert write.load(f"hosts: [{HOST}]\nhosts_per_process: 3\n").hosts_per_actor == 3
     both = f"hosts: [{HOST}]\nhosts_per_process: 3\nhosts_per_actor: 3\n"
     assert write.mistakes(both) == (
-        "hosts_per_process: hosts_per_actor is the same key; write only one of them",
+        "hosts_per_process: hosts_per_actor is another name for the same key; use only one of them",
     )
 
 
@@ -400,9 +403,9 @@ def test_sources_that_cannot_be_read(tmp_path: Path) -> None:
         str(tmp_path): f"{tmp_path} cannot be read: Is a directory",
         f"{tmp_path}/latn.yaml": f"No such file or directory; did you mean {latin}?",
         f"{tmp_path}/latin": f"No such file or directory; did you mean {latin}?",
-        "demo.yaml": "demo is packaged, and 'fusion example demo' copies it",
+        "demo.yaml": "demo is packaged, so you can get a copy with 'fusion example demo'",
         "x" * 300: "cannot be read: File name too long",
-        str(latin): "latin.yaml is not text in UTF-8; save it as such",
+        str(latin): "latin.yaml is not UTF-8 text; save it as UTF-8",
     }.items():
         with pytest.raises(DatacenterFileError) as refused:
             load(source)
@@ -433,27 +436,30 @@ def test_a_file_takes_precedence_over_a_scenario_and_a_folder_does_not(
 @pytest.mark.parametrize(
     ("text", "sentence"),
     [
-        ("", "test.yaml is empty; write for example datacenter: demo"),
-        ("# nothing\n", "test.yaml is empty; write for example datacenter: demo"),
-        ("a: [1\nb: 2\n", "test.yaml, line 2, column 2: this is not YAML: "),
-        ("a: b: c\n", "test.yaml, line 1, column 5: this is not YAML: "),
+        ("", "test.yaml is empty; start with a line such as datacenter: demo"),
+        ("# nothing\n", "test.yaml is empty; start with a line such as datacenter: demo"),
+        ("a: [1\nb: 2\n", "test.yaml, line 2, column 2: invalid YAML: "),
+        ("a: b: c\n", "test.yaml, line 1, column 5: invalid YAML: "),
         ("a:\n\t- b\n", "indent with spaces, not tabs"),
-        ("a: [{name: “b-{}”, c: 1}]\n", 'write straight quotes (") in place of'),
+        ("a: [{name: “b-{}”, c: 1}]\n", 'use straight quotes (") instead of'),
         ("a: [{name: b-{:02d}, c: 1}]\n", 'put the name in quotes: "b-{:02d}"'),
         ("a: [{name: 'b-{}', d: e-{}}]\n", 'put the name in quotes: "e-{}"'),
         ("a:\n  - name: {}-b\n", 'put the name in quotes: "{}-b"'),
-        ("a: [{b: 1}\nc: 2\n", "the bracket of line 1, column 4 is not closed"),
-        ("a:\n- b: 1\n  c: 2\n d: 3\n", "indent it like what begins in line 1, column 1"),
-        ("a:\u00a0b\nc: d\n", "replace the non-breaking space with a plain one"),
-        ("a: *b\n", "test.yaml, line 1, column 4: this is not YAML: found undefined alias"),
+        ("a: [{b: 1}\nc: 2\n", "the bracket at line 1, column 4 isn't closed"),
+        (
+            "a:\n- b: 1\n  c: 2\n d: 3\n",
+            "indent it to match the block that starts at line 1, column 1",
+        ),
+        ("a:\u00a0b\nc: d\n", "replace the non-breaking space with a regular space"),
+        ("a: *b\n", "test.yaml, line 1, column 4: invalid YAML: found undefined alias"),
         ("a: !python/object:os.system x\n", "could not determine a constructor for the tag"),
-        ("a: 1\n---\nb: 2\n", "test.yaml, line 2, column 1: this is not YAML: "),
-        ("a: 2024-99-99\n", "test.yaml, line 1: this is a value that YAML cannot read: "),
-        (f"a: {'9' * 5000}\n", "test.yaml, line 1: a number of 5,000 digits is too long"),
-        ("a: \x01\n", "test.yaml, line 1: this is not YAML: it has the control character"),
+        ("a: 1\n---\nb: 2\n", "test.yaml, line 2, column 1: invalid YAML: "),
+        ("a: 2024-99-99\n", "test.yaml, line 1: YAML can't read this value: "),
+        (f"a: {'9' * 5000}\n", "test.yaml, line 1: a 5,000-digit number is too long"),
+        ("a: \x01\n", "test.yaml, line 1: invalid YAML: it contains the control character"),
         ("[" * 100_000 + "]" * 100_000, "test.yaml is nested too deeply"),
-        ("[1, 2]\n", "the file is a list; write its keys without a dash before them"),
-        ("just text\n", "'just text' is not a mapping; write key: value pairs"),
+        ("[1, 2]\n", "the file is a list; remove the dashes before its keys"),
+        ("just text\n", "'just text' is not a mapping; use key: value pairs"),
     ],
 )
 def test_files_that_are_not_a_yaml_mapping(write: Write, text: str, sentence: str) -> None:
@@ -495,8 +501,8 @@ def test_keys_written_twice(write: Write) -> None:
         seed: 2
         """
     ) == (
-        "hosts[0].cores: written twice, in line 3; keep one",
-        "seed: written twice, in lines 2 and 4; keep one",
+        "hosts[0].cores: specified twice, on line 3; remove one",
+        "seed: specified twice, on lines 2 and 4; remove one",
         "hosts[0].memory: 'lots' is not a size; write for example 128GiB",
     )
 
@@ -522,36 +528,39 @@ def test_huge_values_from_aliases_are_shown_briefly(write: Write) -> None:
         ("memory: 0", "memory: 0 is too small; it must be above 0"),
         ("memory: -1GiB", "memory: '-1GiB' is not a size; write for example 128GiB"),
         ("memory: .nan", "memory: nan is not a size; write for example 128GiB"),
-        ("memory: ~", "memory: empty; write a value, or leave the key out"),
+        ("memory: ~", "memory: empty; add a value, or remove the key"),
         ("memroy: 1GiB", "memroy: unknown key; did you mean memory?"),
-        ("zzz: 1", "zzz: unknown key; possible here: name, cluster, count, first, rack, sockets,"),
-        ("cores: 0", "cores: 0 is too small; write at least 1"),
-        ("cores: 1.5", "cores: 1.5 is not a whole number; write for example cores: 8"),
-        ("cores: '8x'", "cores: '8x' is not a whole number; write for example cores: 8"),
-        ("cores: true", "cores: true is not a whole number; write for example cores: 8"),
-        ("sockets: 65", "sockets: 65 is too large; write at most 64"),
-        ("count: 100001", "count: 100001 is too large; write at most 100000"),
-        ("count: 0", "count: 0 is too small; write at least 1"),
+        ("zzz: 1", "zzz: unknown key; valid keys: name, cluster, count, first, rack, sockets,"),
+        ("cores: 0", "cores: 0 is too small; it must be at least 1"),
+        ("cores: 1.5", "cores: 1.5 is not a whole number; for example, cores: 8"),
+        ("cores: '8x'", "cores: '8x' is not a whole number; for example, cores: 8"),
+        ("cores: true", "cores: true is not a whole number; for example, cores: 8"),
+        ("sockets: 65", "sockets: 65 is too large; it must be at most 64"),
+        ("count: 100001", "count: 100001 is too large; it must be at most 100000"),
+        ("count: 0", "count: 0 is too small; it must be at least 1"),
         ("mhz: fast", "mhz: 'fast' is not a frequency; write for example 2600MHz or 2.6GHz"),
         ("mhz: [2600, -1]", "mhz[1]: -1 is not a frequency; write for example 2600MHz or 2.6GHz"),
-        ("mhz: []", "mhz: [] is empty; write for example mhz: 2600"),
-        ("dom0: some", "dom0: write none, or a mapping such as {vcpus: 2, memory: 3GiB}"),
+        ("mhz: []", "mhz: [] is empty; for example, mhz: 2600"),
+        ("dom0: some", "dom0: must be none, or a mapping such as {vcpus: 2, memory: 3GiB}"),
         ("dom0: {vcpu: 1}", "dom0.vcpu: unknown key; did you mean vcpus?"),
-        ("nics: {name: a}", "nics: one entry without a list; begin it with a dash"),
+        ("nics: {name: a}", "nics: expected a list, not a single entry; start it with a dash"),
         (
             "nics: [{name: a, link: 10GB}]",
             "nics[0].link: '10GB' is not a link rate; write for example 10Gbit/s",
         ),
-        ("nics: [{link: 1Gbit/s}]", "nics[0].name: missing; write for example name: eth0"),
+        ("nics: [{link: 1Gbit/s}]", "nics[0].name: missing; for example, name: eth0"),
         ("rack: 5", "rack: 5 is not text; put it in quotes"),
-        ("rack: a/b", "rack: 'a/b' is not a name; write for example a-b (up to 63"),
-        ("name: ..", "name: '..' is not a name; write for example name-1 (up to 63"),
-        (f"name: {'x' * 64}", "name: a name of 64 characters is too long; at most 63"),
-        ("name: 'h-{:5d}'", "name: 'h-    1' is not a name"),
-        ("name: 'h-{}-{}'", "name: 'h-{}-{}' is not a pattern of names; write one {} or {:02d}"),
-        ("name: 'h-{0.__class__}'", "is not a pattern of names"),
-        ("name: 'h-{:99d}'", "name: a name of 101 characters is too long; at most 63"),
-        ("name: 'h-{'", "name: 'h-{' is not a pattern of names"),
+        ("rack: a/b", "rack: 'a/b' is not a valid name; write for example a-b (up to 63"),
+        ("name: ..", "name: '..' is not a valid name; write for example name-1 (up to 63"),
+        (f"name: {'x' * 64}", "name: a 64-character name is too long; use at most 63"),
+        ("name: 'h-{:5d}'", "name: 'h-    1' is not a valid name"),
+        (
+            "name: 'h-{}-{}'",
+            "name: 'h-{}-{}' is not a valid name pattern; use exactly one {} or {:02d}",
+        ),
+        ("name: 'h-{0.__class__}'", "is not a valid name pattern"),
+        ("name: 'h-{:99d}'", "name: a 101-character name is too long; use at most 63"),
+        ("name: 'h-{'", "name: 'h-{' is not a valid name pattern"),
     ],
 )
 def test_invalid_values_of_hosts(write: Write, host: str, mistake: str) -> None:
@@ -568,24 +577,24 @@ def test_invalid_values_of_hosts(write: Write, host: str, mistake: str) -> None:
     [
         (
             "workload: {kind: sin}",
-            "workload.kind: 'sin' is not a kind of workload; did you mean sine?",
+            "workload.kind: 'sin' is not a workload kind; did you mean sine?",
         ),
         (
             "workload: {kind: 5}",
-            "workload.kind: '5' is not a kind of workload; possible: constant, sine",
+            "workload.kind: '5' is not a workload kind; choices: constant, sine",
         ),
-        ("workload: {percent: 5}", "workload.kind: missing; write for example kind: constant"),
+        ("workload: {percent: 5}", "workload.kind: missing; for example, kind: constant"),
         (
             "workload: busy",
-            "workload: 'busy' is not a mapping; write for example workload: {kind: constant, ",
+            "workload: 'busy' is not a mapping; for example, workload: {kind: constant, ",
         ),
         (
             "workload: {kind: constant, percent: 101}",
-            "workload.percent: 101 is too large; write at most 100",
+            "workload.percent: 101 is too large; it must be at most 100",
         ),
         (
             "workload: {kind: constant, percent: 40 W}",
-            "workload.percent: '40 W' is not a number; write for example percent: 40",
+            "workload.percent: '40 W' is not a number; for example, percent: 40",
         ),
         (
             "workload: {kind: constant, percent: .nan}",
@@ -601,16 +610,16 @@ def test_invalid_values_of_hosts(write: Write, host: str, mistake: str) -> None:
         ),
         (
             "workload: {kind: bursts, base: 1, peak: 9, mean_gap: 0.1ms, mean_burst: 1s}",
-            "workload.mean_gap: 0.0001 s is too short for a step of a load; write 1ms or more",
+            "workload.mean_gap: 0.0001 s is too short for a load step; it must be 1ms or more",
         ),
         (
             "workload: {kind: sine, mean: 1, amplitude: 1, period: 1h, phase: sprad}",
             "workload.phase: 'sprad' is not a duration; write for example 300s or 5m",
         ),
-        ("workload: {kind: step, levels: []}", "workload.levels: [] is empty; write for example"),
+        ("workload: {kind: step, levels: []}", "workload.levels: [] is empty; for example,"),
         (
             "workload: {kind: step, levels: [{at: 0}]}",
-            "workload.levels[0].percent: missing; write for example percent: 40",
+            "workload.levels[0].percent: missing; for example, percent: 40",
         ),
         (
             "workload: {kind: step, levels: [{at: 5m, percent: 1}, {at: 5m, percent: 2}]}",
@@ -620,23 +629,23 @@ def test_invalid_values_of_hosts(write: Write, host: str, mistake: str) -> None:
             "workload: {kind: bursts, base: 9, peak: 5, mean_gap: 1m, mean_burst: 1m}",
             "workload.peak: 5 is below the base of 9; exchange the two",
         ),
-        ("workload: {kind: trace, file: ''}", "workload.file: '' is empty; write for example"),
-        ("cpu: {shares: 0}", "cpu.shares: 0 is too small; write at least 1"),
+        ("workload: {kind: trace, file: ''}", "workload.file: '' is empty; for example,"),
+        ("cpu: {shares: 0}", "cpu.shares: 0 is too small; it must be at least 1"),
         ("cpu: {limit: 0}", "cpu.limit: 0 is too small; it must be above 0"),
         ("cpu: {reservation: -5}", "cpu.reservation: -5 is not a frequency"),
         (
             "disk: 20GB",
-            "disk: '20GB' is not a disk load; the sizes of disks are written as volumes",
+            "disk: '20GB' is not a disk load; to set a disk size, use volumes",
         ),
         ("datastore: ds-1", "datastore: unknown key; it belongs in vms[].volumes[].datastore"),
         ("nics: [{ip: 10.0.0.1}]", "nics[0].ip: unknown key; did you mean address?"),
         ("auto_scale: yes", "auto_scale: 'true' is not a valid range; write for example 2..8"),
         ("boot: soon", "boot: 'soon' is not a duration; write for example 300s or 5m"),
-        ("start: 1", "start: 1 is neither true nor false"),
+        ("start: 1", "start: 1 is not true or false"),
         (
             "virtualization: pv",
-            "virtualization: 'pv' is refused: only hardware-virtualised guests (hvm) exist, as "
-            "FusionCompute supports full virtualisation only",
+            "virtualization: 'pv' is not supported: FusionCompute supports only full "
+            "virtualisation (hvm)",
         ),
     ],
 )
@@ -649,36 +658,36 @@ def test_invalid_values_of_vms(write: Write, vm: str, mistake: str) -> None:
 @pytest.mark.parametrize(
     ("line", "mistake"),
     [
-        ("seed: -1", "seed: -1 is too small; write at least 0"),
+        ("seed: -1", "seed: -1 is too small; it must be at least 0"),
         ("speed: 0", "speed: 0 is too small; it must be above 0"),
         ("speed: .inf", "speed: inf is "),
         ("tick: 0", "tick: 0 is too small; it must be above 0"),
         (
             "heartbeat: {misses: 1}",
-            "heartbeat.misses: 1 makes a timeout of one heartbeat, so every late one would count "
-            "as a failure; misses * interval >= 2 * interval must hold: write at least 2",
+            "heartbeat.misses: 1 gives a timeout of one heartbeat, so every late heartbeat would "
+            "count as a failure; it must be at least 2",
         ),
         (
             "heartbeat: 1s",
-            "heartbeat: '1s' is not a mapping; write for example heartbeat: {interval: 1s}",
+            "heartbeat: '1s' is not a mapping; for example, heartbeat: {interval: 1s}",
         ),
         (
             "hosts_per_actor: many",
-            "hosts_per_actor: 'many' is not a whole number; write a number of hosts, or auto",
+            "hosts_per_actor: 'many' is not a whole number; use a number of hosts, or auto",
         ),
-        ("hosts_per_actor: 0", "hosts_per_actor: 0 is too small; write at least 1"),
-        ("hosts_per_process: 0", "hosts_per_process: 0 is too small; write at least 1"),
-        ("first_port: 80", "first_port: 80 is too small; write at least 1024"),
-        ("first_port: 70000", "first_port: 70000 is too large; write at most 65535"),
-        ("clusters: []", "clusters: [] is empty; write for example clusters: [{name: production}]"),
+        ("hosts_per_actor: 0", "hosts_per_actor: 0 is too small; it must be at least 1"),
+        ("hosts_per_process: 0", "hosts_per_process: 0 is too small; it must be at least 1"),
+        ("first_port: 80", "first_port: 80 is too small; it must be at least 1024"),
+        ("first_port: 70000", "first_port: 70000 is too large; it must be at most 65535"),
+        ("clusters: []", "clusters: [] is empty; for example, clusters: [{name: production}]"),
         (
             "clusters: [{name: a, placement: spread}]",
-            "clusters[0].placement: 'spread' is not possible; write balance or pack",
+            "clusters[0].placement: 'spread' is not valid; use balance or pack",
         ),
-        ("clusters: [{name: a, ha: maybe}]", "clusters[0].ha: 'maybe' is neither true nor false"),
+        ("clusters: [{name: a, ha: maybe}]", "clusters[0].ha: 'maybe' is not true or false"),
         (
             "flavours: {'a b': {vcpus: 1, mhz: 1, memory: 1}}",
-            "flavours.a b: 'a b' is not a name; write for example a-b",
+            "flavours.a b: 'a b' is not a valid name; write for example a-b",
         ),
         (
             "flavours: {a: {vcpus: 1, mhz: 1, memry: 1}}",
@@ -703,10 +712,10 @@ def test_a_datacenter_without_a_name_has_that_of_its_file(write: Write) -> None:
 
 def test_a_datacenter_needs_hosts(write: Write) -> None:
     assert write.mistakes("seed: 1\n") == (
-        f"hosts: missing; write for example hosts: {mistakes.EXAMPLES['hosts']}",
+        f"hosts: missing; for example, hosts: {mistakes.EXAMPLES['hosts']}",
     )
     (found,) = write.mistakes("datacenter: d\nhosts: []\n")
-    assert found.startswith("hosts: [] is empty; write for example hosts: [{name: cna-01")
+    assert found.startswith("hosts: [] is empty; for example, hosts: [{name: cna-01")
 
 
 def test_many_mistakes_are_reported_together(write: Write) -> None:
@@ -750,39 +759,42 @@ def test_unknown_references(write: Write) -> None:
           - {{name: b, cluster: lab, flavours: [small, huge]}}
         """
     ) == (
-        "hosts[0].cluster: 'producton' is not a cluster of this file; did you mean production?",
-        "hosts[1].cluster: missing; write one of production, lab",
-        "vms[0].cluster: 'zzz' is not a cluster of this file; there is: production, lab",
-        "vms[0].flavour: 'smal' is not a flavour of this file; did you mean small?",
-        "vms[1].flavours[1]: 'huge' is not a flavour of this file; there is: small",
+        "hosts[0].cluster: 'producton' is not a cluster in this file; did you mean production?",
+        "hosts[1].cluster: missing; specify one of production, lab",
+        "vms[0].cluster: 'zzz' is not a cluster in this file; available: production, lab",
+        "vms[0].flavour: 'smal' is not a flavour in this file; did you mean small?",
+        "vms[1].flavours[1]: 'huge' is not a flavour in this file; available: small",
     )
 
 
 @pytest.mark.parametrize(
     ("vm", "mistake"),
     [
-        ("name: a", "vms[0].flavour: missing; write a flavour, or vcpus and memory"),
-        ("name: a, vcpus: 1", "vms[0].memory: missing; write for example memory: 4GiB"),
+        ("name: a", "vms[0].flavour: missing; specify a flavour, or vcpus and memory"),
+        ("name: a, vcpus: 1", "vms[0].memory: missing; for example, memory: 4GiB"),
         (
             "name: a, flavour: s, vcpus: 1",
-            "vms[0].vcpus: cannot be combined with flavour; keep one of the two",
+            "vms[0].vcpus: can't be used together with flavour; remove one of the two",
         ),
         (
             "name: a, flavour: s, flavours: [s]",
-            "vms[0].flavours: cannot be combined with flavour; keep one of the two",
+            "vms[0].flavours: can't be used together with flavour; remove one of the two",
         ),
-        ("name: a, flavour: s", "vms[0].flavour: 's' is not a flavour of this file; there is none"),
+        (
+            "name: a, flavour: s",
+            "vms[0].flavour: 's' is not a flavour in this file; none are defined",
+        ),
         (
             f"name: a, count: 2, {SMALL}",
-            "vms[0].name: 'a' gives all 2 the same name; write a pattern, for example a-{:02d}",
+            "vms[0].name: 'a' would give all 2 the same name; use a pattern, such as a-{:02d}",
         ),
         (
             f"name: '{'x' * 60}{{}}', count: 1000, {SMALL}",
-            f"vms[0].name: '{'x' * 60}1000' is too long; a name has at most 63 characters",
+            f"vms[0].name: '{'x' * 60}1000' is too long; a name can have at most 63 characters",
         ),
         (
             f"name: 'i-{{:08d}}', first: 5, {SMALL}",
-            "vms[0].name: 'i-00000005' looks like the ID of a VM; choose another name",
+            "vms[0].name: 'i-00000005' looks like a VM ID; choose another name",
         ),
     ],
 )
@@ -793,21 +805,21 @@ def test_vm_groups_that_contradict_themselves(write: Write, vm: str, mistake: st
 @pytest.mark.parametrize("name", ["vrm", "bmc", "'chassis-{}'"])
 def test_hosts_cannot_have_names_of_other_parties(write: Write, name: str) -> None:
     (found,) = write.host_mistakes(f"name: {name}, cores: 8, mhz: 2600, memory: 64GiB")
-    assert "is reserved for another component of the datacenter; choose another name" in found
+    assert "is reserved for another datacenter component; choose another name" in found
 
 
 def test_of_very_many_names_a_message_shows_some(write: Write) -> None:
     hosts = "hosts: [{name: h, cores: 8, mhz: 2600, memory: 64GiB}]"
     text = "{hosts}\nvms: [{{name: 'a{{}}', count: {count}, {size}}}]\nclients: [{{vms: [zzz]}}]"
     (few,) = write.mistakes(text.format(hosts=hosts, count=3, size=SMALL))
-    assert few == "clients[0].vms[0]: 'zzz' is not a VM of this file; there is: a1, a2, a3"
+    assert few == "clients[0].vms[0]: 'zzz' is not a VM in this file; available: a1, a2, a3"
     (many,) = write.mistakes(text.format(hosts=hosts, count=1000, size=SMALL))
-    assert many.endswith("there is for example: a1, a2, a3, a4")
+    assert many.endswith("available (among others): a1, a2, a3, a4")
 
 
 def test_lists_of_words_are_answered_with_examples(write: Write) -> None:
     (card,) = write.host_mistakes("name: h, cores: 8, mhz: 2600, memory: 64GiB, nics: [eth0]")
-    assert card.endswith("write for example nics: [{name: eth0, link: 10Gbit/s}]")
+    assert card.endswith("for example, nics: [{name: eth0, link: 10Gbit/s}]")
 
 
 def test_duplicate_names(write: Write) -> None:
@@ -825,12 +837,12 @@ def test_duplicate_names(write: Write) -> None:
           - {{cluster: a, name: g, {SMALL}}}
         """
     ) == (
-        "clusters[1].name: 'a' is also a name in clusters[0]; change the name, or the first number",
-        "hosts[1].name: 'h-3' (and 1 more) is also a name in hosts[0]; "
-        "change the name, or the first number",
-        "vms[1].name: 'g' is also a name in vms[0]; change the name, or the first number",
-        "hosts[2].nics[1].name: 'e' is also a name in hosts[2].nics[0]; "
-        "change the name, or the first number",
+        "clusters[1].name: 'a' is already used in clusters[0]; change the name or the first number",
+        "hosts[1].name: 'h-3' (and 1 more) is already used in hosts[0]; change the name or the "
+        "first number",
+        "vms[1].name: 'g' is already used in vms[0]; change the name or the first number",
+        "hosts[2].nics[1].name: 'e' is already used in hosts[2].nics[0]; change the name or the "
+        "first number",
     )
 
 
@@ -898,13 +910,13 @@ def test_a_vm_must_fit_one_host_in_every_way(write: Write) -> None:
     [
         (
             "cores: 2, memory: 64GiB",
-            "hosts[0].dom0: 2 vCPUs (the default) for Dom0 leave VMs none of the 2 cores; "
-            "give it fewer, or write dom0: none",
+            "hosts[0].dom0: 2 vCPUs (the default) for Dom0 would leave none of the 2 cores for "
+            "VMs; give it fewer, or set dom0: none",
         ),
         (
             "cores: 4, memory: 3GiB, dom0: {vcpus: 1}",
-            "hosts[0].dom0: 3 GiB for Dom0 leave VMs nothing of 3 GiB; give it less, or write "
-            "dom0: none",
+            "hosts[0].dom0: 3 GiB for Dom0 would leave none of the host's 3 GiB for VMs; give it "
+            "less, or set dom0: none",
         ),
     ],
 )
@@ -916,8 +928,8 @@ def test_a_tick_is_not_longer_than_a_heartbeat(write: Write) -> None:
     faster = f"datacenter: d\nheartbeat: {{interval: 500ms}}\nhosts: [{HOST}]\n"
     assert write.load(faster).tick_s == 0.5
     assert write.mistakes(f"datacenter: d\ntick: 2s\nhosts: [{HOST}]\n") == (
-        "tick: 2s is longer than the heartbeat interval of 1s, so reports would repeat; "
-        "write a tick no longer than that",
+        "tick: 2s is longer than the 1s heartbeat interval, so reports would repeat; the tick "
+        "must not exceed that interval",
     )
 
 
@@ -925,8 +937,8 @@ def test_a_tick_is_not_longer_than_a_heartbeat(write: Write) -> None:
 
 
 SPEED_8 = (
-    "speed: 8 makes a heartbeat of 1 s last 0.125 s of wall time; "
-    "at least 0.25 s is needed: write a speed of at most 4"
+    "speed: at 8, a 1 s heartbeat takes 0.125 s of wall time, but the minimum is 0.25 s; use a "
+    "speed of at most 4"
 )
 
 
@@ -940,7 +952,7 @@ def test_only_several_machines_limit_the_speed(write: Write) -> None:
 
 @pytest.mark.parametrize("speed", [0.0, -1.0, math.nan, math.inf])
 def test_a_speed_is_a_number_above_0(speed: float) -> None:
-    with pytest.raises(InvalidInput, match=r"speed: .* is not possible; write a number above 0"):
+    with pytest.raises(InvalidInput, match=r"speed: .* is not valid; it must be above 0"):
         check_speed(speed)
 
 
@@ -984,10 +996,10 @@ def test_power_curves_are_assigned_in_turn(write: Write) -> None:
 @pytest.mark.parametrize(
     ("power", "mistake"),
     [
-        ("[1, 2, 3]", "[1, 2, 3] is not a power curve; write 11 numbers, the watts at"),
+        ("[1, 2, 3]", "[1, 2, 3] is not a power curve; specify 11 numbers (the watts at"),
         ("[]", "[] is not a power curve"),
         ("200W", "'200W' is not a power curve"),
-        (str([1] * 10 + [-5]), "-5 is not a number of watts; write 0 or more"),
+        (str([1] * 10 + [-5]), "-5 is not a number of watts; it must be 0 or more"),
         (str([1] * 10 + ["x"]), "'x' is not a number of watts"),
         (f"[{CURVE}, [1]]", "[1] is not a power curve"),
     ],

@@ -32,16 +32,19 @@ def test_datastores_have_the_size_of_their_devices(tmp_path: Path) -> None:
     ("wrong", "sentence"),
     [
         ({"datastores": "{name: a}"}, r"datastores\[0\]: capacity is missing"),
-        ({"datastores": "{name: a, capacity: 1GiB, devices: lun-1}"}, "leave out capacity"),
+        ({"datastores": "{name: a, capacity: 1GiB, devices: lun-1}"}, "remove capacity"),
         ({"datastores": "{name: a, devices: [lun-4]}"}, r"devices\[0\]: 'lun-4' is not a device"),
-        ({"datastores": "{name: a, devices: [lun-1, lun-1]}"}, r"devices\[1\]: lun-1 belongs"),
+        (
+            {"datastores": "{name: a, devices: [lun-1, lun-1]}"},
+            r"devices\[1\]: lun-1 already belongs",
+        ),
         (
             {"datastores": "{name: a, devices: lun-1}, {name: b, devices: lun-1}"},
-            r"datastores\[1\].devices\[0\]: lun-1 belongs to datastore a",
+            r"datastores\[1\].devices\[0\]: lun-1 already belongs to datastore a",
         ),
         ({"devices": f"{DEVICES}, {{name: lun-2, size: 1GiB}}"}, r"devices\[3\].name: 'lun-2' is"),
         ({"devices": "{name: lun-1, size: 0}"}, r"devices\[0\].size"),
-        ({"vm": ", volumes: [{size: 2GiB, thin: false}]"}, "thick volumes need 4 GiB of a"),
+        ({"vm": ", volumes: [{size: 2GiB, thin: false}]"}, "thick volumes need 4 GiB on a"),
     ],
 )
 def test_mistakes_name_their_place(tmp_path: Path, wrong: dict[str, str], sentence: str) -> None:

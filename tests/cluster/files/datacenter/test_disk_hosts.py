@@ -52,14 +52,18 @@ def test_small_vms_leave_room_for_a_large_one_that_follows(tmp_path: Path) -> No
     ("group", "others", "words"),
     [
         ({"volumes": [ON_H1], "pinned_to": "h2"}, {}, "cannot be pinned to h2"),
-        ({"volumes": [ON_H1], "initial_host": ["h2"]}, {}, "cannot start on h2"),
+        ({"volumes": [ON_H1], "initial_host": ["h2"]}, {}, "can't start on h2"),
         ({"volumes": [ON_H1, DISK | {"datastore": "ssd.h2"}]}, {}, "does not reach ssd.h2"),
         ({"volumes": [ON_H1]}, ruled("keep-apart"), "rules"),
-        ({"fault_tolerance": True}, {}, "cannot have a standby"),
-        ({"pinned_to": "h1"}, WITHOUT_H1, "h1 has no local datastore ssd"),
-        ({"count": 7, "volumes": [DISK | {"size": "50GiB"}]}, {}, "VM v7 get no host"),
+        ({"fault_tolerance": True}, {}, "can't have a standby"),
+        ({"pinned_to": "h1"}, WITHOUT_H1, "h1 doesn't have the local datastore ssd"),
+        ({"count": 7, "volumes": [DISK | {"size": "50GiB"}]}, {}, "no host can take VM v7"),
         ({"count": 11, "pinned_to": "h1"}, {}, "thick volumes need"),
-        ({}, {"guest_clusters": [{"name": "db", "vms": ["v1", "v2"]}]}, "no shared volumes"),
+        (
+            {},
+            {"guest_clusters": [{"name": "db", "vms": ["v1", "v2"]}]},
+            "can't hold shared volumes",
+        ),
         (
             {"volumes": [ON_H1], "cluster": "b"},
             {

@@ -42,7 +42,7 @@ def test_settings(tmp_path: Path, setting: str, expected: PairSettings | None) -
 
 def test_impossible_standbys_are_mistakes(tmp_path: Path) -> None:
     with pytest.raises(
-        InvalidInput, match=r"vms\[0\].fault_tolerance: cluster default has one host"
+        InvalidInput, match=r"vms\[0\].fault_tolerance: cluster default has only one host"
     ):
         loaded(tmp_path, "true", hosts=1)
     with pytest.raises(
@@ -58,6 +58,6 @@ def test_impossible_standbys_are_mistakes(tmp_path: Path) -> None:
 def test_notes_name_vms_above_the_limits(tmp_path: Path) -> None:
     assert loaded(tmp_path, "true").notes == ()
     (note,) = loaded(tmp_path, "true", vcpus=12).notes
-    assert "VM db-1 will have no standby: it has more vCPUs than the 8" in note
+    assert "VM db-1 won't get a standby: it exceeds the limit of 8" in note
     (note,) = loaded(tmp_path, "true", count=5).notes
-    assert "some protected VMs of cluster default will have no standby" in note
+    assert "some protected VMs in cluster default won't get a standby" in note

@@ -141,8 +141,8 @@ def test_what_is_left_out_has_the_defaults_of_the_plan(path: Path) -> None:
         ),
         (
             "host_crash: {after: 1m}",
-            "faults.host_crash.lasts: missing; write for example "
-            "lasts: {kind: lognormal, median: 30s, sigma: 0.8}",
+            "faults.host_crash.lasts: missing; for example, lasts: {kind: lognormal, median: 30s, "
+            "sigma: 0.8}",
         ),
         (
             "host_crash: {after: often, lasts: 1s}",
@@ -154,22 +154,22 @@ def test_what_is_left_out_has_the_defaults_of_the_plan(path: Path) -> None:
         ),
         (
             "host_crash: {after: [1m], lasts: 1s}",
-            "faults.host_crash.after: [1m] is not a mapping; write for example after: {kind: exp",
+            "faults.host_crash.after: [1m] is not a mapping; for example, after: {kind: exp",
         ),
-        ("host_crash: {after: , lasts: 1s}", "faults.host_crash.after: empty; write a value, "),
-        ("host_crash:", "faults.host_crash: empty; write a value, or leave the key out"),
+        ("host_crash: {after: , lasts: 1s}", "faults.host_crash.after: empty; add a value, "),
+        ("host_crash:", "faults.host_crash: empty; add a value, or remove the key"),
         (
             "host_hang: {after: {mean: 1m}, lasts: 1s}",
-            "faults.host_hang.after.kind: missing; write for example kind: exponential",
+            "faults.host_hang.after.kind: missing; for example, kind: exponential",
         ),
         (
             "host_hang: {after: {kind: exponental, mean: 1m}, lasts: 1s}",
-            "faults.host_hang.after.kind: 'exponental' is not a kind of distribution; "
-            "did you mean exponential?",
+            "faults.host_hang.after.kind: 'exponental' is not a distribution kind; did you mean "
+            "exponential?",
         ),
         (
             "host_hang: {after: {kind: exponential}, lasts: 1s}",
-            "faults.host_hang.after.mean: missing; write for example mean: 10m",
+            "faults.host_hang.after.mean: missing; for example, mean: 10m",
         ),
         (
             "host_hang: {after: {kind: exponential, mean: 1m, meen: 1m}, lasts: 1s}",
@@ -181,31 +181,31 @@ def test_what_is_left_out_has_the_defaults_of_the_plan(path: Path) -> None:
         ),
         (
             "host_hang: {after: 1m, lasts: {kind: uniform, low: 9s, high: 2s}}",
-            "faults.host_hang.lasts.high: 2s is not above the low of 9s; raise it, or swap the two",
+            "faults.host_hang.lasts.high: 2s must be greater than low, which is 9s; increase it, "
+            "or swap the two",
         ),
         (
             "partition: {after: 1m, lasts: 1s, between: host-guest}",
-            "faults.partition.between: 'host-guest' is not possible; write host-vrm, host-host, "
+            "faults.partition.between: 'host-guest' is not valid; use host-vrm, host-host, "
             "host-array, host-gateway, vrm-vrm, vrm-arbiter, array-array or array-arbiter",
         ),
         (
             "vrm_node_loss: {after: 1m, lasts: 1s}",
-            "faults.vrm_node_loss: the VRM has no standby; write 'vrm: {standby: true}', or leave "
-            "it out",
+            "faults.vrm_node_loss: the VRM doesn't have a standby; add 'vrm: {standby: true}', or "
+            "remove this key",
         ),
         (
             "partition: {after: 1m, lasts: 1s, between: []}",
-            "faults.partition.between: [] is empty; write for example "
-            "between: [host-vrm, host-host]",
+            "faults.partition.between: [] is empty; for example, between: [host-vrm, host-host]",
         ),
         (
             "partition: {after: 1m, lasts: 1s, planes: [service, bmc]}",
-            "faults.partition.planes[1]: 'bmc' is not possible; "
-            "write management, storage, migration or service",
+            "faults.partition.planes[1]: 'bmc' is not valid; use management, storage, migration "
+            "or service",
         ),
         (
             "partition: {after: 1m, lasts: 1s, planes: [service, service]}",
-            "faults.partition.planes: service is named twice; write it once",
+            "faults.partition.planes: service is listed twice; remove one",
         ),
         (
             "partition: {after: 1m, lasts: 1s, one_way_share: 50}",
@@ -213,19 +213,19 @@ def test_what_is_left_out_has_the_defaults_of_the_plan(path: Path) -> None:
         ),
         (
             "lossy_link: {after: 1m, lasts: 1s}",
-            "faults.lossy_link.loss: missing; write a loss or a duplication, or both",
+            "faults.lossy_link.loss: missing; specify loss, duplication or both",
         ),
         (
             "slow_link: {after: 1m, lasts: 1s, latency: 0s}",
-            "faults.slow_link.latency: a latency of 0s has no effect; write for example 200ms",
+            "faults.slow_link.latency: a latency of 0s has no effect; use a value such as 200ms",
         ),
         (
             "guest_crash: {after: 1m, lasts: 1s}",
-            "faults.guest_crash.lasts: unknown key; possible here: after",
+            "faults.guest_crash.lasts: unknown key; valid keys: after",
         ),
         (
             "load_burst: {after: 1m, lasts: 1s}",
-            "faults.load_burst.percent: missing; write for example percent: 40",
+            "faults.load_burst.percent: missing; for example, percent: 40",
         ),
     ],
 )
@@ -236,9 +236,7 @@ def test_a_mistake_names_its_place_and_a_way_out(path: Path, faults: str, senten
 
 def test_an_empty_key_is_a_mistake(path: Path) -> None:
     path.write_text(f"datacenter: d\n{HOSTS}\nfaults:\n", encoding="utf-8")
-    with pytest.raises(
-        DatacenterFileError, match=r"line 3: faults: empty; write a value, or leave"
-    ):
+    with pytest.raises(DatacenterFileError, match="line 3: faults: empty; add a value, or remove"):
         load(str(path))
 
 
@@ -259,4 +257,6 @@ def test_mistakes_in_failure_rates_are_those_of_faults(path: Path) -> None:
         load(str(path))
     switch, order = refused.value.mistakes
     assert switch.startswith("failure_rates.switch_down: there is no distributed switch")
-    assert order.startswith("failure_rates.host_hang.lasts.high: 2s is not above the low of 9s")
+    assert order.startswith(
+        "failure_rates.host_hang.lasts.high: 2s must be greater than low, which is 9s"
+    )

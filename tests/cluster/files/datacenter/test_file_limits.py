@@ -19,21 +19,26 @@ def many(entry: str, count: int) -> str:
 
 
 FILES = {
-    "300,000 hosts": f"hosts: {many('{count: 100000}', 3)}",
-    "2,100,000 network cards of hosts": f"hosts: [{{count: '100000', nics: {many('{}', 21)}}}]",
-    "1,100,000 VMs": f"{HOST}vms: {many('{count: 100000.0}', 11)}",
-    "2,100,000 volumes": f"{HOST}vms: [{{{GROUP}, volumes: {many('{size: 1GiB}', 21)}}}]",
-    "2,100,000 network cards of VMs": f"{HOST}vms: [{{{GROUP}, nics: {many('{}', 21)}}}]",
-    "1,100,000 clients": f"{HOST}vms: [{{{GROUP}}}]\nclients: {many('{vms: all}', 11)}",
-    "1,100,000 pairs": f"{HOST}vms: [{{{GROUP}}}]\ntraffic: {many('{from: all, to: v1}', 11)}",
-    "hosts: 200,001 entries": "hosts:  # all\n\n" + "- name: h\n  nics:\n  - {}\n" * 200_001,
-    "vms: 1,000,001 entries": f"{HOST}vms:\r\n" + "  - {}\r\n" * 1_000_001 + "clients:\n  - {}",
-    "line 3: aliases stand": f"a: &a {{}}\nb: &b {many('*a', 2000)}\nc: {many('*b', 2000)}",
-    "line 2: aliases stand for more": f"a: &a {'x' * 200_000}\nb: {many('*a', 2000)}",
-    "line 1: a number of 5,000 digits": f"seed: {'9' * 5000}",
-    "a number of 5,003 digits": f"clients: [{{volume: '{'9' * 5003}'}}]",
-    "a number of 5,002 digits": f"seed: 0x{'f' * 5000}",
-    "a number of 5,001 digits": f"seed: 1{':1' * 2500}",
+    "too many hosts: 300,000": f"hosts: {many('{count: 100000}', 3)}",
+    "too many host NICs: 2,100,000": f"hosts: [{{count: '100000', nics: {many('{}', 21)}}}]",
+    "too many VMs: 1,100,000": f"{HOST}vms: {many('{count: 100000.0}', 11)}",
+    "too many volumes: 2,100,000": f"{HOST}vms: [{{{GROUP}, volumes: {many('{size: 1GiB}', 21)}}}]",
+    "too many VM NICs: 2,100,000": f"{HOST}vms: [{{{GROUP}, nics: {many('{}', 21)}}}]",
+    "too many clients: 1,100,000": f"{HOST}vms: [{{{GROUP}}}]\nclients: {many('{vms: all}', 11)}",
+    "too many VM pairs: 1,100,000": (
+        f"{HOST}vms: [{{{GROUP}}}]\ntraffic: {many('{from: all, to: v1}', 11)}"
+    ),
+    "hosts: too many entries: 200,001": "hosts:  # all\n\n"
+    + "- name: h\n  nics:\n  - {}\n" * 200_001,
+    "vms: too many entries: 1,000,001": f"{HOST}vms:\r\n"
+    + "  - {}\r\n" * 1_000_001
+    + "clients:\n  - {}",
+    "line 3: the aliases expand": f"a: &a {{}}\nb: &b {many('*a', 2000)}\nc: {many('*b', 2000)}",
+    "line 2: the aliases expand to more": f"a: &a {'x' * 200_000}\nb: {many('*a', 2000)}",
+    "line 1: a 5,000-digit number": f"seed: {'9' * 5000}",
+    "a 5,003-digit number": f"clients: [{{volume: '{'9' * 5003}'}}]",
+    "a 5,002-digit number": f"seed: 0x{'f' * 5000}",
+    "a 5,001-digit number": f"seed: 1{':1' * 2500}",
 }
 
 

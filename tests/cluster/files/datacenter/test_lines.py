@@ -62,7 +62,7 @@ CASES = {
     ),
     "merge": (
         "hosts:\n- &h\n  name: h\n  cores: 8\n  memory: 9GiB\n- {<<: *h, rack: r}\n",
-        "3 (used in line 6): hosts[1].name",
+        "3 (used on line 6): hosts[1].name",
     ),
     "over a merge": (
         "hosts:\n- &h {name: h, cores: 8, memory: 9GiB}\n- <<: [*h]\n  name: g\n  cores: x\n",
@@ -70,7 +70,7 @@ CASES = {
     ),
     "alias": (
         "hosts:\n- &h {name: h, cores: 8, memory: 9GiB}\n- *h\n",
-        "2 (used in line 3): hosts[1].name",
+        "2 (used on line 3): hosts[1].name",
     ),
     "no list": (
         f"{HOSTS}networks:\n  port_groups:\n    name: a\n    vlan: 5000\n",
@@ -108,7 +108,7 @@ def test_an_experiment_and_its_datacenter_have_their_own_lines() -> None:
         "e.yaml, line 9: heartbeat.misses",
     ]
     (syntax,) = messages("seed: 1\nhosts: [\n", experiment=EXPERIMENT)
-    assert re.match(r"dc\.yaml, line 3, column 1: this is not YAML", syntax)
+    assert re.match(r"dc\.yaml, line 3, column 1: invalid YAML", syntax)
 
 
 def test_a_second_site_has_its_own_lines() -> None:
@@ -128,29 +128,33 @@ def test_a_replaced_value_has_no_line() -> None:
     [
         (
             "datastores: []",
-            "it belongs in storage.arrays[].datastores (Datastores of the array, such as "
-            "[{name: ds-1, capacity: 10TiB}])",
+            "it belongs in storage.arrays[].datastores (The array's datastores, such as [{name: "
+            "ds-1, capacity: 10TiB}])",
         ),
         (
             "port_groups: []",
-            "in networks.port_groups (Settings that the ports of VMs share, such as "
-            "[{name: web, vlan: 10}])",
+            "in networks.port_groups (Shared settings for VM ports, such as [{name: web, vlan: "
+            "10}])",
         ),
         (
             "drs: true",
-            "in clusters[].drs (Load balancing by live migration (DRS): true, or its settings)",
+            "in clusters[].drs (Load balancing by live migration (DRS): true, or a mapping of "
+            "settings)",
         ),
         ("clusters: [{name: c, drs: fully-automated}]", "true, false or {automation: automatic}"),
         (
             "vms: [{name: v, shares: 5}]",
-            "in vms[].cpu.shares (Weight of the whole VM when VMs compete for processors)",
+            "in vms[].cpu.shares (Weight of the whole VM when VMs compete for CPU)",
         ),
         ("vms: [{name: v, datastore: d}]", "such as volumes: [{size: 40GiB, datastore: ds-1}]"),
         ("vms: [{name: v, cores: 2}]", "did you mean vcpus? (Number of virtual CPUs)"),
-        ("vms: [{name: v, vmid: 100}]", "IDs are assigned at the launch, so leave it out"),
-        ("clients: [{vms: all, rps: 5}]", "every: 200ms for 5 a second"),
-        ("vms: [{name: v, seed: 1}]", "with another meaning, is in the top level of the file"),
-        ("vms: [{name: v, cluster: [a, b]}]", "another entry for each further one"),
+        ("vms: [{name: v, vmid: 100}]", "IDs are assigned at launch, so remove this key"),
+        ("clients: [{vms: all, rps: 5}]", "every: 200ms for 5 per second"),
+        (
+            "vms: [{name: v, seed: 1}]",
+            "may mean something else, exists in the top level of the file",
+        ),
+        ("vms: [{name: v, cluster: [a, b]}]", "add a separate entry for each of the others"),
         ("racks: [r1]", "such as rack: r1"),
         ("ha_groups: []", 'kind: vms-to-hosts, vms: "web-*", hosts: "pve-*"}'),
         ("site_groups: [{name: g}]", 'vms: "db-*"'),
@@ -161,10 +165,10 @@ def test_a_replaced_value_has_no_line() -> None:
         ("vms: [{name: v, disk: 32G}]", "volumes: [{size: 32GiB}]"),
         (
             "clients: [{vms: all, timeout: 1s}]",
-            "did you mean time_limit? (Time limit for an answer)",
+            "did you mean time_limit? (How long to wait for a response)",
         ),
-        ("vms: [{name: 'web[01-04]'}]", 'write name: "web{:02d}", count: 4'),
-        ("vms: [{name: 'web{5..7}'}]", 'write name: "web{}", count: 3, first: 5'),
+        ("vms: [{name: 'web[01-04]'}]", 'use name: "web{:02d}", count: 4'),
+        ("vms: [{name: 'web{5..7}'}]", 'use name: "web{}", count: 3, first: 5'),
         ("vms: [{name: v, nics: [{kind: vmxnet3}]}]", "did you mean virtio?"),
     ],
 )

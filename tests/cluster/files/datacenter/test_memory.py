@@ -65,8 +65,11 @@ def test_vms_cannot_reserve_more_than_there_is(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("settings", "mistake"),
     [
-        ({"overcommit": "2"}, "memory_overcommit: 2 is not a setting; write true, false or"),
-        ({"overcommit": "{ratio: 0.5}"}, "memory_overcommit.ratio: 0.5 is too small; write at"),
+        ({"overcommit": "2"}, "memory_overcommit: 2 is not a valid setting; use true, false or"),
+        (
+            {"overcommit": "{ratio: 0.5}"},
+            "memory_overcommit.ratio: 0.5 is too small; it must be at",
+        ),
         ({"overcommit": "{ratio: lots}"}, "memory_overcommit.ratio: 'lots' is not a number"),
         ({"memory": "9GiB"}, "vms[0].memory: 9 GiB of memory is more than any host of the cluster"),
         (
@@ -75,7 +78,7 @@ def test_vms_cannot_reserve_more_than_there_is(tmp_path: Path) -> None:
         ),
         (
             {"more": "memory_reservation: lots"},
-            "vms[0].memory_reservation: 'lots' is not a size; write for example 3GiB or 100%",
+            "vms[0].memory_reservation: 'lots' is not a size; for example, 3GiB or 100%",
         ),
         (
             {"more": "gpu: t4"},

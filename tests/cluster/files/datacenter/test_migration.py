@@ -139,12 +139,12 @@ def test_networks_and_constraints_of_vms(tmp_path: Path) -> None:
         ),
         (
             *(PROFILE % ", mix: {text: 50%, code: 40%}", "", ""),
-            "memory_profiles.mine.mix: its shares add up to 90 %; make it 100 % (of the pages that "
-            "are not zero)",
+            "memory_profiles.mine.mix: the shares add up to 90 %; they must add up to 100 % (of "
+            "the non-zero pages)",
         ),
         (
             *("memory_profiles: {idle-linux: {zero: 10%}}", "", ""),
-            "memory_profiles.idle-linux: a packaged profile has that name; choose another",
+            "memory_profiles.idle-linux: a packaged profile already has that name; choose another",
         ),
         (
             *(PROFILE % ", writes: [{set: 1GiB, rate: 1MiB/s}]", "", ", memory_profile: mine"),
@@ -153,13 +153,13 @@ def test_networks_and_constraints_of_vms(tmp_path: Path) -> None:
         ),
         (
             *(PROFILE % ", writes: [{set: 95%, rate: 1MiB/s}]", "", ""),
-            "memory_profiles.mine.writes: the sets are 95 % of the memory, of which only 90 % "
-            "are not zero; make the sets smaller, or reduce zero",
+            "memory_profiles.mine.writes: the sets cover 95 % of the memory, but only 90 % is "
+            "non-zero; make the sets smaller, or reduce zero",
         ),
         (
             *(PROFILE % ", writes: [{set: lots, rate: 1MiB/s}]", "", ""),
-            "memory_profiles.mine.writes[0].set: 'lots' is not a part of a memory; write for "
-            "example 400MiB or 10%",
+            "memory_profiles.mine.writes[0].set: 'lots' is not a memory size or share; for "
+            "example, 400MiB or 10%",
         ),
         (
             *(PROFILE % ", writes: [{set: 0%, rate: 1MiB/s}]", "", ""),
@@ -184,12 +184,12 @@ def test_networks_and_constraints_of_vms(tmp_path: Path) -> None:
         ),
         (
             *("clusters: [{name: c, migration: {downtime: 0}}]", "", ""),
-            "clusters[0].migration.downtime: 0 leaves no time to send the last pages, so that no "
-            "migration would end; write for example 300ms",
+            "clusters[0].migration.downtime: 0 leaves no time to send the last pages, so "
+            "migrations would never finish; use a value such as 300ms",
         ),
         (
             *("clusters: [{name: c, migration: {compression: gzip}}]", "", ""),
-            "clusters[0].migration.compression: 'gzip' is not possible; write zstd, lz4 or none",
+            "clusters[0].migration.compression: 'gzip' is not valid; use zstd, lz4 or none",
         ),
         (
             *("clusters: [{name: c, migration: {rate: {floor: 2G, step: 1, ceiling: 1}}}]", "", ""),
@@ -201,55 +201,56 @@ def test_networks_and_constraints_of_vms(tmp_path: Path) -> None:
         ),
         (
             *("clusters: [{name: c, migration: {rate: {floor: 2, ceiling: 5}}}]", "", ""),
-            "clusters[0].migration.rate.step: missing; write for example step: 50Mbit/s",
+            "clusters[0].migration.rate.step: missing; for example, step: 50Mbit/s",
         ),
         (
             *("clusters: [{name: c, migration: {per_host: 0}}]", "", ""),
-            "clusters[0].migration.per_host: 0 is too small; write at least 1",
+            "clusters[0].migration.per_host: 0 is too small; it must be at least 1",
         ),
         (
             *("", ", migration_network: fast", ""),
-            "hosts[0].migration_network: 'fast' is not a link rate; write for example 10Gbit/s, or "
-            "unlimited",
+            "hosts[0].migration_network: 'fast' is not a link rate; write for example 10Gbit/s, "
+            "or unlimited",
         ),
         (
             *("", ", migration_network: 0", ""),
-            "hosts[0].migration_network: 0 is too small: nothing would ever migrate; write for",
+            "hosts[0].migration_network: 0 is too small: nothing would ever migrate; use a rate "
+            "such as",
         ),
         (
             *("", ", networks: []", ""),
-            "hosts[0].networks: [] is empty; write for example networks: [office, backup]",
+            "hosts[0].networks: [] is empty; for example, networks: [office, backup]",
         ),
         (
             *("", ", networks: [office]", ", nics: [{network: offices}]"),
-            "vms[0].nics[0].network: 'offices' is a network that no host of the cluster default is "
-            "attached to; did you mean office?",
+            "vms[0].nics[0].network: no host in cluster default is attached to network 'offices'; "
+            "did you mean office?",
         ),
         (
             *("", "", ", nics: [{network: office, kind: pci}]"),
-            "vms[0].nics[0].kind: 'pci' is not possible; write virtio, vmdq, sr-iov or emulated",
+            "vms[0].nics[0].kind: 'pci' is not valid; use virtio, vmdq, sr-iov or emulated",
         ),
         (
             *("", "", ", nics: [{kind: vmdq}]"),
-            "vms[0].nics[0].network: missing; write for example network: office",
+            "vms[0].nics[0].network: missing; for example, network: office",
         ),
         (
             *("clusters: [{name: c, cpu_baseline: icelake}]", ", cpu_generation: skylake", ""),
-            "hosts[0].cpu_generation: 'skylake' lacks features of the baseline 'icelake' of the "
-            "cluster c, so no VM could move here; lower the baseline",
+            "hosts[0].cpu_generation: 'skylake' is missing features required by cluster c's "
+            "baseline 'icelake', so no VM could migrate here; lower the baseline",
         ),
         (
             *("", "", ", pinned_to: cna-1"),
-            "vms[0].pinned_to: 'cna-1' is not a host of this file; did you mean cna-01?",
+            "vms[0].pinned_to: 'cna-1' is not a host in this file; did you mean cna-01?",
         ),
         (
             *("", "", ", initial_host: [cna-01, cna-1]"),
-            "vms[0].initial_host: 'cna-1' is not a host of this file; did you mean cna-01?",
+            "vms[0].initial_host: 'cna-1' is not a host in this file; did you mean cna-01?",
         ),
         (
             *("", "", ", pinned_to: cna-02, initial_host: cna-01"),
-            "vms[0].initial_host: the VM is pinned to cna-02, so it cannot start on cna-01; leave "
-            "out one of the two",
+            "vms[0].initial_host: the VM is pinned to cna-02, so it can't start on cna-01; remove "
+            "one of the two keys",
         ),
     ],
 )
@@ -267,8 +268,8 @@ def test_contradictions_are_reported(
     [
         (
             "cluster: a, memory: 1GiB, pinned_to: cna-02",
-            "vms[0].pinned_to: cna-02 is in the cluster b, and the VM in a; choose a host of its "
-            "own cluster",
+            "vms[0].pinned_to: cna-02 is in cluster b, but the VM is in a; choose a host in the "
+            "VM's cluster",
         ),
         (
             "cluster: b, memory: 16GiB, pinned_to: cna-02",
@@ -277,13 +278,12 @@ def test_contradictions_are_reported(
         ),
         (
             "cluster: b, memory: 1GiB, pinned_to: cna-02, nics: [{network: office}]",
-            "vms[0].nics[0].network: 'office' is a network that cna-02 is not attached to; there "
-            "is: backup",
+            "vms[0].nics[0].network: cna-02 is not attached to network 'office'; available: backup",
         ),
         (
             "cluster: b, memory: 1GiB, nics: [{network: office}, {network: backup}]",
-            "vms[0].nics: no host of the cluster b is attached to all of: office, backup; attach "
-            "one, or leave some out",
+            "vms[0].nics: no host in cluster b is attached to all of these networks: office, "
+            "backup; attach a host to all of them, or remove some",
         ),
     ],
 )

@@ -117,8 +117,8 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
             "port_groups: [{name: tiny, subnet: tiny}], "
             "subnets: [{name: tiny, vlan: 1, network: 10.0.0.0/30}]",
             "port_group: tiny",
-            "networks.subnets[0].network: 10.0.0.0/30 has addresses for 1 of 2 network cards; "
-            "write a larger network",
+            "networks.subnets[0].network: 10.0.0.0/30 has addresses for only 1 of 2 NICs; use a "
+            "larger network",
         ),
         (
             "port_groups: [{name: web, vlan: 1}]",
@@ -128,8 +128,8 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "port_groups: [{name: web, subnet: office}], " + SUBNETS,
             "port_group: web, address: 10.0.10.20",
-            "vms[0].nics[0].address: 2 VMs cannot share 10.0.10.20; leave it out, or write single "
-            "VMs",
+            "vms[0].nics[0].address: 2 VMs can't share 10.0.10.20; remove the address, or list "
+            "the VMs individually",
         ),
         (
             "port_groups: [{name: web, vlan: 1}]",
@@ -139,7 +139,8 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "physical_switches: [{name: a, racks: a}, {name: b}]",
             "",
-            "networks.physical_switches: no switch connects the rack 'b'; add racks: [b] to one",
+            "networks.physical_switches: rack 'b' isn't connected to any switch; add racks: [b] "
+            "to a switch",
         ),
         (
             "switches: [{name: one, uplinks: [eth1]}]",
@@ -150,7 +151,7 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "",
             "port_group: web",
-            "vms[0].nics[0].port_group: this file has no port groups; define them in "
+            "vms[0].nics[0].port_group: this file doesn't have any port groups; define them in "
             "networks.port_groups",
         ),
         (
@@ -182,7 +183,7 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
             "port_groups: [{name: web, vlan: 1, ip_suppression: 1500 bit/s}]",
             "",
             "networks.port_groups[0].ip_suppression: '1500 bit/s' is not a whole number of "
-            "kbit/s; write for example 10",
+            "kbit/s; for example, 10",
         ),
         (
             "port_groups: [{name: web, trunk: 1-5, ip_mac_binding: true}]",
@@ -210,7 +211,7 @@ def test_a_peer_is_a_group_or_a_network(tmp_path: Path) -> None:
         (
             "mirrors: [{name: m, sources: v-1, to: {vlan: 99, port: v-2}}]",
             "network: x",
-            "networks.mirrors[0].to: name one destination: a port, a vlan or an address",
+            "networks.mirrors[0].to: specify exactly one destination: port, vlan or address",
         ),
         (
             "firewalls: [{hosts: a-9, rules: [{planes: storage}]}]",

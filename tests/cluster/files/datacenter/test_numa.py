@@ -54,8 +54,8 @@ def test_hosts_have_the_settings_of_their_cluster(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("settings", "mistake"),
     [
-        ({"nodes": "3"}, "hosts[0].numa_nodes: 16 cores cannot be divided evenly among 3 nodes"),
-        ({"nodes": "0"}, "hosts[0].numa_nodes: 0 is too small; write at least 1"),
+        ({"nodes": "3"}, "hosts[0].numa_nodes: 16 cores can't be divided evenly among 3 nodes"),
+        ({"nodes": "0"}, "hosts[0].numa_nodes: 0 is too small; it must be at least 1"),
         ({"numa": "2"}, "vms[0].numa.nodes: no host of cluster c has a node 2; they have nodes 0"),
         (
             {"numa": "{cpus: 8-16}"},

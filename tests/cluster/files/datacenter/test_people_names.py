@@ -91,7 +91,7 @@ def test_the_limit_of_a_name_counts_bytes(tmp_path):
     tree = PEOPLE | {"vms": [longest], "services": []}
     assert len(load(write_yaml(tmp_path / "a.yaml", tree)).vms[-1].spec.name.encode()) == 63
     (of_group,) = mistakes(tmp_path, vms=[longest | {"count": 100}], services=[], clients=[])
-    assert of_group.endswith("is too long; a name has at most 63 bytes in UTF-8")
+    assert of_group.endswith("is too long; a name can have at most 63 bytes in UTF-8")
     (of_one,) = mistakes(tmp_path, vms=[VM | {"name": "数" * 21 + "a"}])
     assert of_one.startswith("vms[0].name: a name of 64 bytes in UTF-8 is too long")
 

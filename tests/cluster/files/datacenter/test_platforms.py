@@ -62,10 +62,10 @@ def test_timers_of_the_platform_fit_the_written_ones(keys, times):
 @pytest.mark.parametrize(
     ("keys", "mistake"),
     [
-        ({"storage": {"lease": "60s"}}, "lease > quorum.watchdog must hold"),
-        ({"off": 3}, "needs 4 of its 6 hosts for a quorum, but launches with 3"),
-        ({"vrm": {"vms": ["vm-1"], "standby": True}}, "leave out standby"),
-        ({"vrm": {"vms": ["vm-7"]}}, "there is no VM 'vm-7'"),
+        ({"storage": {"lease": "60s"}}, "make the lease longer than quorum.watchdog"),
+        ({"off": 3}, "needs 4 of its 6 hosts for quorum, but launches with only 3"),
+        ({"vrm": {"vms": ["vm-1"], "standby": True}}, "remove standby"),
+        ({"vrm": {"vms": ["vm-7"]}}, "VM 'vm-7' not found"),
         ({"vrm": {"vms": "vm-1"}, "vms": {"vm-1": {"start": False}}}, "none of these VMs starts"),
         ({"vrm": {"takeover": "1m"}}, "no effect without vrm.vms"),
         ({"cluster": {"memory_overcommit": {"ratio": 2, "restart_ratio": 1.9}}}, "below ratio 2"),
@@ -156,7 +156,7 @@ def test_an_export_without_the_rule_of_admission_counts_memory(tmp_path, replace
 
 @pytest.mark.parametrize(
     ("keys", "words"),
-    [({"off": 3}, "launches with 3"), ({"storage": {"lease": "60s"}}, "watchdog")],
+    [({"off": 3}, "launches with only 3"), ({"storage": {"lease": "60s"}}, "watchdog")],
 )
 def test_an_export_gets_no_quorum_that_could_not_work(tmp_path, keys, words):
     (export := tmp_path / "now.json").write_text(resolved_text(loaded("none", **keys)))
@@ -188,7 +188,7 @@ def test_a_quorum_that_was_written_for_another_platform_is_named(tmp_path):
     file = tmp_path / "lab.yaml"
     file.write_text(json.dumps(estate("proxmox", 2, cluster={"quorum": {"arbiter": True}})))
     with pytest.raises(
-        DatacenterFileError, match=r"quorum: platform vsphere has no quorum.*leave this"
+        DatacenterFileError, match=r"quorum: platform vsphere doesn't use a quorum.*remove this"
     ):
         load(str(file), replaced={"platform": "vsphere"})
 

@@ -33,19 +33,24 @@ def test_thick_volumes_are_part_of_the_data_in_use(thick, allocated):
 @pytest.mark.parametrize(
     ("hosts", "good", "bad", "words"),
     [
-        (3, {"copies": 3}, {"copies": 4}, "need 4 hosts, and the pool has 3"),
-        (2, {"like": "vsan"}, {}, "need 3 hosts"),
-        (4, {"like": "vsan"}, {"like": "vsan", "copies": 3}, "need 5 hosts"),
-        (3, {"domain": "host"}, {"domain": "rack"}, "need 3 racks"),
-        (3, {"minimum": 3}, {"minimum": 4}, "more than copies"),
-        (3, {"used": "1024GiB"}, {"used": "1025GiB"}, "more than the capacity"),
-        (3, {"monitors": "h1"}, {"monitors": "x*"}, "matches no host"),
-        (3, {"like": "vsan"}, {"like": "vsan", "monitors": "h1"}, "holders of each volume vote"),
+        (3, {"copies": 3}, {"copies": 4}, "needs 4 hosts, but this one has 3"),
+        (2, {"like": "vsan"}, {}, "needs 3 hosts"),
+        (4, {"like": "vsan"}, {"like": "vsan", "copies": 3}, "needs 5 hosts"),
+        (3, {"domain": "host"}, {"domain": "rack"}, "needs 3 racks"),
+        (3, {"minimum": 3}, {"minimum": 4}, "greater than copies"),
+        (3, {"used": "1024GiB"}, {"used": "1025GiB"}, "exceeds the capacity"),
+        (3, {"monitors": "h1"}, {"monitors": "x*"}, "doesn't match any host"),
+        (
+            3,
+            {"like": "vsan"},
+            {"like": "vsan", "monitors": "h1"},
+            "hosts that hold each volume vote",
+        ),
         (3, {"used": 0}, {"used": 500}, "did you mean 500GiB"),
         (3, {"monitors": ["h1", "h*"]}, {"monitors": ["h1", "h1", "h2"]}, "more than once"),
-        (3, {"monitors": "h*"}, {"monitors": 3}, "name the hosts"),
+        (3, {"monitors": "h*"}, {"monitors": 3}, "list the hosts by name"),
         (3, {"rebuild_rate": "1MiB/s"}, {"rebuild_rate": 100}, "too little for a rebuild"),
-        (3, {"name": "h4"}, {"name": "h3"}, "also the name of"),
+        (3, {"name": "h4"}, {"name": "h3"}, "already used by"),
         (3, {"name": "vrms"}, {"name": "vrm"}, "reserved"),
     ],
 )
@@ -56,7 +61,7 @@ def test_mistakes_are_refused(hosts, good, bad, words):
 
 
 def test_a_vsan_of_one_host_is_told_that_two_are_enough():
-    with pytest.raises(DatacenterFileError, match="or 2, with the arbiter as their witness"):
+    with pytest.raises(DatacenterFileError, match="or 2, with the arbiter as witness"):
         loaded(1, like="vsan")
 
 
@@ -67,7 +72,7 @@ def test_a_pool_that_could_start_no_vm_is_refused():
         return {"hosts": [host | {"name": f"h{n}", "start": n <= on} for n in (1, 2, 3)]}
 
     assert loaded(top=hosts(2)).pools
-    with pytest.raises(DatacenterFileError, match="blocked at the launch"):
+    with pytest.raises(DatacenterFileError, match="blocked at launch"):
         loaded(top=hosts(1))
 
 
@@ -75,5 +80,5 @@ def test_small_racks_limit_the_data():
     host = {"cores": 8, "memory": "16GiB"}
     top = {"hosts": [host | {"name": f"h{n}", "rack": it} for n, it in enumerate("aaabc", 1)]}
     assert loaded(top=top, domain="rack", used="1024GiB").pools
-    with pytest.raises(DatacenterFileError, match="each copy in another rack"):
+    with pytest.raises(DatacenterFileError, match="each copy in a different rack"):
         loaded(top=top, domain="rack", used="1025GiB")

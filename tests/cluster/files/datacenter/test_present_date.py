@@ -30,7 +30,7 @@ def test_now_is_the_date_at_which_the_file_is_read(tmp_path: Path, word: str):
 
 
 def test_other_words_are_refused(tmp_path: Path):
-    with pytest.raises(DatacenterFileError, match="starts_at: 'today' is not a date; write now"):
+    with pytest.raises(DatacenterFileError, match="starts_at: 'today' is not a date; use now"):
         load(written(tmp_path, "today"))
 
 

@@ -58,29 +58,33 @@ def test_a_host_without_them_is_as_before(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("host", "vm", "mistake"),
     [
-        (", threads_per_core: 4", "", "hosts[0].threads_per_core: 4 is too large; write at most 2"),
+        (
+            ", threads_per_core: 4",
+            "",
+            "hosts[0].threads_per_core: 4 is too large; it must be at most 2",
+        ),
         (
             *(", threads_per_core: 2, dom0: {vcpus: 16}", ""),
-            "hosts[0].dom0: 16 vCPUs for Dom0 leave VMs none of the 16 hyper-threads; give it "
-            "fewer, or "
-            "write dom0: none",
+            "hosts[0].dom0: 16 vCPUs for Dom0 would leave none of the 16 hyper-threads for VMs; "
+            "give it fewer, or set dom0: none",
         ),
         (
             *(", scheduler: fair", ""),
-            "hosts[0].scheduler: 'fair' is not a scheduler; write true, false or "
-            "{time_slice: 30ms}",
+            "hosts[0].scheduler: 'fair' is not a valid scheduler; use true, false or {time_slice: "
+            "30ms}",
         ),
         (
             *(", scheduler: {time_slice: 1m}", ""),
-            "hosts[0].scheduler.time_slice: 1m is out of range for a time slice; write 1ms to 1s",
+            "hosts[0].scheduler.time_slice: a time slice of 1m is out of range; it must be "
+            "between 1ms and 1s",
         ),
         (
             *("", ", cpu: {scheduling: fast}"),
-            "vms[0].cpu.scheduling: 'fast' is not possible; write normal or realtime",
+            "vms[0].cpu.scheduling: 'fast' is not valid; use normal or realtime",
         ),
         (
             *("", ", disk_device: ide"),
-            "vms[0].disk_device: 'ide' is not possible; write virtio, emulated or passthrough",
+            "vms[0].disk_device: 'ide' is not valid; use virtio, emulated or passthrough",
         ),
     ],
 )

@@ -25,20 +25,20 @@ def test_a_written_state_is_read_back(scenario: str, tmp_path: Path) -> None:
 def test_studies_need_the_groups_of_a_file(tmp_path: Path) -> None:
     file = tmp_path / "now.json"
     file.write_text(resolved_text(load("demo")), encoding="utf-8")
-    with pytest.raises(DatacenterFileError, match="this needs the file that describes it"):
+    with pytest.raises(DatacenterFileError, match="specify the datacenter file instead"):
         check_file(str(file))
 
 
 def test_other_changes_and_damage_are_refused(tmp_path: Path) -> None:
     file = tmp_path / "now.json"
     file.write_text(resolved_text(load("demo")), encoding="utf-8")
-    with pytest.raises(
-        DatacenterFileError, match=r"^hosts: .* cannot be changed; leave the key out"
-    ):
+    with pytest.raises(DatacenterFileError, match=r"^hosts: .* can't be changed; remove this key"):
         load(str(file), replaced={"hosts": []})
     file.write_text(file.read_text(encoding="utf-8")[:-40], encoding="utf-8")
     with pytest.raises(DatacenterFileError, match=r"now\.json is damaged: "):
         load(str(file))
     file.write_text('{"resolved": {"name": "a", "hosts": 7}}', encoding="utf-8")
-    with pytest.raises(DatacenterFileError, match=r"damaged: configuration\.hosts: this is not a"):
+    with pytest.raises(
+        DatacenterFileError, match=r"damaged: configuration\.hosts: expected a list"
+    ):
         load(str(file))

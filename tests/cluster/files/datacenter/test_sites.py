@@ -62,27 +62,35 @@ def test_groups_have_an_interval_and_an_order(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("site", "groups", "sentence"),
     [
-        ("{name: paris}", "", "second_site.name: 'paris' is the name of the first site"),
-        ("{delay: 1s}", "", "second_site: missing; write {file: lyon.yaml}, or {name: lyon}"),
-        ("{file: lyon.yaml, name: x}", "", "second_site: file and name exclude each other"),
+        ("{name: paris}", "", "second_site.name: 'paris' is already the name of the first site"),
+        ("{delay: 1s}", "", "second_site: missing; use {file: lyon.yaml}, or {name: lyon}"),
+        ("{file: lyon.yaml, name: x}", "", "second_site: file and name can't be used together"),
         ("{file: nice.yaml}", "", "second_site.file: nice.yaml cannot be read"),
-        ("{name: lyon, loss: 100%}", "", "second_site.loss: a loss of 100% cuts the link"),
-        ("", "{name: a, vms: db-1}", "site_groups: VMs are copied to another site"),
-        ("{name: lyon}", "{name: a, vms: app-*}", "site_groups[0].vms: 'app-*' names no VM"),
+        (
+            "{name: lyon, loss: 100%}",
+            "",
+            "second_site.loss: a loss of 100% would cut the site link",
+        ),
+        ("", "{name: a, vms: db-1}", "site_groups: there is no second site to copy the VMs to"),
+        (
+            "{name: lyon}",
+            "{name: a, vms: app-*}",
+            "site_groups[0].vms: 'app-*' doesn't match any VM",
+        ),
         (
             "{name: lyon}",
             "{name: a, vms: db-1, order: [web-*]}",
-            "site_groups[0].order: 'web-*' names no VM of this group",
+            "site_groups[0].order: 'web-*' doesn't match any VM in this group",
         ),
         (
             "{name: lyon}",
             "{name: a, vms: web-*}, {name: b, vms: web-2}",
-            "site_groups[1].vms: web-2 belongs to the group a already",
+            "site_groups[1].vms: web-2 already belongs to group a",
         ),
         (
             "{name: lyon}",
             "{name: a, vms: web-1}, {name: a, vms: web-2}",
-            "site_groups[1].name: 'a' is also the name of site_groups[0]",
+            "site_groups[1].name: 'a' is already used by site_groups[0]",
         ),
     ],
 )
@@ -94,5 +102,5 @@ def test_mistakes_are_named(tmp_path: Path, site: str, groups: str, sentence: st
 def test_faults_of_sites_need_two(tmp_path: Path) -> None:
     path = tmp_path / "dc.yaml"
     path.write_text(f"{FILE}\nfaults: {{site_loss: {{after: 1h, lasts: 1m}}}}\n", encoding="utf-8")
-    with pytest.raises(InvalidInput, match=r"faults.site_loss: there is no other site"):
+    with pytest.raises(InvalidInput, match=r"faults.site_loss: there is no second site"):
         load(str(path))

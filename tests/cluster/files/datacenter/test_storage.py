@@ -132,29 +132,29 @@ def test_clients_are_one_for_each_vm(tmp_path: Path) -> None:
         (
             "storage: {lease: 5s, renewal: 2s}",
             "",
-            "storage.lease: 5s is shorter than three renewals of 2s, so a lost one could end it; "
-            "lease >= 3 * renewal must hold: write at least 6s, or a shorter renewal",
+            "storage.lease: 5s is shorter than three renewal intervals of 2s, so it could expire "
+            "after one lost renewal; use at least 6s, or a shorter renewal",
         ),
         (
             "heartbeat: {detector: phi, phi: 1}",
             "",
-            "heartbeat.phi: 1 makes a timeout of 1.5",
+            "heartbeat.phi: 1 gives a timeout of 1.5",
         ),
         (
             f"storage: {{arrays: [{ARRAY}, {ARRAY}]}}",
             "",
-            "storage.arrays[1].name: 'san-1' is also the name of storage.arrays[0]",
+            "storage.arrays[1].name: 'san-1' is already used by storage.arrays[0]",
         ),
         (
             "storage: {arrays: [{name: cna-01, datastores: [{name: d, capacity: 1TiB}]}]}",
             "",
-            "storage.arrays[0].name: 'cna-01' is also the name of hosts[0]",
+            "storage.arrays[0].name: 'cna-01' is already used by hosts[0]",
         ),
         (
             "",
             ", volumes: [{size: 1GiB, datastore: ds-9}]",
-            "vms[0].volumes[0].datastore: 'ds-9' is not a datastore of this file; "
-            "did you mean ds-1?",
+            "vms[0].volumes[0].datastore: 'ds-9' is not a datastore in this file; did you mean "
+            "ds-1?",
         ),
         (
             f"storage: {{arrays: [{ARRAY}]}}",
@@ -165,41 +165,42 @@ def test_clients_are_one_for_each_vm(tmp_path: Path) -> None:
         (
             f"storage: {{arrays: [{ARRAY}]}}",
             ", volumes: [{size: 600GiB, thin: false}]",
-            "vms: thick volumes need 1.2 TiB of ds-1, which has 1 TiB",
+            "vms: thick volumes need 1.2 TiB on ds-1, which holds only 1 TiB",
         ),
-        ("clients: [{vms: [web-03]}]", "", "clients[0].vms[0]: 'web-03' is not a VM of this file"),
+        ("clients: [{vms: [web-03]}]", "", "clients[0].vms[0]: 'web-03' is not a VM in this file"),
         (
             "clients: [{vms: [web-01]}, {vms: [web-01]}]",
             "",
-            "clients[1].name: 'client' is also the name of the client of web-01 in clients[0]",
+            "clients[1].name: 'client' is already used by web-01's client in clients[0]",
         ),
         (
             "clients: [{vms: [web-01], volume: 1}]",
             "",
-            "clients[0].volume: VM web-01 has 1 volume, and so no volume 1",
+            "clients[0].volume: VM web-01 has 1 volume, so volume 1 doesn't exist",
         ),
         ("clients: [{vms: [web-01], volume: -1}]", "", "clients[0].volume: -1 is not a volume"),
         (
             "clusters: [{name: c, admission: {policy: spare-hosts, hosts: [cna-9]}}]",
             "",
-            "clusters[0].admission.hosts[0]: 'cna-9' is not a host of the cluster c",
+            "clusters[0].admission.hosts[0]: 'cna-9' is not a host in cluster c",
         ),
         (
             "clusters: [{name: c, admission: {policy: slots, tolerated_hosts: 3}}]",
             "",
-            "clusters[0].admission: the cluster c has 0 slots of 32 MHz and 2 GiB without cna-01, "
+            "clusters[0].admission: cluster c has 0 slots of 32 MHz and 2 GiB without cna-01, "
             "cna-02 and cna-03, and 2 are needed; add hosts",
         ),
         (
             "clusters: [{name: c, admission: {policy: percentage, memory: 99}}]",
             "",
-            "clusters[0].admission: the cluster c keeps 25 % of its CPU and 99 % of its memory "
-            "free for failures, and only",
+            "clusters[0].admission: cluster c keeps 25 % of its CPU and 99 % of its memory free "
+            "for failures, and only",
         ),
         (
             "clusters: [{name: c, admission: slots}]",
             "",
-            "clusters[0].admission: 'slots' is not an admission control; write none, or a mapping",
+            "clusters[0].admission: 'slots' is not an admission control setting; use none, or a "
+            "mapping",
         ),
     ],
 )

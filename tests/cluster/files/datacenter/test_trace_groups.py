@@ -57,7 +57,7 @@ def test_a_group_has_a_lifetime(tmp_path: Path) -> None:
     with pytest.raises(DatacenterFileError) as refused:
         loaded(tmp_path, f"{size}, created_at: 2h, deleted_at: 1h")
     assert "\n".join(refused.value.mistakes) == (
-        "vms[0].deleted_at: 1h is not after created_at, which is 2h; write a later time"
+        "vms[0].deleted_at: 1h must be later than created_at, which is 2h"
     )
 
 
@@ -74,5 +74,5 @@ def test_a_group_can_have_a_part_of_the_time(tmp_path: Path) -> None:
     size = "name: vm, vcpus: 1, mhz: 2000, memory: 1GiB"
     (vm,) = loaded(tmp_path, f"{size}, workload: {{{load}, length: 15m}}").vms
     assert vm.spec.workload == Trace(bytes([2, 3, 4]), 300, "day/a")
-    with pytest.raises(InvalidInput, match="day/a ends after 50m; write a shorter skip"):
+    with pytest.raises(InvalidInput, match="day/a ends after 50m; use a shorter skip"):
         loaded(tmp_path, f"{size}, workload: {{kind: traces, folder: day, skip: 2h}}")

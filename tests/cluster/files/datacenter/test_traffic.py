@@ -89,19 +89,31 @@ def test_traffic_without_networks_has_an_open_one(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("traffic", "sentence"),
     [
-        ("{to: db-1}", "traffic[0].from: missing; write for example from: web-1"),
-        ("{from: db-1}", "traffic[0].to: missing; write for example to: web-1"),
-        ("{from: wbe-1, to: db-1}", "traffic[0].from[0]: 'wbe-1' is not a VM of this file; did"),
-        ("{from: web-1, to: [db-1, d]}", "traffic[0].to[1]: 'd' is not a VM of this file"),
-        ("{from: all, to: db-1}", "traffic[0].to: db-1 would send to itself; name another VM"),
-        ("{from: web-1, to: db-1, kind: bulk, every: 1s}", "traffic[0].every: only for kind: req"),
-        ("{from: web-1, to: db-1, rate: 1Gbit/s}", "traffic[0].rate: only for kind: bulk; leave"),
-        ("{from: web-1, to: db-1, kind: bluk}", "traffic[0].kind: 'bluk' is not possible; write"),
-        ("{from: web-1, to: db-1, port: 0}", "traffic[0].port: 0 is too small; write at least 1"),
-        ("{from: web-1, to: db-1, kind: bulk, packet: 9}", "traffic[0].packet: 9 bytes is out"),
+        ("{to: db-1}", "traffic[0].from: missing; for example, from: web-1"),
+        ("{from: db-1}", "traffic[0].to: missing; for example, to: web-1"),
+        ("{from: wbe-1, to: db-1}", "traffic[0].from[0]: 'wbe-1' is not a VM in this file; did"),
+        ("{from: web-1, to: [db-1, d]}", "traffic[0].to[1]: 'd' is not a VM in this file"),
+        ("{from: all, to: db-1}", "traffic[0].to: db-1 would send to itself; specify another VM"),
+        (
+            "{from: web-1, to: db-1, kind: bulk, every: 1s}",
+            "traffic[0].every: only valid with kind: req",
+        ),
+        (
+            "{from: web-1, to: db-1, rate: 1Gbit/s}",
+            "traffic[0].rate: only valid with kind: bulk; remove",
+        ),
+        ("{from: web-1, to: db-1, kind: bluk}", "traffic[0].kind: 'bluk' is not valid; use"),
+        (
+            "{from: web-1, to: db-1, port: 0}",
+            "traffic[0].port: 0 is too small; it must be at least 1",
+        ),
+        (
+            "{from: web-1, to: db-1, kind: bulk, packet: 9}",
+            "traffic[0].packet: a packet size of 9 bytes is out",
+        ),
         (
             "{from: web-1, to: db-1}, {from: web-2, to: db-1}",
-            "traffic[1].name: 'traffic' is also the name of traffic[0]; give one of them",
+            "traffic[1].name: 'traffic' is already used by traffic[0]; rename one of them",
         ),
         ("{form: web-1, to: db-1}", "traffic[0].form: unknown key; did you mean from?"),
     ],

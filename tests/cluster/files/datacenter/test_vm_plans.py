@@ -61,4 +61,4 @@ def test_comparisons_of_names_grow_like_the_file(as_groups, tmp_path, monkeypatc
 def test_the_limits_count_the_groups_that_a_wildcard_can_match(wildcard, matches):
     vms = [{"name": "web-{}", "count": 1000}, {"name": "db-{}", "count": 1000}, {"name": "www"}]
     found = excesses({"vms": vms, "clients": [{"vms": [wildcard]}] * 2000})
-    assert [sentence.split()[1] for sentence in found] == [f"{2000 * matches:,}"] * bool(matches)
+    assert [sentence.split()[4] for sentence in found] == [f"{2000 * matches:,}"] * bool(matches)

@@ -30,4 +30,4 @@ def test_a_datacenter_is_named_after_its_file(files, stem, name):
 
 def test_a_written_name_is_never_changed(files):
     [line] = files.refusal({"datacenter": "my lab", **ESTATE})
-    assert "not a name" in line
+    assert "not a valid name" in line

@@ -285,7 +285,7 @@ def test_a_note_names_the_place_in_its_own_file(files: Files) -> None:
     files.write("estate.yaml", f"{hosts}\nclusters: [{{name: a, isolation_delay: 1m}}]")
     changed = files.load("base: estate.yaml\nclusters: [{name: b, isolation_delay: 1m}]")
     assert [note.partition(":")[0] for note in changed.notes] == [
-        *("clusters[0].isolation_delay of estate.yaml", "clusters[0].isolation_delay")
+        *("clusters[0].isolation_delay in estate.yaml", "clusters[0].isolation_delay")
     ]
 
 

@@ -23,31 +23,34 @@ NEW = "{name: new, vcpus: 1, memory: 1GiB}"
 #: Lines after that of ``base``, and the beginning of the only message.
 CASES = {
     "vms:\n- {match: db, ha: false}\n- {match: dbb}": (
-        "mine.yaml, line 4: vms[1].match: 'dbb' matches nothing in the base; did you mean db?"
+        "mine.yaml, line 4: vms[1].match: 'dbb' doesn't match anything in the base; did you mean "
+        "db?"
     ),
-    "vms: [{match: [db, 'x-*']}]": "mine.yaml, line 2: vms[0].match: 'x-*' matches nothing",
-    "services: [{match: '*'}]": "mine.yaml, line 2: services[0].match: '*' matches nothing",
+    "vms: [{match: [db, 'x-*']}]": "mine.yaml, line 2: vms[0].match: 'x-*' doesn't match anything",
+    "services: [{match: '*'}]": "mine.yaml, line 2: services[0].match: '*' doesn't match anything",
     f"vms: [{NEW}, {{match: new}}]": (
-        "mine.yaml, line 2: vms[1].match: 'new' matches nothing in the base; an entry of this file"
+        "mine.yaml, line 2: vms[1].match: 'new' doesn't match anything in the base; to change an "
+        "entry from this file"
     ),
-    "vms: [{match: 5}]": "mine.yaml, line 2: vms[0].match: 5 is not a name or a pattern",
-    "vms: [{match: []}]": "mine.yaml, line 2: vms[0].match: [] is not a name or a pattern",
+    "vms: [{match: 5}]": "mine.yaml, line 2: vms[0].match: 5 is not a name or pattern",
+    "vms: [{match: []}]": "mine.yaml, line 2: vms[0].match: [] is not a name or pattern",
     "hosts: [{match: esx-1}]": "mine.yaml, line 2: hosts[0].match: esx-1 fits several hosts",
     "vms:\n- match: '*'\n  boot: soon": "mine.yaml, line 4: vms[0].boot: 'soon' is not a duration",
     "vms: [{match: web-2, bot: 1m}]": "mine.yaml, line 2: vms[0].bot: unknown key; did you mean",
     "vms: [{match: web-2, count: 2}]": "mine.yaml, line 2: vms[0].count: only some members of web",
-    "vms: [{match: db, flavour: s, vcpus: 2}]": "mine.yaml, line 2: vms[0].vcpus: cannot be comb",
+    "vms: [{match: db, flavour: s, vcpus: 2}]": "mine.yaml, line 2: vms[0].vcpus: can't be used "
+    "together",
     "vms:\n- {match: web-2, ha: false}\n- {name: new, vcpus: 1}": (
         "mine.yaml, line 4: vms[1].memory: missing"
     ),
     "vms: [{match: db, ha: no}, {name: 'web-{}', count: 1, vcpus: 1, memory: 1GiB}]": (
-        "mine.yaml, line 2: vms[1].name: 'web-1' is also a name in vms[0] of estate.yaml;"
+        "mine.yaml, line 2: vms[1].name: 'web-1' is already used in vms[0] in estate.yaml;"
     ),
     "vms: [{name: db, autostart: true}]": (
-        "mine.yaml, line 2: vms[0].name: 'db' is in the base; write match instead of name"
+        "mine.yaml, line 2: vms[0].name: 'db' already exists in the base; use match instead of name"
     ),
     "hosts: [{name: esx-1.a.org, cores: 8, memory: 1GiB}]": (
-        "mine.yaml, line 2: hosts[0].name: 'esx-1.a.org' is in the base; write match"
+        "mine.yaml, line 2: hosts[0].name: 'esx-1.a.org' already exists in the base; use match"
     ),
     "vms: [{match: db, pinned_to: esx-1.b.org}]": (
         "estate.yaml, line 6 (changed in mine.yaml, line 2): vms[1].initial_host: the VM is pinned"
@@ -56,13 +59,13 @@ CASES = {
         "estate.yaml, line 6 (changed in mine.yaml, line 2): vms[1].vcpus: missing"
     ),
     "vms: [db]": "mine.yaml, line 2: vms[0]: 'db' is not a mapping",
-    "vms: {match: db}": "mine.yaml, line 2: vms: one entry without a list",
+    "vms: {match: db}": "mine.yaml, line 2: vms: expected a list, not a single entry",
     "vms:": "mine.yaml, line 2: vms: empty",
     "heartbeat:\n  misses: 0": "mine.yaml, line 3: heartbeat.misses: 0 is too small",
-    "seed: 1\nseed: 2": "mine.yaml, line 3: seed: written twice",
+    "seed: 1\nseed: 2": "mine.yaml, line 3: seed: specified twice",
     "clients: [{match: client}]": "mine.yaml, line 2: clients[0].match: unknown key; match changes",
     "hosts: [{match: '*', nics: [{match: eth0}]}]": (
-        "mine.yaml, line 2: hosts[0].nics[0].match: unknown key; match does not work inside"
+        "mine.yaml, line 2: hosts[0].nics[0].match: unknown key; match doesn't work inside"
     ),
 }
 
@@ -79,7 +82,11 @@ def test_a_mistake_is_told_once_with_its_own_place(files: Files, lines: str) -> 
     [
         ("db, vcpus: 1", "db, vcpus: 0", "in/estate.yaml, line 6: vms[1].vcpus: 0 is too small"),
         ("db, vcpus: 1", "db, vcpus: 99", "in/estate.yaml, line 6: vms[1].vcpus: "),
-        ("db, vcpus: 1", "db, vcpus: 1, vcpus: 1", "in/estate.yaml, line 6: vms[1].vcpus: written"),
+        (
+            "db, vcpus: 1",
+            "db, vcpus: 1, vcpus: 1",
+            "in/estate.yaml, line 6: vms[1].vcpus: specified",
+        ),
         ("{name: db,", "{match: db,", "in/estate.yaml, line 6: vms[1].match: unknown key"),
         ("{name: db,", "[name: db,", "in/estate.yaml, line 6, column "),
         ("hosts:", "heartbeat: 5\nhosts:", "in/estate.yaml, line 1: heartbeat: 5 is not a mapping"),
@@ -117,12 +124,12 @@ def test_match_needs_a_base(files: Files) -> None:
     [
         ("estat.yaml", "estat.yaml cannot be read: No such file or directory; did you mean estate"),
         ("estate", "'estate' is neither a file nor a packaged scenario; did you mean estate.yaml?"),
-        ("[estate.yaml]", "[estate.yaml] is not one file or packaged scenario"),
-        ("", "nothing is not one file or packaged scenario"),
-        ("mine.yaml", "the bases form a circle: mine.yaml -> mine.yaml;"),
+        ("[estate.yaml]", "[estate.yaml] is not a single file or packaged scenario"),
+        ("", "nothing is not a single file or packaged scenario"),
+        ("mine.yaml", "the bases form a cycle: mine.yaml -> mine.yaml;"),
         ("experiment.yaml", "experiment.yaml is an experiment"),
-        ("list.yaml", "list.yaml is no mapping of keys"),
-        ("state.yaml", "state.yaml is the state of a datacenter"),
+        ("list.yaml", "list.yaml is not a mapping"),
+        ("state.yaml", "state.yaml is a datacenter's state"),
         ("x" * 5000, "x" * 5000 + " cannot be read"),
     ],
     ids=lambda value: value[:20],
@@ -140,14 +147,14 @@ def test_a_circle_is_found_under_any_path(files: Files) -> None:
     files.write("in/b.yaml", "seed: 1\nbase: ../in/a.yaml")
     [message] = files.refusal("base: in/a.yaml")
     circle = "in/a.yaml -> in/b.yaml -> in/../in/a.yaml"
-    expected = f"in/b.yaml, line 2: base: the bases form a circle: {circle};"
+    expected = f"in/b.yaml, line 2: base: the bases form a cycle: {circle};"
     assert Path(message).as_posix().startswith(expected)
 
 
 def test_a_second_site_cannot_inherit_itself(files: Files) -> None:
     files.write("second.yaml", "base: mine.yaml\ndatacenter: other")
     [message] = files.refusal(f"{ESTATE}second_site: {{file: second.yaml}}")
-    assert "second.yaml has a second site itself" in message
+    assert "second.yaml has its own second site" in message
 
 
 def test_the_number_of_bases_is_limited(files: Files) -> None:
@@ -156,7 +163,7 @@ def test_the_number_of_bases_is_limited(files: Files) -> None:
         files.write(f"{number}.yaml", f"base: {number - 1}.yaml")
     assert len(load(f"{chain.MAX_BASES}.yaml").vms) == 4
     [message] = files.refusal(f"base: {chain.MAX_BASES}.yaml")
-    assert f"at most {chain.MAX_BASES} bases" in message
+    assert f"at most {chain.MAX_BASES} levels of bases" in message
 
 
 def test_bases_together_are_as_long_as_one_file(
@@ -176,7 +183,7 @@ def test_the_values_of_matches_are_limited(files: Files, monkeypatch: pytest.Mon
     monkeypatch.setattr(merging, "MAX_MATCHED", 4)
     assert files.load(own).vms
     monkeypatch.setattr(merging, "MAX_MATCHED", 3)
-    assert files.refusal(own)[0].startswith("mine.yaml, line 2: vms[0]: matches stand for more")
+    assert files.refusal(own)[0].startswith("mine.yaml, line 2: vms[0]: the matches expand to more")
 
 
 @pytest.mark.parametrize(
@@ -191,14 +198,14 @@ def test_the_limit_of_vms_is_for_all_files_together(files: Files, own: str) -> N
     groups = [{"name": f"g{row}-{{}}", "count": count} for row in range(11)]
     files.write("estate.yaml", {"vms": groups[: 11 if "match" in own else 10]})
     [message] = files.refusal(f"base: estate.yaml\n{own}")
-    assert "VMs in all are too many" in message
+    assert "too many VMs" in message
 
 
 def test_no_names_are_made_for_a_base_past_the_limit(files: Files) -> None:
     groups = [{"name": f"g{row}-{{}}", "count": 100_000} for row in range(2000)]
     files.write("estate.yaml", {"vms": groups})
     [message] = files.refusal("base: estate.yaml\nvms: [{match: g1-1, ha: false}]")
-    assert "200,000,000 VMs in all are too many" in message
+    assert "too many VMs: 200,000,000 in total" in message
 
 
 def test_an_experiment_tells_mistakes_of_the_base_from_its_own(files: Files) -> None:

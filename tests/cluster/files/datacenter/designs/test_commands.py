@@ -167,13 +167,13 @@ def test_a_move_states_the_assumptions_of_its_result(files: Files, fusion, count
     assert ("used memory counts" in assumed) is says_used
     assert "taken as empty" not in assumed
     assert "4 to 8 GiB of memory per OSD" in assumed
-    assert "not modelled: the time that the move itself takes" in assumed
-    assert "not modelled: failures of single disks; storage traffic" in assumed
+    assert "not modelled: how long the move takes" in assumed
+    assert "not modelled: single-disk failures; storage traffic" in assumed
 
 
 def test_a_design_without_new_storage_is_refused(files: Files) -> None:
     design = {key: value for key, value in DESIGN.items() if key != "storage"}
-    assert "no new datastore takes the volumes of gold, silver" in files.refusal(ESTATE, design)
+    assert "no new datastore for the volumes on gold, silver" in files.refusal(ESTATE, design)
 
 
 @pytest.mark.parametrize(("replaced", "warns"), [([], True), (["storage"], False)])
@@ -185,13 +185,13 @@ def test_a_pool_that_gets_no_volumes_is_named(files: Files, fusion, replaced, wa
 def test_vms_dont_move_into_their_own_design(files: Files, fusion) -> None:
     design = files.write(ESTATE, DESIGN)
     answer = fusion("study", files.write(ESTATE, name="old"), "--into", design)
-    assert (answer.code, "has these VMs already" in answer.err) == (2, True)
+    assert (answer.code, "already has these VMs" in answer.err) == (2, True)
 
 
 def test_a_move_names_the_memory_rule_that_it_brings(files: Files, fusion) -> None:
     source, target = files.write(ESTATE, name="old"), files.write(PLATFORM, name="new")
     assumed = fusion("study", source, "--into", target, "--json").document["assumptions"]
-    assert any("takes over the old memory rule (used memory, ratio 1)" in it for it in assumed)
+    assert any("inherits the old memory rule (used memory, ratio 1)" in it for it in assumed)
 
 
 def test_a_healthy_pool_in_a_state_lacks_nothing(files: Files) -> None:

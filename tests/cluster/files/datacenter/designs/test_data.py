@@ -110,29 +110,29 @@ def test_a_pool_that_is_too_small_says_by_how_much(files: Files) -> None:
         return DESIGN | {"storage": {"pools": [CEPH["pools"][0] | {"disks": disks_gib * GIB}]}}
 
     assert used_gib(files.load(ESTATE, design(400))) == {"ceph": 400}
-    assert "storage.pools[0]: the VMs don't fit: ceph is 1 GiB short" in files.refusal(
+    assert "storage.pools[0]: the VMs don't fit: ceph is short by 1 GiB" in files.refusal(
         ESTATE, design(399)
     )
 
 
 def test_local_datastores_that_are_too_small_say_by_how_much(files: Files) -> None:
     small = {"local": [ZFS["local"][0] | {"capacity": "100GiB"}]}
-    assert "is 100 GiB short" in files.refusal(ESTATE, DESIGN | {"storage": small})
+    assert "is short by 100 GiB" in files.refusal(ESTATE, DESIGN | {"storage": small})
 
 
 @pytest.mark.parametrize(
     ("host", "short"),
     [
         ({"memory": "12GiB"}, []),
-        ({"memory": "11GiB"}, ["3 GiB of memory short"]),
+        ({"memory": "11GiB"}, ["short of memory by 3 GiB"]),
         ({"cores": 2, "mhz": 400}, []),
-        ({"cores": 2, "mhz": 350}, ["300 MHz of CPU short"]),
+        ({"cores": 2, "mhz": 350}, ["short of CPU by 300 MHz"]),
     ],
 )
 def test_hosts_that_are_too_small_say_by_how_much(files: Files, host, short) -> None:
     notes = files.load(ESTATE, DESIGN | {"hosts": [NEW[0] | host]}).notes
     found = [note for note in notes if note.startswith("the VMs don't fit")]
-    assert [note.partition(" is ")[2].partition(",")[0] for note in found] == short
+    assert [note.partition(" is ")[2].partition(":")[0] for note in found] == short
 
 
 def test_the_data_of_merged_volumes_stays_with_the_vm(files: Files) -> None:

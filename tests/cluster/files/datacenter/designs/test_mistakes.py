@@ -32,13 +32,16 @@ def test_equal_names_match_and_takes_names_the_rest(files: Files) -> None:
 @pytest.mark.parametrize(
     ("design", "words"),
     [
-        (clusters(), "old cluster test goes; add takes: [test] to prod"),
-        (clusters("tset"), "clusters[1].takes: 'tset' is no cluster that this file replaces; did"),
-        (clusters("test", "test"), "clusters[1].takes: test is taken by lab already"),
+        (clusters(), "old cluster test should go; add takes: [test] to prod"),
+        (
+            clusters("tset"),
+            "clusters[1].takes: 'tset' is not a cluster that this file replaces; did",
+        ),
+        (clusters("test", "test"), "clusters[1].takes: test is already taken by lab"),
         (clusters(5), "clusters[1].takes[0]: "),
-        (clusters("test") | {"hosts": TWO[:1]}, "give some hosts cluster: lab"),
+        (clusters("test") | {"hosts": TWO[:1]}, "set cluster: lab on some hosts"),
         (DESIGN | {"storage": san(a=0, b=0)}, "add takes: [gold, silver] to a"),
-        (DESIGN | {"replaces": ["hosts", "storage"]}, "write replaces: [hosts, storage, clusters]"),
+        (DESIGN | {"replaces": ["hosts", "storage"]}, "set replaces: [hosts, storage, clusters]"),
         (DESIGN | {"replaces": ["host"]}, "replaces[0]: "),
         (DESIGN | {"replaces": []}, "replaces: "),
         ({"replaces": "hosts"}, "hosts: missing"),
@@ -46,7 +49,7 @@ def test_equal_names_match_and_takes_names_the_rest(files: Files) -> None:
         ({"clusters": [{"match": "prod", "takes": "test"}]}, "a file with replaces: [clusters]"),
         (
             {"storage": {"pools": [CEPH["pools"][0] | {"hosts": "all", "takes": "gold"}]}},
-            "storage.pools[0].takes: only a new entry of a file with replaces: [storage]",
+            "storage.pools[0].takes: only a new entry in a file with replaces: [storage]",
         ),
     ],
 )
@@ -57,7 +60,7 @@ def test_a_mistake_names_the_design_and_its_remedy(files: Files, design, words: 
 
 
 def test_replaces_needs_a_base(files: Files) -> None:
-    assert "replaces: only a file with a base" in files.refusal(DESIGN)
+    assert "replaces: this key needs a base" in files.refusal(DESIGN)
     assert "file0.yaml" in files.refusal(DESIGN, {"seed": 2})
 
 
