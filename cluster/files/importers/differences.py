@@ -29,7 +29,7 @@ def differences(inventory: Inventory) -> Iterator[str]:
         found = [*_of_count(own, there), *_of_load(own, there)]
         if cluster.stated_hosts not in (0, len(own)):
             stated = format_count(cluster.stated_hosts, "host")
-            found.insert(0, f"the export reports {stated} for it, but lists {len(own):,}")
+            found.insert(0, f"the export says it has {stated}, but lists {len(own):,}")
         yield from (f"cluster {cluster.name}: {sentence}" for sentence in found)
 
 
@@ -56,7 +56,7 @@ def _of_load(hosts: Sequence[Host], vms: Sequence[Vm]) -> Iterator[str]:
     if not least - _OF_CAPACITY <= stated <= most + _OF_CAPACITY:
         yield (
             f"its hosts report {100 * stated:.0f} % CPU utilisation, but its VMs add up to "
-            f"{100 * (most if stated > most else least):.0f} %; studies use the loads of the VMs"
+            f"{100 * (most if stated > most else least):.0f} %; studies use the VM loads"
         )
 
 

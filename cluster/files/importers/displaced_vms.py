@@ -36,7 +36,9 @@ def make_room(inventory: Inventory, counted_bytes: Mapping[Vm, int]) -> None:
     for vm in (vm for vm in inventory.vms if vm.start and vm in last):
         vm.unknown.add(UnknownKind.INITIAL_HOST)
         if vm.host is not None:
-            inventory.assume_of(vm, "running VMs whose host is off or too small start elsewhere")
+            inventory.assume_of(
+                vm, "running VMs whose host is powered off or too small start on another host"
+            )
 
 
 def _start_hosts_of_pinned_vms(inventory: Inventory) -> None:
@@ -44,8 +46,8 @@ def _start_hosts_of_pinned_vms(inventory: Inventory) -> None:
     for host, vms in inventory.running_vms_by_host().items():
         if not host.start and any(vm.is_pinned for vm in vms):
             host.start = True
-            host.remarks.append("started for its running VMs")
-            inventory.assume_of(host, "hosts that are off are started if a running VM needs them")
+            host.remarks.append("powered on for its running VMs")
+            inventory.assume_of(host, "powered-off hosts are powered on if a running VM needs them")
 
 
 def _is_bound(vm: Vm) -> bool:
@@ -81,11 +83,13 @@ def _assign(
     if _is_bound(vm) or not possible:
         vm.start = False
         vm.remarks.append("running in the export, but no host can take it")
-        inventory.assume_of(vm, "running VMs that no host can take are stopped")
+        inventory.assume_of(vm, "running VMs are stopped if no host can take them")
         return
     vm.assumed_host = min(possible, key=lambda it: (taken[it] + needed_bytes) / it.room_bytes)
     taken[vm.assumed_host] += needed_bytes
     if vm.reservation_bytes and taken[vm.assumed_host] > vm.assumed_host.room_bytes:
         vm.reservation_bytes = 0
-        inventory.leave_out(vm, "memory reservations that do not fit on an assumed host")
-    inventory.assume_of(vm, "VMs without a usable host get the emptiest one, since room is tight")
+        inventory.leave_out(vm, "memory reservations that don't fit on an assumed host")
+    inventory.assume_of(
+        vm, "VMs without a usable host go to the emptiest one, because capacity is tight"
+    )

@@ -17,7 +17,7 @@ from cluster.files.importers.storage.space import fit_space
 from cluster.files.importers.storage.untyped import recognise_vsans
 from cluster.files.importers.storage.witnesses import leave_out_witnesses
 from fusion.base.plausible import GUEST_MEMORY
-from fusion.units import format_size
+from fusion.units import format_count, format_size
 from fusion.unknowns.spec import UnknownKind
 
 #: Volumes of one VM that the datacenter file allows.
@@ -63,7 +63,9 @@ def assume_defaults(inventory: Inventory) -> None:
     unknown = sum(vm.start and vm.percent is None for vm in inventory.vms)
     if unknown:
         inventory.assume(
-            "vms", f"running VMs without a workload get the default load of 10 % ({unknown:,})"
+            "vms",
+            "running VMs without a workload get the default 10 % load "
+            f"({format_count(unknown, 'VM')})",
         )
 
 
@@ -85,20 +87,20 @@ def _assume_places(inventory: Inventory) -> None:
     if not all(host.rack for host in inventory.hosts):
         inventory.assume(
             "hosts",
-            "hosts without a rack are in one rack, so they all fail with it; --table can name "
-            "racks",
+            "hosts with no known rack share one rack, so a rack failure takes them all down; use "
+            "--table to assign racks",
         )
     if any(each.lacks_type for each in inventory.datastores):
         inventory.assume(
             "storage",
-            "datastores without a type do not fail with hosts; write storage.pools for those on "
-            "the disks of hosts",
+            "datastores with no known type survive host failures; if they are on host disks, "
+            "define them in storage.pools",
         )
     if any(UnknownKind.ARRAY in each.unknown for each in inventory.datastores):
         inventory.assume(
             "storage",
-            "datastores without an array are on one array, so they all fail with it; --table can "
-            "name arrays",
+            "datastores with no known array share one array, so an array failure takes them all "
+            "down; use --table to assign arrays",
         )
 
 
@@ -106,7 +108,7 @@ def _shrink(vm: Vm, host: Host) -> None:
     """Reduce a VM to the size of ``host``; more than that it could not use at a time."""
     which = "its" if vm.is_pinned else "any"
     if vm.vcpus > host.all_cores:
-        vm.remarks.append(f"{vm.vcpus} vCPUs in the export, more than {which} host has cores")
+        vm.remarks.append(f"{vm.vcpus} vCPUs in the export, more than the cores on {which} host")
         larger = vm.vcpus / host.all_cores
         if vm.percent is not None:
             vm.percent = min(vm.percent * larger, 100.0)
@@ -138,6 +140,6 @@ def _fit_volumes(vm: Vm) -> None:
         *kept, last = vm.volumes[:_MOST_VOLUMES]
         rest = sum(volume.size_bytes for volume in vm.volumes[_MOST_VOLUMES - 1 :])
         vm.remarks.append(
-            f"{len(vm.volumes)} disks in the export; the last volume stands for the others"
+            f"{len(vm.volumes)} disks in the export; the extra ones are merged into the last volume"
         )
         vm.volumes = (*kept, Volume(rest, last.datastore, last.thin))

@@ -106,27 +106,28 @@ def state_host_memory(inventory: Inventory) -> None:
         most = format_size(max(host.dom0_bytes for host in with_dom0))
         inventory.assume(
             "hosts",
-            f"hosts keep the memory that they use beyond their VMs (dom0, up to {most}), although "
-            f"part of it may be cache: {counted(with_dom0)}",
+            f"hosts reserve the memory they were using on top of their VMs (dom0, up to {most}), "
+            f"although some of it may be cache: {counted(with_dom0)}",
         )
     if len(with_dom0) < len(inventory.hosts):
         which = "the other hosts" if with_dom0 else "hosts"
-        sentence = f"{which} reserve nothing for a management domain (dom0)"
+        sentence = f"{which} don't reserve anything for a management domain (dom0)"
         inventory.assume("hosts", sentence, is_minor=True)
     unmeasured = [it for it in inventory.hosts if it.start and not states_used_memory(it)]
     if with_dom0 and unmeasured:
         inventory.assume(
             "hosts",
-            f"hosts whose used memory is not in the export keep none: {counted(unmeasured)}",
+            "hosts whose memory usage isn't in the export don't reserve any: "
+            f"{counted(unmeasured)}",
         )
     for cluster, hosts in _by_cluster(it for it in inventory.hosts if states_used_memory(it)):
         if uncounted_bytes := sum(host.uncounted_bytes for host in hosts):
             capacity, stated = sum(it.memory_bytes for it in hosts), sum(map(_stated_bytes, hosts))
             inventory.differences.append(
                 f"cluster {cluster.name}: its hosts report {100 * stated / capacity:.0f} % memory "
-                f"utilisation, but its VMs add up to "
+                "utilisation, but its VMs add up to "
                 f"{100 * (stated - uncounted_bytes) / capacity:.0f} %; the rest isn't counted, "
-                "since the export lacks some running VMs or their used memory"
+                "because the export is missing some running VMs or their memory usage"
             )
 
 

@@ -62,5 +62,5 @@ def host_vms(inventory: Inventory) -> Iterator[str]:
     if names := [vm.name for vm in marked if vm not in inventory.manager_vms]:
         yield (
             f"belongs_to_host: {format_count(len(names), 'VM')} ({format_names(names, 2)}); "
-            "such controllers and agents stop and return with their host"
+            "controllers and agents like these stop and start with their host"
         )

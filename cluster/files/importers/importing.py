@@ -72,7 +72,9 @@ def import_export(
             source, encoding, None if replication is None else _jobs(replication)
         )
         if replication is not None and inventory.platform != "proxmox":
-            raise InvalidInput("--replication: only Proxmox VE has such jobs; leave it out")
+            raise InvalidInput(
+                "--replication: only Proxmox VE has replication jobs; remove this option"
+            )
         for path in tables:
             apply_places(path, inventory, encoding)
     except OSError as error:

@@ -366,7 +366,7 @@ class Inventory:
     def assume_state(self, entry: Host | Vm, state: str) -> None:
         """Record that ``entry`` has a ``state`` that is neither on nor off."""
         written = f"the state {state[:40]!r}" if state else "a missing state"
-        sentence = f"{written} counts as {'running' if entry.start else 'stopped'}"
+        sentence = f"{written} is treated as {'running' if entry.start else 'stopped'}"
         self.assume_of(entry, sentence, is_minor=not entry.start)
         entry.remarks.append(f"{state[:40] or 'no state'} in the export")
 
@@ -391,8 +391,8 @@ class Inventory:
         if not known:
             return ""
         return (
-            f"the power curve of {known:,} of {format_count(len(self.hosts), 'host')} is "
-            "assumed from their CPU type; write their watts if you have measured them"
+            f"the power curve is estimated from the CPU type for {known:,} of "
+            f"{format_count(len(self.hosts), 'host')}; enter the watts if you have measured them"
         )
 
     def state_missing_hosts(self, remedy: str) -> None:
@@ -406,7 +406,7 @@ class Inventory:
         names = format_names(list(dict.fromkeys(vm.missing_host for vm in without)), _MOST_NAMES)
         return (
             f"{len(without):,} of {format_count(len(self.vms), 'VM')} have no initial host, "
-            f"since their hosts are not in the export ({names}); {remedy}"
+            f"because their hosts aren't in the export ({names}); {remedy}"
         )
 
     def assume_of_vms(self, key: str, sentence: str, vms: Sequence[Vm]) -> None:

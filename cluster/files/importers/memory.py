@@ -57,7 +57,7 @@ def _count_used_memory(inventory: Inventory) -> None:
     for cluster in inventory.clusters:
         cluster.counts_used_memory = cluster not in unmeasured
         if cluster in unmeasured:
-            inventory.assume_of(cluster, "configured memory counts where none is measured")
+            inventory.assume_of(cluster, "configured memory is counted where usage wasn't measured")
 
 
 def assume_used_memory(inventory: Inventory) -> None:
@@ -66,8 +66,8 @@ def assume_used_memory(inventory: Inventory) -> None:
         return
     inventory.assume(
         "clusters",
-        "VMs take only the memory that they consume in the export (memory_overcommit: "
-        "{counts: used})",
+        "VMs count only the memory they were using in the export (memory_overcommit: {counts: "
+        "used})",
     )
 
 
@@ -82,7 +82,7 @@ def _overcommit(inventory: Inventory, counted_bytes: Mapping[Vm, int]) -> None:
         host.cluster.memory_ratio = max(host.cluster.memory_ratio, ratio)
     for cluster in inventory.clusters:
         if cluster.memory_ratio > 1:
-            cluster.remarks.append("memory is overcommitted on a host in the export")
+            cluster.remarks.append("a host in the export has overcommitted memory")
 
 
 def _fit_reservations(inventory: Inventory) -> None:
@@ -98,10 +98,12 @@ def _fit_reservations(inventory: Inventory) -> None:
             if taken[vm.host] + raised_bytes > vm.host.memory_bytes:
                 vm.reservation_bytes = 0
                 how = "on their host" if vm.cluster.counts_used_memory else f"at {least} or more"
-                inventory.leave_out(vm, f"memory reservations that do not fit {how}")
+                inventory.leave_out(vm, f"memory reservations that don't fit {how}")
                 continue
             taken[vm.host] += raised_bytes
         if raised_bytes > vm.reservation_bytes:
             inventory.assume_of(
-                vm, f"smaller memory reservations count as {least} of the VM", is_minor=True
+                vm,
+                f"smaller memory reservations are raised to {least} of the VM's memory",
+                is_minor=True,
             )

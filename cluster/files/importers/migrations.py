@@ -16,7 +16,7 @@ from fusion.unknowns.spec import UnknownKind
 #: from its guests, for which the export has no evidence.
 _FILLED = 0.9
 
-_UNKNOWN = "running VMs whose used memory is not in the export"
+_UNKNOWN = "running VMs whose memory usage isn't in the export"
 _ALL = f"{_UNKNOWN} use all their memory"
 
 
@@ -30,7 +30,7 @@ def fill_used_memory(inventory: Inventory) -> None:
         elif not vm.used_bytes:
             vm.used_bytes = vm.memory_bytes
             inventory.assume_of(
-                vm, "stopped VMs use all their memory once they run (memory_used)", is_minor=True
+                vm, "stopped VMs use all their memory once started (memory_used)", is_minor=True
             )
     for host, vms in running.items():
         if unknown := [vm for vm in vms if not vm.used_bytes]:
@@ -51,7 +51,7 @@ def _assumed_share(host: Host, vms: Sequence[Vm]) -> tuple[float, str]:
     """Return the share that those of ``vms`` use that state none, and the assumption in words."""
     all_bytes, used_bytes = sum(vm.memory_bytes for vm in vms), host.stated.used_bytes or 0.0
     if states_used_memory(host):
-        sentence = f"{_UNKNOWN} share that of their host, by size"
+        sentence = f"{_UNKNOWN} get a share of their host's usage, in proportion to their size"
     elif all_bytes > host.memory_bytes:
         used_bytes = _FILLED * host.memory_bytes
         sentence = f"{_UNKNOWN} fill their overcommitted host to {100 * _FILLED:.0f} %"
@@ -75,12 +75,12 @@ def migration_assumptions(platform: str) -> Iterator[tuple[str, str]]:
     overhead = default_of(platform, "clusters.migration.overhead") or "0s"
     yield (
         "hosts",
-        f"the migration network has {format_rate(DEFAULT_MIGRATION_BPS)} (migration_network), all "
-        f"of which one migration can use, with compression: {compression} and overhead: {overhead} "
-        "(migration of the cluster)",
+        f"the migration network runs at {format_rate(DEFAULT_MIGRATION_BPS)} (migration_network), "
+        f"and a single migration can use all of it, with compression: {compression} and overhead: "
+        f"{overhead} (the cluster's migration key)",
     )
     yield (
         "vms",
-        f"guests have the low write rates and memory needs of {DEFAULT_PROFILE}; give busy ones a "
-        "memory_profile, since they take longer to migrate",
+        f"guests have the low write rates and memory needs of {DEFAULT_PROFILE}; give busy guests "
+        "a memory_profile, because they take longer to migrate",
     )

@@ -41,8 +41,8 @@ def apply_places(path: Path, inventory: Inventory, encoding: str | None) -> None
         table = table_of(sheet, _COLUMNS)
         if not any(set(pair) <= set(table.columns) for pair in _PAIRS):
             raise InvalidInput(
-                f"{sheet.title}: there are no columns host and rack, or datastore and array; name "
-                "them so in the first row"
+                f"{sheet.title}: expected the columns host and rack, or datastore and array; put "
+                "those names in the first row"
             )
         found = 0
         for row in table.rows():
@@ -58,7 +58,7 @@ def apply_places(path: Path, inventory: Inventory, encoding: str | None) -> None
         table.check()
         if not found:
             raise InvalidInput(
-                f"{sheet.title} names no host and no datastore; save the table again"
+                f"{sheet.title} doesn't list any hosts or datastores; save the table again"
             )
 
 
@@ -87,8 +87,8 @@ def _named(row: Row, key: str, entries: Sequence[Named]) -> list[Named]:
             raise InvalidInput(f"{row.place(key)}: {AmbiguousHostError(row.text(key), full_names)}")
     if not found:
         close = closest(short(written), (short(each.name) for each in entries))
-        hint = f"did you mean {close}?" if close else f"name a {key} of the export"
-        raise InvalidInput(f"{row.place(key)}: there is no {key} {row.text(key)!r}; {hint}")
+        hint = f"did you mean {close}?" if close else f"use a {key} from the export"
+        raise InvalidInput(f"{row.place(key)}: {key} {row.text(key)!r} not found; {hint}")
     return found
 
 

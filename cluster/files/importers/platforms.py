@@ -20,12 +20,13 @@ def fit_quorums(inventory: Inventory) -> None:
         if on >= least_hosts(Quorum(), hosts):
             continue
         cluster.has_majority = False
-        cluster.remarks.append("no majority of its hosts is online in the export")
+        cluster.remarks.append("no majority of its hosts was online in the export")
         if default_of(inventory.platform, "clusters.quorum"):
             inventory.assume(
                 "clusters",
-                f"cluster {cluster.name} needs no quorum (quorum: false), since only {on} of its "
-                f"{hosts} hosts are online; the real one restarts nothing without a majority",
+                f"cluster {cluster.name} runs without a quorum (quorum: false), because only {on} "
+                f"of its {hosts} hosts are online; the real cluster won't restart anything "
+                "without a majority",
             )
 
 

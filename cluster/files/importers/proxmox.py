@@ -78,30 +78,30 @@ def read_resources(text: str, source: str, jobs: Sequence[Job] | None = None) ->
         apply_jobs(jobs, _zfs_pools(resources), inventory)
     _report_unknown_types(resources, inventory)
     _mark_unlisted_guests(resources, hosts, inventory)
-    inventory.state_missing_hosts("write the file as a user who may see all nodes")
-    inventory.assume("hosts", f"cores have {ASSUMED_MHZ} MHz, and each thread counts as a core")
-    where = "on Ceph, or else " if inventory.pools else ""
+    inventory.state_missing_hosts("export the file as a user who can see all nodes")
+    inventory.assume("hosts", f"cores run at {ASSUMED_MHZ} MHz, and each thread counts as a core")
+    where = "Ceph, or else on " if inventory.pools else ""
     inventory.assume(
         "vms",
-        f"VMs have only their first disk, {where}on the largest shared datastore, or else the "
-        "largest local one, unless the space in use contradicts that",
+        f"only each VM's first disk is included; it is on {where}the largest shared datastore, or "
+        "else on the largest local one, unless the space in use rules that out",
     )
     inventory.assume(
         "clusters",
-        "each node has one vote, and there are no HA groups or rules; a QDevice is not in the "
-        "export, so write quorum: {arbiter: true} if you have one",
+        "each node has one vote, and there are no HA groups or rules; the export doesn't show "
+        "QDevices, so set quorum: {arbiter: true} if you have one",
     )
     inventory.assume(
         "vms",
-        "VMs without HA stay off after a reset of their node, since onboot is not in the export; "
-        "write autostart: true where it is set",
+        "VMs without HA stay off after their node resets, because the export doesn't include "
+        "onboot; set autostart: true for VMs that use it",
     )
     all_shared = not any(each.is_local for vm in inventory.vms for each in vm.datastores)
     if all_shared and {each.is_local for each in inventory.datastores} == {True, False}:
         inventory.assume(
             "vms",
-            "disks are on shared storage, although nodes have local storage too; change the "
-            "datastore of volumes that are local",
+            "disks are on shared storage, although the nodes also have local storage; change the "
+            "datastore of any volumes that are local",
         )
     return inventory
 
@@ -128,9 +128,9 @@ def _mark_replication(resources: Sequence[Resource], inventory: Inventory) -> No
     for pool in sorted(suggested):
         inventory.assume(
             "storage",
-            f"{pool} is not replicated; if it is, import with --replication and the output of "
-            f"'{JOBS_COMMAND}', or write in a file with base: storage: {{local: [{{match: "
-            f"{pool}, replication: 15m}}]}}",
+            f"{pool} is not replicated; if it is, import again with --replication and the output "
+            f"of '{JOBS_COMMAND}', or add this to a file that uses this one as its base: storage: "
+            f"{{local: [{{match: {pool}, replication: 15m}}]}}",
         )
 
 
@@ -168,7 +168,9 @@ def _resources(text: str, source: str) -> Sequence[Resource]:
         found = json.loads(text)
     except (ValueError, RecursionError) as error:
         place = f", line {error.lineno}" if isinstance(error, json.JSONDecodeError) else ""
-        raise InvalidInput(f"{source}{place}: not JSON; write the file with: {COMMAND}") from None
+        raise InvalidInput(
+            f"{source}{place}: invalid JSON; create the file with: {COMMAND}"
+        ) from None
     if isinstance(found, dict):
         found = found.get("data", found)
     resources = (
@@ -176,7 +178,7 @@ def _resources(text: str, source: str) -> Sequence[Resource]:
     )
     resources = [{**each, "type": _word(each, "type")} for each in resources]
     if not any(each["type"] == "node" and each.get("node") for each in resources):
-        raise InvalidInput(f"{source}: there is no node in it; write the file with: {COMMAND}")
+        raise InvalidInput(f"{source}: no nodes found; create the file with: {COMMAND}")
     return _checked(resources, source)
 
 
@@ -189,7 +191,7 @@ def _checked(resources: Sequence[Resource], source: str) -> Sequence[Resource]:
         name = cells.text(resource.get("id")) or f"{resource['type']} {number}"
         if found.setdefault(name, resource) != resource:
             raise InvalidInput(
-                f"{source}: {name} occurs twice, with different values; import one cluster at a "
+                f"{source}: {name} appears twice with different values; import one cluster at a "
                 "time"
             )
         for key in _NUMBERS:
@@ -211,7 +213,7 @@ def _hosts(nodes: Sequence[Resource], cluster: Cluster, inventory: Inventory) ->
     largest = max(nodes, key=lambda node: (_number(node, "maxcpu"), _number(node, "maxmem")))
     if not (_number(largest, "maxcpu") and _number(largest, "maxmem")):
         raise InvalidInput(
-            f"{inventory.source}: no node has a size; write the file while the nodes are up"
+            f"{inventory.source}: no node reports its size; export the file while the nodes are up"
         )
     hosts = []
     for node in nodes:
@@ -313,10 +315,10 @@ def _vm(
     vcpus, memory = math.ceil(_number(resource, "maxcpu")), int(_number(resource, "maxmem"))
     vmid = int(_number(resource, "vmid"))
     if _number(resource, "template"):
-        inventory.skip("templates", inventory.source, vmid, "VM ids")
+        inventory.skip("templates", inventory.source, vmid, "VM IDs")
         return None
     if not (vcpus and memory):
-        inventory.skip("VMs without a size, whose node is down", inventory.source, vmid, "VM ids")
+        inventory.skip("VMs without a size, whose node is down", inventory.source, vmid, "VM IDs")
         return None
     running = _word(resource, "status") == "running"
     load = _number(resource, "cpu")
@@ -342,7 +344,9 @@ def _vm(
     if _word(resource, "status") not in ("running", "stopped"):
         inventory.assume_state(vm, cells.text(resource.get("status")))
     if resource["type"] == "lxc":
-        inventory.assume_of(vm, "containers migrate live like VMs, although Proxmox restarts them")
+        inventory.assume_of(
+            vm, "containers are live-migrated like VMs, although Proxmox restarts them"
+        )
         vm.unknown.add(UnknownKind.CONTAINERS)
     _set_ha(vm, _word(resource, "hastate"), inventory)
     if vm.start and not vm.ha:
@@ -354,7 +358,7 @@ def _set_ha(vm: Vm, state: str, inventory: Inventory) -> None:
     vm.ha = state not in _HA_OFF
     if state == "error" or (vm.start and state in _HA_STOPPED):
         vm.ha = False
-        inventory.assume_of(vm, f"HA does not restart VMs with the hastate {state!r}")
+        inventory.assume_of(vm, f"HA doesn't restart VMs with hastate {state!r}")
     elif state not in (*_HA_ACTIVE, *_HA_STOPPED, *_HA_OFF):
         inventory.assume_of(vm, f"HA restarts VMs with the unknown hastate {state[:40]!r}")
         vm.cluster.unknown.add(UnknownKind.HA)

@@ -50,7 +50,9 @@ def read_jobs(text: str, source: str) -> list[Job]:
         found = found.get("data")
     is_list = isinstance(found, list) and all(isinstance(it, dict) for it in found)
     if not is_list or (found and not any(it.get("target") for it in found)):
-        raise InvalidInput(f"{source} is no list of jobs; write the file with: {COMMAND}")
+        raise InvalidInput(
+            f"{source} is not a list of replication jobs; create the file with: {COMMAND}"
+        )
     enabled = (it for it in found if not (_is_set(it.get("disable")) or it.get("remove_job")))
     return [_job(entry) for entry in enabled]
 
@@ -88,8 +90,7 @@ def apply_jobs(jobs: Sequence[Job], zfs_pools: Collection[str], inventory: Inven
             used.update(job for job in own if job.target in group.nodes)
     if unused := [f"{it.guest} to {it.target}" for it in jobs if it.every_s and it not in used]:
         inventory.omitted.append(
-            "jobs of replication without a VM, a disk or a ZFS pool on both nodes: "
-            + some_of(unused)
+            "replication jobs without a VM, a disk or a ZFS pool on both nodes: " + some_of(unused)
         )
     for pool in dict.fromkeys(group.pool for group in vms_of):
         groups = {group: vms for group, vms in vms_of.items() if group.pool == pool}
@@ -189,8 +190,8 @@ def _divide(
     if not is_whole:
         inventory.assume(
             "storage",
-            f"{pool} is divided by the sizes of its disks, since its VMs have different jobs of "
-            f"replication: {', '.join(_described(names))}",
+            f"{pool} is split in proportion to disk sizes, because its VMs have different "
+            f"replication jobs: {', '.join(_described(names))}",
         )
 
 

@@ -30,8 +30,8 @@ def offered_services(vms: Sequence[Vm]) -> Iterator[str]:
     if not groups:
         return
     yield ""
-    yield "# The names of these VMs differ only in their number. Where one can stand in for the"
-    yield "# others, remove the # before its service, and before 'services:'."
+    yield "# These VMs' names differ only by a number. If any one of a group can stand in for the"
+    yield "# others, uncomment its service and the 'services:' line."
     yield "# services:"
     names = Names("service", spell=vm_name)
     for (before, after), members in groups.items():

@@ -43,15 +43,16 @@ def read_inventory(source: Path, encoding: str | None, jobs: Sequence[Job] | Non
         return _read_packed(source, encoding)
     if is_sheet(source.name):
         raise InvalidInput(
-            f"{source} is one sheet of several; name the folder with all CSV files of the export"
+            f"{source} is only one of several sheets; specify the folder that contains all the "
+            "exported CSV files"
         )
     text = _text(source)
     if text.lstrip().startswith(_JSON) and _OF_PROXMOX.search(text):
         return read_resources(text, source.name, jobs)
     first = next((line.strip() for line in text.splitlines() if line.strip()), "")
     if first.startswith(_JSON):
-        raise unknown_format(source, "it is JSON, but has no resources of Proxmox VE")
-    raise unknown_format(source, f"it begins with {first[:60]!r}" if first else "it is empty")
+        raise unknown_format(source, "it is JSON, but doesn't contain any Proxmox VE resources")
+    raise unknown_format(source, f"it starts with {first[:60]!r}" if first else "it is empty")
 
 
 def _read_packed(source: Path, encoding: str | None) -> Inventory:
@@ -71,7 +72,9 @@ def _read_packed(source: Path, encoding: str | None) -> Inventory:
 def _read_archived_folder(source: Path, names: Sequence[str], encoding: str | None) -> Inventory:
     sheets = [name for name in names if is_sheet(base_name(name))]
     if len({name.removesuffix(base_name(name)) for name in sheets}) > 1:
-        raise InvalidInput(f"{source} has several folders of sheets; unpack it, and name one")
+        raise InvalidInput(
+            f"{source} contains several folders of sheets; unpack it, and specify one"
+        )
     with TemporaryDirectory() as temporary:
         # Messages name this folder, and should name the archive instead.
         (folder := Path(temporary, source.name)).mkdir()
@@ -92,4 +95,4 @@ def _text(source: Path) -> str:
         may_be_json = beginning_of(source).lstrip("\0\ufeff \t\r\n").startswith(_JSON)
         if may_be_json or source.stat().st_size > MAX_FILE_BYTES:
             raise InvalidInput(f"{source} {error}") from None
-        raise unknown_format(source, "it is no workbook, and no text in UTF-8") from None
+        raise unknown_format(source, "it is neither a workbook nor UTF-8 text") from None

@@ -51,7 +51,7 @@ def left_out(inventory: Inventory) -> Iterator[str]:
     for setting, entries in inventory.left_out.items():
         settings.setdefault(tuple(entries), []).append(escaped(setting))
     for owners, own in settings.items():
-        yield f"HA settings of {counted(owners)}: {'; '.join(own)}"
+        yield f"HA settings for {counted(owners)}: {'; '.join(own)}"
 
 
 def _ranges(rows: Sequence[int]) -> str:
@@ -69,7 +69,7 @@ def reduced(exported: Mapping[str, int], inventory: Inventory) -> Iterator[str]:
     found = totals(inventory)
     if found["vcpus"] < exported["vcpus"] or found["memory_bytes"] < exported["memory_bytes"]:
         yield (
-            f"reduced: VMs that are larger than any host of their cluster; the export has "
+            "reduced: VMs that are larger than any host in their cluster; the export totals "
             f"{exported['vcpus']} vCPUs and {format_size(exported['memory_bytes'])} of memory"
         )
 
@@ -79,7 +79,7 @@ def pinned(inventory: Inventory) -> Iterator[str]:
     names = [vm.name for vm in inventory.vms if vm.stays_on_host]
     if names:
         yield (
-            f"pinned: {format_count(len(names), 'VM')} with a disk that only their host reaches "
+            f"pinned: {format_count(len(names), 'VM')} with a disk that only one host can reach "
             f"({format_names(names, _MOST_NAMES)})"
         )
 
@@ -92,7 +92,7 @@ def warnings(inventory: Inventory) -> Iterator[str]:
     yield from map(escaped, [*inventory.warnings, *storage_warnings(inventory)])
     yield from filter(None, starmap(quorum_warning, quorums(inventory)))
     if not inventory.vms:
-        yield f"{inventory.source} has no VMs; see the rows that are left out"
+        yield f"{inventory.source} doesn't contain any VMs; check the rows that were left out"
     for cluster in inventory.clusters:
         running = (vm for vm in inventory.vms if vm.start and vm.cluster is cluster)
         needed = sum(memory_spec(vm).counted_bytes for vm in running)
@@ -101,6 +101,6 @@ def warnings(inventory: Inventory) -> Iterator[str]:
         )
         if needed > there * cluster.memory_ratio:
             yield (
-                f"cluster {cluster.name}: running VMs have {format_size(needed)} of memory, and "
-                f"hosts {format_size(there)}, so not all of them will start"
+                f"cluster {cluster.name}: running VMs need {format_size(needed)} of memory, but "
+                f"the hosts have only {format_size(there)}, so not all of them will start"
             )

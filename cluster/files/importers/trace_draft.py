@@ -85,10 +85,11 @@ def draft(path: Path, target: Path, platform: str = NO_PLATFORM) -> Draft:
     else:
         found = read(path, str(path), form, Selection(MAX_COUNT), loaded=False)
     if not found.vms:
-        raise InvalidInput(f"{path} has no VMs")
+        raise InvalidInput(f"{path} doesn't contain any VMs")
     if 2 * found.corrections[CLIPPED] > sum(len(vm.percent) for vm in found.vms) > 0:
         raise InvalidInput(
-            f"{path}: most loads are above 100 %; name their unit in the column, as in cpu [MHz]"
+            f"{path}: most loads are above 100 %; put their unit in the column name, as in cpu "
+            "[MHz]"
         )
     peak = peak_of(found.vms)
     text = "\n".join(_lines(path, target, form, found, peak, platform=platform)) + "\n"
@@ -126,10 +127,10 @@ def _lines(
     if folder.startswith("../.."):
         folder = path.absolute().as_posix()
     name = path.absolute().name.partition(".")[0]
-    yield f"# Made from the traces in {escaped(folder)}: {_summary(found, peak)}."
+    yield f"# Generated from the traces in {escaped(folder)}: {_summary(found, peak)}."
     yield f"datacenter: {scalar(name) if NAME.fullmatch(name) else 'traces'}"
     if platform == NO_PLATFORM:
-        yield f"heartbeat: {{interval: {HEARTBEAT_S}s}}  # shorter ones make simulations slower"
+        yield f"heartbeat: {{interval: {HEARTBEAT_S}s}}  # shorter intervals slow down simulations"
     else:  # rare heartbeats would stretch its timers
         yield f"platform: {platform}"
     cores, memory_gib = _host(found.vms)
@@ -137,11 +138,11 @@ def _lines(
     if hosts > PROCESSES:
         yield "hosts_per_process: auto  # hosts share processes only in a live launch"
     yield ""
-    yield f"# Assumed: hosts with {VCPUS_PER_CORE} vCPUs for each core and some free memory."
+    yield f"# Assumed: hosts with {VCPUS_PER_CORE} vCPUs per core and some free memory."
     watts = assumed_watts(POWER_CLASS, SOCKETS * cores, memory_gib * GIB)
     yield (
-        f"# They draw {watts[0]:.0f} to {watts[-1]:.0f} W, as is typical of servers with this CPU "
-        "type."
+        f"# They draw {watts[0]:.0f} to {watts[-1]:.0f} W, which is typical for servers with this "
+        "CPU type."
     )
     yield "hosts:"
     yield "  - " + mapping(
@@ -160,7 +161,7 @@ def _lines(
     assumed = _assumed_size(found.vms)
     yield ""
     if assumed:
-        yield f"# Assumed: {', '.join(assumed)}, which the trace does not have."
+        yield f"# Assumed: {', '.join(assumed)}, which the trace doesn't provide."
     yield from (f"# Assumed: {sentence}." for sentence in _assumptions(platform))
     yield "vms:"
     yield "  - " + mapping(

@@ -11,8 +11,7 @@ from fusion.errors import InvalidInput
 def unknown_format(source: Path, reason: str) -> InvalidInput:
     """Return the error for ``source``, with the ``reason`` and the list of sources."""
     return InvalidInput(
-        f"{source} is neither an export that can be imported nor a trace in a known format: "
-        f"{reason}; a table of loads has the columns time, vm and cpu, and inventories are "
-        "workbooks or folders of RVTools or of FC Inventory Tool (FusionCompute), workbooks of "
-        f"Live Optics, or the output of: {COMMAND}"
+        f"{source} is not a supported export or trace format: {reason}; a load table needs the "
+        "columns time, vm and cpu, and an inventory must be an RVTools or FC Inventory Tool "
+        f"(FusionCompute) workbook or folder, a Live Optics workbook, or the output of: {COMMAND}"
     )

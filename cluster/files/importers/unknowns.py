@@ -55,8 +55,11 @@ def unknown_lines(inventory: Inventory) -> Iterator[str]:
     found = unknown_names(inventory)
     if found:
         yield ""
-        yield "# Answers that depend on these facts say so. Write the facts below, or delete"
-        yield "# a name if the assumption is right. See 'fusion docs import#unknown-facts'."
+        yield (
+            "# Results that depend on these assumptions say so. Add the real values below, or "
+            "delete"
+        )
+        yield "# a name if its assumption is correct. See 'fusion docs import#unknown-facts'."
         yield "unknown:"
     for key, names in found.items():
         values = _values(UnknownKind(key), set(names), inventory)

@@ -35,15 +35,17 @@ def datacenter_text(inventory: Inventory) -> str:
     text = "\n".join(_lines(inventory)) + "\n"
     if len(text.encode()) > MAX_FILE_BYTES:
         raise InvalidInput(
-            f"{inventory.source}: {len(inventory.vms):,} VMs make a datacenter file of more than "
-            f"{MAX_FILE_BYTES >> 20} MiB, which would not be read; import fewer clusters at a time"
+            f"{inventory.source}: with {len(inventory.vms):,} VMs, the datacenter file would "
+            f"exceed the {MAX_FILE_BYTES >> 20} MiB limit; import fewer clusters at a time"
         )
     return text
 
 
 def _lines(inventory: Inventory) -> Iterator[str]:
-    yield f"# Imported from {escaped(inventory.source)}. Values that it does not have are marked as"
-    yield "# assumed, or are the defaults."
+    yield (
+        f"# Imported from {escaped(inventory.source)}. Values missing from the export are marked as"
+    )
+    yield "# assumed, or use the defaults."
     yield from (f"# Left out: {escaped(sentence)}" for sentence in skipped(inventory))
     yield from (f"# Left out: {sentence}" for sentence in left_out(inventory))
     yield from (f"# Shared: {sentence}" for sentence in inventory.shared)
@@ -56,7 +58,7 @@ def _lines(inventory: Inventory) -> Iterator[str]:
     if len(inventory.hosts) > PROCESSES:
         yield "hosts_per_process: auto  # hosts share processes only in a live launch"
     if inventory.loads_from:
-        yield f"starts_at: {inventory.loads_from}  # that of the measured loads"
+        yield f"starts_at: {inventory.loads_from}  # start of the measured loads"
     yield from unknown_lines(inventory)
     several = len(inventory.clusters) > 1  # with one cluster, nothing has to name it
     yield from _section("clusters", inventory)

@@ -38,7 +38,10 @@ def _inventory(workbook: Workbook, source: str, left_out: Set[str]) -> Inventory
     of_hosts, of_vms = workbook.sheets([names[HOSTS], names[VMS]])
     inventory, table = Inventory(Path(source).stem, source, "vsphere"), table_of(of_hosts, HOST)
     hosts = read_hosts(table, inventory)
-    inventory.assume("clusters", "clusters have HA and no DRS, as the export has no settings")
+    inventory.assume(
+        "clusters",
+        "clusters have HA on and DRS off, because the export doesn't include these settings",
+    )
     vms = read_vms(table_of(of_vms, VM), hosts, inventory)
     if _HOST_LOADS_SHEET not in left_out:
         with optional(_HOST_LOADS_SHEET):

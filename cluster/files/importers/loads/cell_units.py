@@ -50,8 +50,8 @@ class LoadCells:
         if own.kind is not unit.kind:
             place = tables.place_of(self._source, line, self._header, column)
             raise InvalidInput(
-                f"{place}: {cell.strip()[:40]!r} has a different unit than its column or the "
-                "cells above; write all loads in one unit"
+                f"{place}: {cell.strip()[:40]!r} has a different unit from its column or the "
+                "cells above; use the same unit for all loads"
             )
         return Load(amount * own.factor / unit.factor, unit)
 

@@ -100,8 +100,8 @@ def write_traces(traces: Iterable[tuple[Path, str]], *, force: bool) -> None:
     with reported(folder):
         if folder.exists() and not force:
             raise Refused(
-                f"{title_of(folder)} exists already; name another datacenter file, or replace both "
-                "with --force"
+                f"{title_of(folder)} already exists; choose another datacenter file name, or use "
+                "--force to replace both"
             )
         folder.mkdir(exist_ok=True)
     write_new_files(texts)
@@ -116,7 +116,7 @@ def read_loads(path: Path, source: str | None = None, hints: Hints = NO_HINTS) -
     if path.is_dir():
         return _read_folder(path, hints)
     if path.stat().st_size > MAX_FILE_BYTES:
-        raise InvalidInput(f"{path} is too large; at most {MAX_FILE_BYTES >> 20} MiB are read")
+        raise InvalidInput(f"{path} is too large; the limit is {MAX_FILE_BYTES >> 20} MiB")
     if tables.is_empty(path):
         raise InvalidInput(f"{path} is empty; export the loads again")
     if is_workbook(path):
@@ -129,7 +129,7 @@ def read_loads(path: Path, source: str | None = None, hints: Hints = NO_HINTS) -
 def _read_folder(folder: Path, hints: Hints) -> Measured:
     files = trace_files(folder)
     if not files:
-        raise InvalidInput(f"{folder} has no files with loads")
+        raise InvalidInput(f"{folder} doesn't contain any load files")
     found = [read_loads(file, f"{folder.name}/{file.name}".lstrip("/"), hints) for file in files]
     return Measured(
         [series for each in found for series in each.series],

@@ -7,6 +7,25 @@ from dataclasses import dataclass, field
 
 from fusion.units import format_count
 
+#: Reasons for which loads are left out, and corrections. They are released as keys in JSON.
+SEVERAL = (
+    "several different loads at one time, so export the column Instance, or give the VMs "
+    "different names"
+)
+UNTIMED = "several loads without a time, so write dates as 2026-11-29 00:30"
+AMBIGUOUS = "a name that several VMs have"
+NO_VM = "no VM of that name"
+ABOVE_PEAK = "hosts whose VMs need more than the peak that the export has for them"
+
+#: Words for people, where they differ from the key.
+_LABELS = {
+    SEVERAL: "conflicting loads for the same time (export the Instance column, or rename the VMs)",
+    UNTIMED: "several loads without a timestamp (use dates like 2026-11-29 00:30)",
+    AMBIGUOUS: "name shared by several VMs",
+    NO_VM: "no VM with that name",
+    ABOVE_PEAK: "hosts whose VMs need more than the host's peak in the export",
+}
+
 
 @dataclass(slots=True)
 class Joined:
@@ -32,15 +51,15 @@ class Joined:
         yield f"measured loads: {format_count(self.vms, 'VM')}{self.period}"
         yield from self.notes
         if self.guessed:
-            pairs = [f"{name!r} is read as {vm!r}" for name, vm in self.guessed.items()]
+            pairs = [f"{name!r} was matched to {vm!r}" for name, vm in self.guessed.items()]
             yield f"{shortened(pairs)}, the only name that fits"
-        yield from (f"{text} ({number:,})" for text, number in self.counts.items())
+        yield from (f"{_label(text)} ({number:,})" for text, number in self.counts.items())
         yield from (f"loads left out: {reason}" for reason in self.reasons())
 
     def reasons(self) -> Iterator[str]:
         """Yield each reason for which loads are left out, with the first names."""
         for reason, names in self.left_out.items():
-            yield f"{reason}: {len(names):,} ({shortened(names)})"
+            yield f"{_label(reason)}: {len(names):,} ({shortened(names)})"
 
     def document(self) -> dict[str, object]:
         """Return the result for programs."""
@@ -56,6 +75,10 @@ class Joined:
     def count(self, sentence: str, number: int) -> None:
         if number:
             self.counts[sentence] = self.counts.get(sentence, 0) + number
+
+
+def _label(key: str) -> str:
+    return _LABELS.get(key, key)
 
 
 def shortened(names: Sequence[str], most: int = 3) -> str:

@@ -10,7 +10,15 @@ import numpy as np
 
 from cluster.files.importers.inventory import ASSUMED_LOADS, Host, Inventory, Vm
 from cluster.files.importers.live_optics.host_loads import state_loads
-from cluster.files.importers.loads.joined import Joined, shortened
+from cluster.files.importers.loads.joined import (
+    ABOVE_PEAK,
+    AMBIGUOUS,
+    NO_VM,
+    SEVERAL,
+    UNTIMED,
+    Joined,
+    shortened,
+)
 from cluster.files.importers.loads.matching import VmFinder, has_lost_letters
 from cluster.files.importers.loads.metrics import Unit
 from cluster.files.importers.loads.peaks import courses
@@ -29,20 +37,11 @@ _FEW_APART = 0.05
 #: Interval up to which means show the peaks that matter to sizes.
 _LONGEST_S = 3600.0
 
-#: Reason for which VMs get no load, with its remedy.
-_SEVERAL = (
-    "several different loads at one time, so export the column Instance, or give the VMs "
-    "different names"
-)
-
-_UNTIMED = "several loads without a time, so write dates as 2026-11-29 00:30"
-
 #: Half hours in a day, for loads without times.
 _HALF_HOUR_S, _HALF_HOURS = 1800.0, 48
 _MOST_DAYS = 7
 
-_SPREAD = "peaks are assumed to coincide as far as the peak of their host allows"
-_ABOVE_PEAK = "hosts whose VMs need more than the peak that the export has for them"
+_SPREAD = "peaks are assumed to coincide, up to their host's peak"
 _HIGHER_MEAN = "VMs whose peak raises their mean"
 
 
@@ -73,7 +72,7 @@ def join_loads(inventory: Inventory, exports: Sequence[Measured], unit: Unit | N
     joined.left_out = {why: list(dict.fromkeys(names)) for why, names in joined.left_out.items()}
     timed = {vm: _readings(vm, found) for vm, found in series.items()}
     for vm in [vm for vm, (at_s, _, apart) in timed.items() if apart or not len(at_s)]:
-        reason = _SEVERAL if timed[vm][2] else "no readings"
+        reason = SEVERAL if timed[vm][2] else "no readings"
         if vm.start or timed[vm][2]:
             joined.leave_out(reason, vm.name)
         del timed[vm]
@@ -89,7 +88,7 @@ def join_loads(inventory: Inventory, exports: Sequence[Measured], unit: Unit | N
         state_loads(export.hosts, inventory.hosts)
     _set_summaries(untimed, inventory, timeline, joined)
     if not joined.vms:
-        raise InvalidInput(f"--loads: no VM gets a load: {'; '.join(joined.reasons())}")
+        raise InvalidInput(f"--loads: no VM got a load: {'; '.join(joined.reasons())}")
     _state(inventory, timeline, joined)
     return joined
 
@@ -101,7 +100,7 @@ def _only(finder: VmFinder, load: Readings | Summary, joined: Joined) -> Vm | No
         if has_lost_letters(load.name):
             joined.guessed[load.name] = found[0].name
         return found[0]
-    reason = "a name that several VMs have" if found else "no VM of that name"
+    reason = AMBIGUOUS if found else NO_VM
     joined.leave_out(reason, load.name or load.identity)
     return None
 
@@ -143,8 +142,8 @@ def _check_sizes(means: Sequence[float]) -> None:
     """Raise ``InvalidInput`` if VMs have far more load than processors, by a wrong unit."""
     if means and np.median(means) > 100:
         raise InvalidInput(
-            f"--loads: VMs have {np.median(means):,.0f} % of their vCPUs as load; correct the unit "
-            "in the name of the column, or --load-unit"
+            f"--loads: the VMs would run at {np.median(means):,.0f} % of their vCPUs; fix the "
+            "unit in the column name or in --load-unit"
         )
 
 
@@ -176,7 +175,7 @@ def _set_summaries(
     known = {}
     for vm, found in summaries.items():
         if any(each != found[0] for each in found):
-            joined.leave_out(_UNTIMED, vm.name)
+            joined.leave_out(UNTIMED, vm.name)
         else:
             known[vm] = np.minimum(found[0], 100.0)
     if not known:
@@ -209,7 +208,7 @@ def _set_courses(
     percent_mhz = np.array([vm.vcpus * vm.mhz / 100 for vm in own])
     means, peaks = np.array([known[vm] for vm in own]).T * percent_mhz
     loads = courses(means, peaks, room)
-    joined.count(_ABOVE_PEAK, bool((loads.sum(axis=0) > room + 1).any()))
+    joined.count(ABOVE_PEAK, bool((loads.sum(axis=0) > room + 1).any()))
     joined.count(_HIGHER_MEAN, int((peaks > means * count).sum()))
     for vm, samples, varies in zip(own, loads / percent_mhz[:, None], peaks > means, strict=True):
         _give(vm, samples.astype(np.float32), joined)
@@ -223,9 +222,9 @@ def _state_peaks(vms: Sequence[Vm], timeline: Timeline, joined: Joined) -> None:
     for kind, count in counts.items():
         how = "all peaks are assumed to coincide" if kind == "together" else _SPREAD
         which = f"{format_count(count, 'VM')} with a mean and a peak, but no timestamps"
-        joined.notes.append(f"{which}: {how}, for {lasting}")
+        joined.notes.append(f"{which}: {how}; peaks last {lasting}")
     if not counts:
-        joined.notes.append("loads without times and peaks are constant")
+        joined.notes.append("loads without timestamps or peaks are treated as constant")
 
 
 def _give(vm: Vm, samples: Samples, joined: Joined) -> None:
@@ -240,11 +239,11 @@ def _state(inventory: Inventory, timeline: Timeline, joined: Joined) -> None:
     inventory.loads_from = timeline.begin
     lasts = format_duration(timeline.count * timeline.interval_s)
     begin = f" from {timeline.begin}" if timeline.begin else ""
-    joined.period = f", {lasts}{begin}, one each {format_duration(timeline.interval_s)}"
+    joined.period = f", {lasts}{begin}, one sample every {format_duration(timeline.interval_s)}"
     if timeline.interval_s > _LONGEST_S:
         joined.notes.append(
-            f"means of {format_duration(timeline.interval_s)} hide shorter peaks; export shorter "
-            "intervals if sizes matter"
+            f"{format_duration(timeline.interval_s)} averages hide shorter peaks; export shorter "
+            "intervals if you need accurate sizing"
         )
     if not any(vm.start and vm.assumes_load for vm in inventory.vms):
         places = inventory.assumptions

@@ -36,7 +36,9 @@ def read_json(path: Path, source: str) -> Measured:
     except InvalidInput as error:
         raise InvalidInput(f"{source} {error}") from None
     except (ValueError, RecursionError) as error:
-        raise InvalidInput(f"{source} is not complete JSON: {error}; export it again") from None
+        raise InvalidInput(
+            f"{source} is incomplete or invalid JSON: {error}; export it again"
+        ) from None
     if isinstance(document, dict) and document.get("status") == "error":
         raise InvalidInput(
             f"{source} contains a Prometheus error instead of loads: "
@@ -50,8 +52,8 @@ def read_json(path: Path, source: str) -> Measured:
     if any("time" in each for each in entries):
         return Measured([_of_proxmox(entries, source, path.name.partition(".json")[0])])
     raise InvalidInput(
-        f"{source} has neither the result of a range query of Prometheus (query_range) nor the "
-        "rrddata of a VM of Proxmox"
+        f"{source} is neither a Prometheus range query result (query_range) nor a Proxmox VM's "
+        "rrddata"
     )
 
 
@@ -60,7 +62,9 @@ def _of_prometheus(entries: Sequence[Mapping[str, Any]], source: str) -> Measure
     for entry in entries:
         labels, values = entry.get("metric"), entry.get("values")
         if not isinstance(labels, dict) or not isinstance(values, list):
-            raise InvalidInput(f"{source} has no time series; ask Prometheus with query_range")
+            raise InvalidInput(
+                f"{source} doesn't contain any time series; query Prometheus with query_range"
+            )
         written = str(labels.get("__name__", ""))
         metric = _metric(written, source)
         if metric is None:
@@ -69,7 +73,7 @@ def _of_prometheus(entries: Sequence[Mapping[str, Any]], source: str) -> Measure
         name = next((str(labels[each]) for each in _NAMES if labels.get(each)), "")
         if not name:
             raise InvalidInput(
-                f"{source}: a series has no label with the name of its VM; keep vm_name or domain "
+                f"{source}: a series is missing a label with its VM name; keep vm_name or domain "
                 "in the query"
             )
         readings = Readings(source, name, "", metric)
@@ -78,7 +82,9 @@ def _of_prometheus(entries: Sequence[Mapping[str, Any]], source: str) -> Measure
             _add(readings, at_s, load)
         series.append(readings)
     if not series:
-        raise InvalidInput(f"{source} has no CPU loads, only {', '.join(sorted(others)[:3])}")
+        raise InvalidInput(
+            f"{source} doesn't contain CPU loads, only {', '.join(sorted(others)[:3])}"
+        )
     return Measured(series)
 
 
@@ -86,7 +92,7 @@ def _metric(name: str, source: str) -> Metric | None:
     """Return the metric of a series, None if it is no load. Results of functions have no name."""
     if name.endswith("_seconds_total"):
         raise InvalidInput(
-            f"{source}: {name} counts seconds; ask Prometheus for rate({name}[5m]), and add "
+            f"{source}: {name} is a counter of seconds; query rate({name}[5m]) instead, and add "
             "--load-unit cores"
         )
     return metric_of(name) if name else Metric(0, None)
@@ -108,7 +114,7 @@ def _add(readings: Readings, at_s: object, load: object) -> None:
     except (TypeError, ValueError):
         raise InvalidInput(
             f"{readings.source}, {readings.name}: {str(load)[:40]!r} at {str(at_s)[:40]} is not a "
-            "load at a time"
+            "valid load and timestamp"
         ) from None
     readings.at_s.append(instant)
     readings.loads.append(value if value >= 0 and math.isfinite(value) else math.nan)

@@ -82,7 +82,6 @@ def unit_named(written: str) -> Unit:
     found = unit_of(written)
     if found is None:
         raise InvalidInput(
-            f"--load-unit: {written!r} is not a unit of load; write mhz, ghz, percent, share or "
-            "cores"
+            f"--load-unit: {written!r} is not a load unit; use mhz, ghz, percent, share or cores"
         )
     return found

@@ -39,13 +39,15 @@ def read_table(path: Path, source: str, hints: Hints) -> Measured:
         if summaries is not None:
             return summaries
         raise InvalidInput(
-            f"{source} has no times: no line has a date or a time below the name of its column; "
-            "export loads by time, as with Get-Stat, or a view of vROps with an interval breakdown"
+            f"{source} doesn't have timestamps: no row below the header contains a date or time; "
+            "export the loads over time, for example with Get-Stat or a vROps view with an "
+            "interval breakdown"
         )
     if not form.loads:
         names = ", ".join(repr(each.strip()[:40]) for each in form.header.written[:6])
         raise InvalidInput(
-            f"{source} has no column with CPU loads, only {names}; name it cpu [MHz] or cpu [%]"
+            f"{source} doesn't have a CPU load column, only {names}; name the column cpu [MHz] or "
+            "cpu [%]"
         )
     table = _Table(path, source, form, hints)
     for line, row in tables.rows(path, source, form.header):

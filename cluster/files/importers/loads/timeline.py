@@ -85,7 +85,7 @@ def timeline_of(instants: Sequence[Floats]) -> Timeline:
     count = round((last_s - first_s) / interval_s) + 1
     if count > _MOST_SAMPLES:
         raise InvalidInput(
-            f"--loads: there are {count:,} readings for each VM, and at most {_MOST_SAMPLES:,} are "
-            "used; export fewer days, or longer intervals"
+            f"--loads: there are {count:,} readings per VM, but the limit is {_MOST_SAMPLES:,}; "
+            "export fewer days, or longer intervals"
         )
     return Timeline(first_s, interval_s, count)

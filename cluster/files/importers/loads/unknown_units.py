@@ -29,10 +29,10 @@ def units_of(
     for source, ends in amounts.items():
         if unit is None and max(ends) < _LEAST_MHZ:
             raise InvalidInput(
-                f"{source}: the unit of its loads is unknown, and they range from {min(ends):g} "
-                f"to {max(ends):g}; add --load-unit mhz, percent, share or cores"
+                f"{source}: can't tell the unit of the loads, which range from {min(ends):g} to "
+                f"{max(ends):g}; add --load-unit mhz, percent, share or cores"
             )
         found[source] = unit or Unit(MHZ)
         if unit is None:
-            notes.append(f"loads in {source} are read as MHz, judging by their size")
+            notes.append(f"loads in {source} are assumed to be in MHz, based on their size")
     return found

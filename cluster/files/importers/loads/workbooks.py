@@ -32,8 +32,8 @@ def read_workbook(path: Path, source: str, hints: Hints) -> Measured:
     hints = hints._replace(notation=replace(hints.notation, encoding=None))  # that of CSV files
     if "vinfo" in map(plain, workbook.names):
         raise InvalidInput(
-            f"{source} is an inventory and has no loads by time; name it first, and files with "
-            "loads after --loads"
+            f"{source} is an inventory, without loads over time; pass it as the first argument, "
+            "and pass load files with --loads"
         )
     # Other sheets of Live Optics have numbers of processors.
     names = [name for name in workbook.names if plain(name) == VM_LOADS] or workbook.names
@@ -44,7 +44,7 @@ def read_workbook(path: Path, source: str, hints: Hints) -> Measured:
                 found = read_table(table, f"{source}, {sheet.title}", hints)
                 return replace(found, hosts=_host_loads(workbook))
     raise InvalidInput(
-        f"{source} has neither the sheet VM Performance of Live Optics nor a table of loads"
+        f"{source} contains neither a Live Optics VM Performance sheet nor a load table"
     )
 
 

@@ -21,11 +21,13 @@ def choose_manager_vms(inventory: Inventory) -> None:
     if not vms:
         inventory.assume(
             "clusters",
-            f"VMs wait for lost storage, and {managers[0].title} runs on none of these hosts; "
-            "storage_fault and vrm.vms can change that",
+            f"VMs wait if they lose their storage, and {managers[0].title} doesn't run on any of "
+            "these hosts; set storage_fault and vrm.vms to change that",
         )
         return
-    inventory.assume("clusters", "VMs wait for lost storage; storage_fault can change that")
+    inventory.assume(
+        "clusters", "VMs wait if they lose their storage; set storage_fault to change that"
+    )
     likeliest = max(managers, key=lambda it: (bool(candidates[it]), it.is_certain))
     if doubt := _doubt(managers, vms, inventory):
         for vm in (vm for vm in vms if vm.start):
@@ -53,15 +55,15 @@ def _doubt(managers: Sequence[Manager], vms: Sequence[Vm], inventory: Inventory)
     manager, *others = managers
     ha_needs_manager = default_of(inventory.platform, "vrm.needed_for_ha") is not False
     if others:
-        return f"the export has {len(managers):,} vCenters, and a file can have only one"
+        return f"the export has {len(managers):,} vCenters, but a file can have only one"
     if not any(vm.start for vm in vms):
-        return "none is running, so remove start: false first"
+        return "no candidate is running, so remove start: false first"
     if not manager.is_certain:
-        return "the name is only a hint"
+        return "the name alone isn't conclusive"
     if len(vms) < len(manager.vms):
-        return "its other VM is in a cluster that is left out"
+        return "its other VM is in a cluster that wasn't imported"
     if manager.platform == "vsphere" and ha_needs_manager:
-        return f"HA would depend on that VM with the platform {inventory.platform}"
+        return f"on platform {inventory.platform}, HA would depend on that VM"
     return ""
 
 
@@ -74,8 +76,8 @@ def _on_choice(manager: Manager, vms: Sequence[Vm]) -> str:
     names = " and ".join(vm.name for vm in vms)
     evidence = "the export's server name" if manager.platform == "vsphere" else "the VM names"
     is_bound = all(vm.belongs_to_host for vm in vms)
-    binding = "; a VRM VM on local disks stops and returns with its host" if is_bound else ""
-    return f"{manager.title} runs in {names} (vrm.vms), going by {evidence}{binding}"
+    binding = "; a VRM VM on local disks stops and starts with its host" if is_bound else ""
+    return f"{manager.title} runs in {names} (vrm.vms), based on {evidence}{binding}"
 
 
 def _vrm_key(vms: Sequence[Vm], inventory: Inventory) -> str:

@@ -31,7 +31,7 @@ def chosen_clusters(inventory: Inventory, wanted: Sequence[str]) -> set[Cluster]
         }
         if not alike:
             raise InvalidInput(
-                f"--cluster: {inventory.source} has no cluster {written!r}; it has "
+                f"--cluster: cluster {written!r} not found in {inventory.source}; available: "
                 f"{format_names(list(in_file), _MOST_LISTED)}"
             )
         chosen |= alike

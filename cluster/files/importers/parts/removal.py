@@ -19,7 +19,9 @@ def keep_clusters(inventory: Inventory, chosen: Set[Cluster]) -> None:
     if not others:
         return
     if len(others) == len(inventory.clusters):
-        raise InvalidInput("--cluster: that is only the witness of a vSAN; name another cluster")
+        raise InvalidInput(
+            "--cluster: that cluster only contains a vSAN witness; choose another cluster"
+        )
     datastores = [
         datastore
         for datastore, vms in inventory.vms_by_datastore().items()

@@ -53,9 +53,9 @@ def _share_space(
         foreign_mib = round((allocated_by_others[datastore] + share * data_bytes) / MIB)
         datastore.foreign_bytes = foreign_mib * MIB
         inventory.shared.append(
-            f"datastore {datastore.name} also has {format_count(len(vms), 'VM')} of "
-            f"{counted(_other_clusters(vms, chosen))}, with about "
-            f"{format_size(datastore.foreign_bytes)} of its used space"
+            f"datastore {datastore.name} also holds {format_count(len(vms), 'VM')} from "
+            f"{counted(_other_clusters(vms, chosen))}, using about "
+            f"{format_size(datastore.foreign_bytes)}"
         )
 
 
@@ -72,11 +72,11 @@ def _foreign_share(datastore: Datastore, vms: Sequence[Vm], chosen: Set[Cluster]
 def _share_managers(inventory: Inventory, chosen: Set[Cluster]) -> None:
     for manager in inventory.managers:
         for vm in (each for each in manager.vms if each.start):
-            taken = f"VM {vm.name}, taken for {manager.title}"
+            taken = f"VM {vm.name}, assumed to be {manager.title}"
             if vm.cluster in chosen and not manager.clusters <= chosen:
                 if manager.platform == "vsphere":
                     vm.unknown.add(UnknownKind.SHARED_VCENTER)
-                inventory.shared.append(f"{taken}, manages other clusters too")
+                inventory.shared.append(f"{taken}, also manages other clusters")
             elif vm.cluster not in chosen and not manager.clusters.isdisjoint(chosen):
                 inventory.shared.append(f"{taken}, runs in cluster {vm.cluster.name}")
 
@@ -89,6 +89,6 @@ def _share_services(inventory: Inventory, chosen: Set[Cluster]) -> None:
         vm.unknown.add(UnknownKind.SHARED_SERVICES)
     if own:
         inventory.shared.append(
-            f"{counted(own)} may form services with VMs of other clusters, whose names differ "
-            "only in a number"
+            f"{counted(own)} may form services with VMs in other clusters whose names differ only "
+            "by a number"
         )

@@ -33,9 +33,9 @@ _INHERITED = ("", "clusterrestartpriority", "clusterisolationresponse", "asspeci
 
 #: Values of which a part is left out.
 _PARTS = {
-    "highest": "the restart priority highest, which becomes high",
-    "lowest": "the restart priority lowest, which becomes low",
-    "shutdown": "the shutdown of guests on an isolated host, which are powered off instead",
+    "highest": "restart priority highest (imported as high)",
+    "lowest": "restart priority lowest (imported as low)",
+    "shutdown": "guest shutdown on an isolated host (VMs are powered off instead)",
     "vmandappmonitoring": "application monitoring",
 }
 
@@ -63,7 +63,9 @@ def read_availability(clusters: Mapping[Cluster, Row], vms: VmRows, inventory: I
 def read_reservations(memory: Table, vms: VmRows, inventory: Inventory) -> None:
     """Set the memory reservations, which decide whether a VM finds room for a restart."""
     if "reservation" not in memory.columns:
-        inventory.assume("vms", "no VM reserves memory, as vMemory has no Reservation")
+        inventory.assume(
+            "vms", "VMs don't reserve memory, because vMemory is missing the Reservation column"
+        )
         return
     if not vms:
         return
@@ -88,12 +90,12 @@ def _read_cluster(cluster: Cluster, row: Row | None, vms: VmRows, inventory: Inv
             continue
         if _switch(own, "protected", vm, inventory) is False:
             vm.ha = False
-            inventory.assume_of(vm, "HA does not restart running VMs without DAS protection")
+            inventory.assume_of(vm, "HA doesn't restart running VMs that don't have DAS protection")
         else:
             isolation[vm] = settings.get("isolation", "leave-running")
     if row and cluster.ha and _switch(row, "host_monitoring", cluster, inventory) is False:
         cluster.ha = False
-        inventory.assume_of(cluster, "HA restarts nothing where host monitoring is off")
+        inventory.assume_of(cluster, "HA doesn't restart anything where host monitoring is off")
     if cluster.ha:
         _set_isolation(cluster, inherited.get("isolation", "leave-running"), isolation, inventory)
 
@@ -105,10 +107,12 @@ def _set_isolation(
     others = [vm for vm, own in of_vms.items() if own != response]
     if others and len(others) == len(of_vms):
         response = of_vms[others[0]]
-        inventory.assume_of(cluster, f"the isolation response is {response}, as for all its VMs")
+        inventory.assume_of(
+            cluster, f"the isolation response is {response}, because all the cluster's VMs use it"
+        )
     else:
         for vm in others:
-            inventory.leave_out(vm, "an HA Isolation Response other than that of the cluster")
+            inventory.leave_out(vm, "an HA Isolation Response that differs from the cluster's")
     cluster.stops_isolated_vms = response == "stop"
 
 
@@ -118,7 +122,9 @@ def _read_autonomy(clusters: Mapping[Cluster, Row], inventory: Inventory) -> Non
     others = [each for each in inventory.clusters if each.ha and each not in found]
     inventory.has_host_autonomy = bool(found) and not others
     for cluster in found if others else ():
-        inventory.leave_out(cluster, "host autonomy, as vrm.needed_for_ha applies to all clusters")
+        inventory.leave_out(
+            cluster, "host autonomy, because vrm.needed_for_ha applies to all clusters"
+        )
 
 
 def _settings(row: Row, entry: Cluster | Vm, inventory: Inventory) -> dict[str, str]:
@@ -144,7 +150,7 @@ def _switch(row: Row, key: str, entry: Cluster | Vm, inventory: Inventory) -> bo
 
 def _name_unknown(row: Row, key: str, entry: Cluster | Vm, inventory: Inventory) -> None:
     title = row.table.titles[row.table.columns[key]]
-    inventory.leave_out(entry, f"the unknown value {row.text(key)[:40]!r} of {title}")
+    inventory.leave_out(entry, f"unknown value {row.text(key)[:40]!r} for {title}")
 
 
 def _name_unread(rows: Sequence[tuple[Row, Cluster | Vm]], inventory: Inventory) -> None:

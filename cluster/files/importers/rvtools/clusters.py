@@ -35,7 +35,7 @@ def read_settings(
         if first is not row and len(_named(key, hosts)) < 2:
             raise InvalidInput(
                 f"{row.place('name')}: {row.text('name')!r} is also in row {first.number}; delete "
-                "one of the two rows, or give one of the clusters another name, on all sheets"
+                "one of the two rows, or rename one of the clusters on all sheets"
             )
     found: dict[Cluster, Row] = {}
     for key, row in rows.items():
@@ -48,7 +48,7 @@ def read_settings(
     table.check()
     for cluster in inventory.clusters:
         if cluster.ha and (cluster not in found or "ha" not in table.columns):
-            inventory.assume_of(cluster, "HA is on where vCluster does not state it")
+            inventory.assume_of(cluster, "HA is on where vCluster doesn't specify it")
     return found
 
 
@@ -69,7 +69,7 @@ def _apply(row: Row, cluster: Cluster, inventory: Inventory) -> None:
         cluster.ha = row.yes("ha")
         cluster.unknown.discard(UnknownKind.HA)
         if cells.truth(row.value("ha")) is None:
-            inventory.assume_of(cluster, "HA is off where its cell on vCluster is empty")
+            inventory.assume_of(cluster, "HA is off where its cell in vCluster is empty")
             cluster.unknown.add(UnknownKind.NO_HA)
     if row.yes("drs"):
         key = "drs_behaviour" if "drs_behaviour" in row.table.columns else "drs_level"
@@ -80,7 +80,7 @@ def _apply(row: Row, cluster: Cluster, inventory: Inventory) -> None:
         level = row.whole("failover")
         hosts = f", for {format_count(level, 'host')}" if level else ""
         cluster.remarks.append(f"admission control is on in the export{hosts}")
-        inventory.leave_out(cluster, f"admission control{hosts} (see the key admission)")
+        inventory.leave_out(cluster, f"admission control{hosts} (see the admission key)")
 
 
 def _automation(row: Row, key: str, feature: str, cluster: Cluster, inventory: Inventory) -> str:
@@ -89,5 +89,7 @@ def _automation(row: Row, key: str, feature: str, cluster: Cluster, inventory: I
     level = by_number.get(cells.whole(row.value(key)), plain(row.value(key)))
     if level not in (*_MANUAL, *_AUTOMATIC):
         written = row.text(key)[:40]
-        inventory.assume_of(cluster, f"{feature} with the unknown level {written!r} is automatic")
+        inventory.assume_of(
+            cluster, f"{feature} with the unknown level {written!r} is treated as automatic"
+        )
     return "manual" if level in _MANUAL else "automatic"

@@ -43,7 +43,9 @@ def set_type(datastore: Datastore, written: str, address: str, inventory: Invent
         datastore.is_local = True
     elif not kind and NAMED_VSAN.search(datastore.name):
         datastore.product = VSAN
-        inventory.assume("storage", "datastores without a type are vSANs if their name says so")
+        inventory.assume(
+            "storage", "datastores with no known type are treated as vSAN if their name suggests it"
+        )
     elif not kind:
         datastore.unknown.add(UnknownKind.TYPE)
     elif kind not in ("vmfs", *_REMOTE):

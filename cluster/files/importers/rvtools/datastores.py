@@ -53,7 +53,8 @@ class Datastores:
             set_type(datastore, written_type(row), row.text("address"), inventory)
         if table is None or table.columns.keys().isdisjoint(("host_count", "hosts")):
             inventory.assume(
-                "storage", "all hosts reach all datastores that the export does not mark as local"
+                "storage",
+                "all hosts can reach every datastore that the export doesn't mark as local",
             )
 
     def _read(self, row: Row) -> None:
@@ -149,8 +150,8 @@ class Datastores:
         self._owners.setdefault(best, _owner(vm, best))
         self._inventory.assume(
             "storage",
-            "VMs are matched to datastores of one name by the number of hosts and by order, where "
-            "the column Hosts does not tell",
+            "if datastores share a name and the Hosts column doesn't tell them apart, VMs are "
+            "matched to them by host count and order",
         )
         return best
 

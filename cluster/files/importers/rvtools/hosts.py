@@ -101,9 +101,7 @@ def read_hosts(table: Table, inventory: Inventory) -> list[HostRow]:
         found[row.text("server").casefold(), name.casefold()] = HostRow(row, host)
     table.check()
     if not found:
-        raise InvalidInput(
-            f"{table.sheet.title}: there is no host below the header; export it again"
-        )
+        raise InvalidInput(f"{table.sheet.title}: no hosts found below the header; export it again")
     inventory.hosts += [each.host for each in found.values()]
     inventory.clusters += clusters.values()
     for cluster in clusters.values():
@@ -145,7 +143,9 @@ def _cores(row: Row) -> tuple[int, int]:
 def _cluster(row: Row, clusters: dict[tuple[str, ...], Cluster], inventory: Inventory) -> Cluster:
     """Return the cluster of a host; a host without one gets its own."""
     if "cluster" not in row.table.columns:
-        inventory.assume("clusters", "all hosts are in one cluster, as the export names none")
+        inventory.assume(
+            "clusters", "all hosts are in one cluster, because the export doesn't list any clusters"
+        )
         return clusters.setdefault((), Cluster("default"))
     name = row.text("cluster")
     place = (row.text("server"), row.text("datacenter"), name or row.text("host"), str(bool(name)))

@@ -51,7 +51,7 @@ def discard_zeros(inventory: Inventory) -> None:
                 vm.percent = None
     inventory.assume_of_vms(
         ASSUMED_LOADS,
-        "a load of 0 counts as not measured if most VMs of a busy host have it",
+        "a load of 0 is treated as unmeasured if most VMs on a busy host report it",
         discarded,
     )
 
@@ -78,14 +78,13 @@ def assume_loads(inventory: Inventory) -> None:
         _divide(max(host.stated.used_mhz - known_mhz[host], 0.0), vms)
         inventory.assume(
             ASSUMED_LOADS,
-            "VMs have equal shares of the load of their host, where the export has no load for "
-            "them",
+            "VMs with no load in the export get an equal share of their host's load",
         )
     divided = [vm for vms in elsewhere.values() for vm in _assume_of_cluster(vms, inventory)]
     inventory.assume_of_vms(
         ASSUMED_LOADS,
-        "loads of running VMs without an initial host are derived from the loads of the hosts "
-        "in their cluster",
+        "loads for running VMs without an initial host are estimated from the host loads in their "
+        "cluster",
         divided,
     )
 

@@ -56,7 +56,9 @@ def _inventory(sheets: Sheets, source: str, left_out: Set[str]) -> Inventory:
     tables = _tables(sheets, left_out)
     inventory = Inventory(Path(source).stem, source, _platform(tables["vhost"]))
     for encoding in {table.sheet.encoding for table in tables.values() if table.sheet.encoding}:
-        inventory.assume("datacenter", f"CSV files are in {encoding}; --encoding can name another")
+        inventory.assume(
+            "datacenter", f"CSV files are encoded in {encoding}; use --encoding to change that"
+        )
     hosts = read_hosts(tables["vhost"], inventory)
     clusters = {}
     if "vcluster" in tables:
@@ -64,7 +66,9 @@ def _inventory(sheets: Sheets, source: str, left_out: Set[str]) -> Inventory:
             clusters = read_settings(tables["vcluster"], hosts, inventory)
     else:
         inventory.assume(
-            "clusters", "clusters have HA and no DRS, as the export has no usable vCluster"
+            "clusters",
+            "clusters have HA on and DRS off, because the export doesn't have a usable vCluster "
+            "sheet",
         )
     vms = read_vms(tables["vinfo"], hosts, inventory)
     read_availability(clusters, vms, inventory)
@@ -73,7 +77,10 @@ def _inventory(sheets: Sheets, source: str, left_out: Set[str]) -> Inventory:
             read_reservations(tables["vmemory"], vms, inventory)
         read_used_memory(tables["vmemory"], vms)
     else:
-        inventory.assume("vms", "no VM reserves memory, as the export has no usable vMemory")
+        inventory.assume(
+            "vms",
+            "VMs don't reserve memory, because the export doesn't have a usable vMemory sheet",
+        )
     if "vcpu" in tables:
         with optional("vCPU"):
             read_loads(tables["vcpu"], vms)
@@ -121,6 +128,6 @@ def name_datacenter(inventory: Inventory, hosts: Table) -> None:
         spellings.setdefault(letters, {}).setdefault(name.casefold(), name)
     for alike in (own for own in spellings.values() if len(own) > 1):
         inventory.warnings.append(
-            f"{' and '.join(map(repr, alike.values()))} count as different datacenters, with "
-            f"separate clusters; if they are one, correct the cells on {hosts.sheet.title}"
+            f"{' and '.join(map(repr, alike.values()))} are treated as different datacenters with "
+            f"separate clusters; if they are the same, fix the cells in {hosts.sheet.title}"
         )

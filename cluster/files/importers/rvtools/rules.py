@@ -11,8 +11,8 @@ def read_rules(vms: VmRows, inventory: Inventory) -> None:
     if len(inventory.hosts) > len(inventory.clusters):
         inventory.assume(
             "clusters",
-            "VMs may run on any host of their cluster, as the export has no VM-to-host rules; "
-            "write yours as vms-to-hosts rules",
+            "VMs can run on any host in their cluster, because the export doesn't include "
+            "VM-to-host rules; add yours as vms-to-hosts rules",
         )
     rules: dict[tuple[int, str], Rule] = {}
     for row, vm in vms:

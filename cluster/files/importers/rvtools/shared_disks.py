@@ -28,13 +28,13 @@ def set_volumes(disks_of: Mapping[Vm, Sequence[Disk]], inventory: Inventory) -> 
         if any(_is_raw(disk.row) for disk in own):
             inventory.assume_of(
                 vm,
-                "raw disks (RDM) are thick volumes on a datastore of their own, not on the one "
-                "with their mapping files",
+                "raw disks (RDM) are thick volumes on a separate datastore, not the one that "
+                "holds their mapping files",
             )
         if any(len(disks.users(disk)) > 1 for disk in own):
             inventory.assume_of(
                 vm,
-                "a shared disk counts once, as a volume of its first VM, and the other VMs only "
+                "a shared disk is counted once, as a volume of its first VM; the other VMs just "
                 "depend on its datastore",
             )
 
@@ -86,7 +86,7 @@ class _Disks:
     def _raw_datastore(self, cluster: Cluster) -> Datastore:
         if cluster not in self._raw_datastores:
             datastore = Datastore(_RAW_DATASTORE, group=cluster.name)
-            datastore.remarks.append("stands for the LUNs of raw disks")
+            datastore.remarks.append("represents the LUNs behind raw disks")
             self._raw_datastores[cluster] = datastore
             self._inventory.datastores.append(datastore)
         return self._raw_datastores[cluster]

@@ -117,7 +117,7 @@ def _check_format(source: Path, named: Mapping[str, list[str]], names: Sequence[
     """Raise ``InvalidInput`` if the sheets are another program's, or lack a required one."""
     if not any(map(_kind, names)) and REQUIRED.keys().isdisjoint(named):
         noun = "CSV files" if source.is_dir() else "sheets"
-        content = f"its {noun} are {_listed(names)}" if names else f"it has no {noun}"
+        content = f"its {noun} are {_listed(names)}" if names else f"it doesn't contain any {noun}"
         raise unknown_format(source, content)
     if missing := [name for kind, name in REQUIRED.items() if kind not in named]:
         _check_no_collector(source, names)
@@ -126,7 +126,7 @@ def _check_format(source: Path, named: Mapping[str, list[str]], names: Sequence[
 
 def _check_no_collector(source: Path, names: Sequence[str]) -> None:
     if any(plain(name).removesuffix("csv").endswith(_OF_COLLECTOR) for name in names):
-        raise unknown_format(source, "it looks like an export of Nutanix Collector")
+        raise unknown_format(source, "it looks like a Nutanix Collector export")
 
 
 def _lacks_vm_sizes(info: Sheet) -> bool:
@@ -139,17 +139,18 @@ def _only(source: Path, names: Sequence[str], kind: str) -> str | InvalidInput:
     exact = [name for name in names if plain(name).removesuffix("csv").endswith(kind)]
     if len(exact) != 1 and len(names) > 1:
         return InvalidInput(
-            f"{source}: there are several of one kind, {_listed(names)}; keep one, or merge them"
+            f"{source}: found several sheets of the same kind: {_listed(names)}; keep one, or "
+            "merge them"
         )
     return (exact or list(names))[0]
 
 
 def _no_export(source: Path, missing: Sequence[str], names: Sequence[str]) -> str:
     noun = "CSV file" if source.is_dir() else "sheet"
-    there = f"but {_listed(names)}" if names else f"and no other {noun}"
+    there = f"found {_listed(names)}" if names else f"no other {noun}s found"
     return (
-        f"{source}: there is no {noun} {' and no '.join(missing)}, {there}; export all sheets with "
-        "RVTools (File, Export all)"
+        f"{source}: missing {noun}{'s' * (len(missing) > 1)} {' and '.join(missing)} ({there}); "
+        "export all sheets with RVTools (File, Export all)"
     )
 
 

@@ -46,10 +46,12 @@ def read_vms(info: Table, hosts: Sequence[HostRow], inventory: Inventory) -> VmR
     info.check()
     _compare_total(info, inventory)
     if "power" not in info.columns:
-        inventory.assume("vms", "all VMs are running, as the export has no Powerstate")
+        inventory.assume(
+            "vms", "all VMs are running, because the export is missing the Powerstate column"
+        )
     inventory.vms += [vm for _, vm in found]
     sheets = f"{info.sheet.title} and {hosts[0].row.table.sheet.title}"
-    inventory.state_missing_hosts(f"check the names of hosts on {sheets}")
+    inventory.state_missing_hosts(f"check the host names in {sheets}")
     return found
 
 
@@ -75,7 +77,8 @@ def _compare_total(info: Table, inventory: Inventory) -> None:
             for host in inventory.hosts:
                 host.has_unlisted_vms |= stated > found
             inventory.differences.append(
-                f"{last.place(key)}: the total is {stated:,.0f}, and the rows have {found:,.0f}"
+                f"{last.place(key)}: the total is {stated:,.0f}, but the rows add up to "
+                f"{found:,.0f}"
             )
 
 

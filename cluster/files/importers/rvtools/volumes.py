@@ -76,8 +76,8 @@ def _whole_volume(
         size = max(row.mib("provisioned") * MIB - vm.memory_bytes, 0)
         inventory.assume(
             "vms",
-            "disks are as large as the provisioned space less the memory, as the export has no "
-            "capacities",
+            "disk size is the provisioned space minus the memory, because the export doesn't "
+            "include capacities",
         )
     name = row.text("datastore").partition(",")[0].strip() or _name_in(row.text("path"))
     datastore = datastores.named(name, vm) if name else None

@@ -14,7 +14,7 @@ from fusion.unknowns.spec import UnknownKind
 #: Share of their size that thin disks are taken to have filled at least.
 _LEAST_FILLED = 0.1
 
-_ADVICE = "the export does not name the datastores of VMs, so check those of the volumes"
+_ADVICE = "the export doesn't say which datastores the VMs use, so check each volume's datastore"
 
 
 def follow_used_space(inventory: Inventory, only_disks: Collection[Datastore]) -> None:
@@ -27,8 +27,8 @@ def follow_used_space(inventory: Inventory, only_disks: Collection[Datastore]) -
         if others and (moved := _share_out(vms, assumed, others)):
             names = some_of(sorted({it.name for vm in moved for it in vm.datastores}))
             inventory.warnings.append(
-                f"the disks of {format_count(len(moved), 'VM')} are assumed on {names}, since "
-                f"{assumed.name} has only {format_size(_used(assumed))} in use for "
+                f"the disks of {format_count(len(moved), 'VM')} are assumed to be on {names}, "
+                f"because {assumed.name} has only {format_size(_used(assumed))} in use for "
                 f"{format_size(_size(vms))} of disks; {_ADVICE}"
             )
     if unexplained := [
@@ -40,8 +40,8 @@ def follow_used_space(inventory: Inventory, only_disks: Collection[Datastore]) -
         > 0
     ]:
         inventory.warnings.append(
-            f"no volume is assumed on {some_of(unexplained)}, despite local data that fails with "
-            f"its host; {_ADVICE}"
+            f"no volumes were placed on {some_of(unexplained)}, although there is local data that "
+            f"would go down with its host; {_ADVICE}"
         )
 
 

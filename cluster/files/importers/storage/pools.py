@@ -54,12 +54,12 @@ def fit_pools(inventory: Inventory) -> None:
 
 
 def _assumption(product: Product) -> str:
-    monitors = "" if product is VSAN else ", has monitors on the first three"
-    sizes = "each copy" if product.has_raw_sizes else "data once"
+    monitors = "" if product is VSAN else ", runs monitors on the first three"
+    sizes = "every copy" if product.has_raw_sizes else "only one copy"
     return (
-        f"{product.name} keeps {product.copies} full copies of all data on equal disks of its hosts"
-        f"{monitors}, and its exported sizes count {sizes}; if it runs elsewhere, --table can name "
-        "an array"
+        f"{product.name} keeps {product.copies} full copies of all data on hosts with equal disk "
+        f"space{monitors}, and reports sizes that count {sizes}; if it runs elsewhere, use "
+        "--table to assign an array"
     )
 
 
@@ -73,7 +73,7 @@ def _join_parts(inventory: Inventory) -> None:
     for whole, (_, *others) in parts.items():
         for part in others:
             whole_of[part] = whole
-            whole.remarks.append(f"with {part.name!r} of the export")
+            whole.remarks.append(f"merged with {part.name!r} from the export")
             whole.lacks(*part.not_modelled)
             inventory.datastores.remove(part)
         if others:
@@ -83,7 +83,9 @@ def _join_parts(inventory: Inventory) -> None:
             )
             whole.capacity_bytes += more
             whole.used_bytes = (whole.used_bytes or 0) + more
-            inventory.assume_of(whole, "datastores with the same hosts and free space are one pool")
+            inventory.assume_of(
+                whole, "datastores with the same hosts and free space are treated as one pool"
+            )
     for vm in inventory.vms if whole_of else ():
         vm.volumes = tuple(
             replace(it, datastore=whole_of.get(it.datastore, it.datastore)) for it in vm.volumes
@@ -120,8 +122,8 @@ def _start_hosts(inventory: Inventory) -> None:
             pool.lacks(f"{len(hosts)} hosts that are off (at most one stays off)")
         for host in [each for each in hosts if not each.start][:-1]:
             host.start = True
-            host.remarks.append("started for the disks of its pool")
-            inventory.assume_of(host, "hosts that are off are started if their pool needs them")
+            host.remarks.append("powered on because its pool needs its disks")
+            inventory.assume_of(host, "powered-off hosts are powered on if their pool needs them")
 
 
 def _count_once(datastore: Datastore, product: Product, absent: int) -> None:
@@ -143,7 +145,7 @@ def _put_preferred_first(pool: Datastore, inventory: Inventory) -> None:
     first, second = pool.hosts
     if _rank_of_domain(first) == _rank_of_domain(second):
         first.unknown.add(UnknownKind.PREFERRED_HOST)
-        inventory.assume_of(first, "the first host of a two-node vSAN is the preferred one")
+        inventory.assume_of(first, "the first host in a two-node vSAN is the preferred one")
 
 
 def _rank_of_domain(host: Host) -> int:

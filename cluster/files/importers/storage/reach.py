@@ -23,7 +23,7 @@ def assume_hosts(inventory: Inventory) -> None:
             hosts = [host for host in inventory.hosts if host.cluster in clusters]
             if vms or (len(clusters) == 1 and datastore.stated_hosts in (0, len(hosts))):
                 datastore.hosts = hosts
-                inventory.assume_of(datastore, "pools are on all hosts of their VMs' clusters")
+                inventory.assume_of(datastore, "pools span all hosts in their VMs' clusters")
                 if 0 < datastore.stated_hosts < len(hosts):
                     datastore.lacks("hosts without disks")
 
@@ -43,9 +43,11 @@ def place_volumes(inventory: Inventory) -> None:
         found = next((each for each in on_hosts if vm.host in each.hosts), unnamed)
         vm.volumes = tuple(replace(it, datastore=it.datastore or found) for it in vm.volumes)
         if found is unnamed:
-            unnamed.remarks = ["assumed, for volumes whose datastore is not in the export"]
+            unnamed.remarks = ["assumed, for volumes whose datastore isn't in the export"]
         else:
-            inventory.assume_of(vm, "volumes without a datastore are on that of their VM's host")
+            inventory.assume_of(
+                vm, "volumes with no known datastore are on their VM's host's datastore"
+            )
             vm.unknown.add(UnknownKind.DATASTORE)
     inventory.datastores += [unnamed] if unnamed.remarks else []
 
@@ -60,7 +62,7 @@ def leave_out_unreached(inventory: Inventory) -> None:
     if unreached:
         inventory.datastores = [each for each in inventory.datastores if each not in unreached]
         names = format_names([each.name for each in unreached], 3)
-        inventory.omitted.append(f"datastores with no volume and no known host ({names})")
+        inventory.omitted.append(f"datastores with no volumes and no known host ({names})")
 
 
 def bind_vms(inventory: Inventory) -> None:
@@ -79,7 +81,7 @@ def bind_vms(inventory: Inventory) -> None:
         if datastore.is_local and (lack := _why_not_local(datastore, vms)):
             datastore.move_to_array(lack)
     for vm in inventory.vms:
-        vm.remarks += ["only its host reaches one of its disks"] if vm.stays_on_host else []
+        vm.remarks += ["has a disk that only its host can reach"] if vm.stays_on_host else []
 
 
 def _follow_disks(vm: Vm) -> None:
@@ -89,7 +91,7 @@ def _follow_disks(vm: Vm) -> None:
         (host,) = hosts
         if host is not vm.host and host.cluster is vm.cluster:
             vm.host = host
-            vm.remarks.append("not on the host of its disk in the export")
+            vm.remarks.append("not on the same host as its disk in the export")
 
 
 def _why_not_local(datastore: Datastore, vms: Sequence[Vm]) -> str:

@@ -16,10 +16,11 @@ def pools(inventory: Inventory) -> Iterator[str]:
     """Yield a sentence for each pool."""
     for each in inventory.datastores:
         if each.product is not None:
-            used = f", of which {format_size(each.used_bytes)} are used" if each.used_bytes else ""
+            used = f", {format_size(each.used_bytes)} used" if each.used_bytes else ""
             yield (
-                f"pool {each.name}: {each.product.name} on {format_count(len(each.hosts), 'host')}"
-                f", with room for {format_size(each.capacity_bytes)}{used}"
+                f"pool {each.name}: {each.product.name} on "
+                f"{format_count(len(each.hosts), 'host')}, {format_size(each.capacity_bytes)} "
+                f"usable{used}"
             )
 
 
@@ -29,16 +30,16 @@ def storage_warnings(inventory: Inventory) -> Iterator[str]:
     for each in inventory.datastores:
         if each.not_modelled:
             effect = (
-                "answers on failures and space can be wrong"
+                "results for failures and space may be wrong"
                 if each.product
-                else "imported as an array, which never fails with a host"
+                else "imported as an array, which isn't affected by host failures"
             )
             lacking.setdefault(f"{', '.join(each.not_modelled)}; {effect}", []).append(each)
-    yield from (f"not modelled of {counted(own)}: {what}" for what, own in lacking.items())
+    yield from (f"not modelled for {counted(own)}: {what}" for what, own in lacking.items())
     for each in inventory.pools:
         for host in each.hosts:
             if not host.start:
-                yield f"pool {each.name} begins degraded, since {host.name} is off"
+                yield f"pool {each.name} starts out degraded, because {host.name} is powered off"
     shares = {it.name: (it.used_bytes or 0) / it.capacity_bytes for it in inventory.datastores}
     full = [
         f"{name} ({100 * share:.0f} %)"

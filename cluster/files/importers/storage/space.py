@@ -28,10 +28,12 @@ def fit_space(inventory: Inventory) -> None:
             each.lacks("fault domains (too unequal for its data, with equal disks)")
         if thick[each] + swap[each] > each.capacity_bytes:
             thinned.add(each)
-            each.remarks.append("all volumes thin, since thick ones would not fit")
+            each.remarks.append("all volumes made thin, because thick ones wouldn't fit")
         elif each.product and each.used_bytes is not None and thick[each] > each.used_bytes:
             thinned.add(each)  # as with deduplication; the pool would seem to need more hosts
-            each.remarks.append("all volumes thin, since thick ones would take more than is used")
+            each.remarks.append(
+                "all volumes made thin, because thick ones would exceed the space in use"
+            )
     for vm in inventory.vms if thinned else ():
         vm.volumes = tuple(
             replace(it, thin=it.thin or it.datastore in thinned) for it in vm.volumes
@@ -83,5 +85,5 @@ def _fit_capacity(
         datastore.capacity_bytes += swap_bytes
         datastore.used_bytes = used_bytes + swap_bytes
         inventory.assume_of(
-            datastore, "swap files that do not fit get additional space", is_minor=True
+            datastore, "extra space is added for swap files that don't fit", is_minor=True
         )

@@ -24,5 +24,7 @@ def recognise_vsans(inventory: Inventory) -> None:
             likeliest.product = VSAN
             likeliest.unknown = {UnknownKind.VSAN}
             inventory.assume_of(
-                likeliest, "datastores without a type are vSANs if their hosts are built for one"
+                likeliest,
+                "datastores with no known type are treated as vSAN if their hosts are vSAN "
+                "hardware",
             )

@@ -26,20 +26,24 @@ def leave_out_witnesses(inventory: Inventory) -> None:
         if each.product is VSAN and needs_witness([it for it in each.hosts if it not in idle])
     ]
     are_pairs = all(sum(it not in idle for it in each.hosts) == 2 for each in pools)
-    its_vote = "; the arbiter has its vote" if are_pairs else ", which needs it for its quorum"
+    its_vote = (
+        "; its vote goes to the emulated witness (arbiter)"
+        if are_pairs
+        else ", which the vSAN needs for quorum"
+    )
     for host in idle if pools else ():
         is_named = "witness" in f"{host.name} {host.cluster.name} {host.fault_domain}".casefold()
         if not (is_named or host.is_virtual or any(host in each.hosts for each in pools)):
             continue
         inventory.hosts.remove(host)
         inventory.clusters.remove(host.cluster)
-        inventory.omitted.append(f"host {host.name}, taken for the witness of a vSAN{its_vote}")
+        inventory.omitted.append(f"host {host.name}, assumed to be a vSAN witness{its_vote}")
         for datastore in inventory.datastores:
             if host in datastore.hosts:
                 datastore.hosts.remove(host)
                 datastore.stated_hosts -= datastore.stated_hosts > 1
     if pools and idle and all(host in inventory.hosts for host in idle):
         inventory.warnings.append(
-            f"{format_names([host.name for host in idle], 3)} may be the witness of a vSAN, which "
-            "needs it for its quorum even if a study finds no use for it"
+            f"{format_names([host.name for host in idle], 3)} may be a vSAN witness; if so, the "
+            "vSAN needs it for quorum, even if a study shows it as unused"
         )

@@ -56,11 +56,14 @@ def only_workbook(path: Path, names: Sequence[str]) -> str:
         return workbooks[0]
     if workbooks:
         raise InvalidInput(
-            f"{path} has several workbooks ({some_of(workbooks)}); unpack it, and name one of them"
+            f"{path} contains several workbooks ({some_of(workbooks)}); unpack it, and specify "
+            "one of them"
         )
     if any(name.lower().endswith(".csv") for name in names):
-        raise InvalidInput(f"{path} is a packed folder; unpack it, and name the folder")
-    raise InvalidInput(f"{path} has no workbook; unpack it, and name the file that you need")
+        raise InvalidInput(f"{path} is a zipped folder; unpack it, and specify the folder")
+    raise InvalidInput(
+        f"{path} doesn't contain a workbook; unpack it, and specify the file you need"
+    )
 
 
 def unpacked(path: Path, names: Sequence[str]) -> list[bytes]:
@@ -70,15 +73,16 @@ def unpacked(path: Path, names: Sequence[str]) -> list[bytes]:
             size_bytes = sum(archive.getinfo(name).file_size for name in names)
             if size_bytes > MAX_FILE_BYTES:
                 raise InvalidInput(
-                    f"{path} is too large: it unpacks to {size_bytes >> 20:,} MiB, and at most "
-                    f"{MAX_FILE_BYTES >> 20} MiB are read"
+                    f"{path} is too large: it unpacks to {size_bytes >> 20:,} MiB, and the limit "
+                    f"is {MAX_FILE_BYTES >> 20} MiB"
                 )
             return [_content(archive, name) for name in names]
     except _DAMAGE as error:
         raise _damaged(path, error) from None
     except RuntimeError:  # also for a method of compression that Python lacks
         raise InvalidInput(
-            f"{path} has a password, or an unusual compression; unpack it, and name its content"
+            f"{path} is password-protected or uses unsupported compression; unpack it, and "
+            "specify the unpacked file"
         ) from None
 
 

@@ -16,5 +16,5 @@ def read_csv(path: Path, encoding: str | None = None) -> Sheet:
     with TextFile(path, encoding, MAX_FILE_BYTES) as file:
         rows = list(islice(all_rows(file, str(path)), MAX_ROWS + 1))
     if len(rows) > MAX_ROWS:
-        raise InvalidInput(f"{path} has too many rows; at most {MAX_ROWS:,} are read")
+        raise InvalidInput(f"{path} has too many rows; the limit is {MAX_ROWS:,}")
     return Sheet(path.name, rows, file.assumed_encoding)

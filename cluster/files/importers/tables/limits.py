@@ -36,9 +36,9 @@ def check_extent(file: BinaryIO, title: str) -> None:
         size_bytes = sum(entry.file_size for entry in entries)
         if size_bytes > MAX_CONTENT_BYTES:
             raise InvalidInput(
-                f"{title} is too large: it unpacks to {size_bytes >> 20:,} MiB, and at most "
-                f"{MAX_CONTENT_BYTES >> 20} MiB are read; delete the sheets that are not needed, "
-                "or export CSV files"
+                f"{title} is too large: it unpacks to {size_bytes >> 20:,} MiB, and the limit is "
+                f"{MAX_CONTENT_BYTES >> 20} MiB; delete the sheets you don't need, or export CSV "
+                "files"
             )
         for entry in entries:
             # An entry that is larger than it states ends here, with a wrong checksum.
@@ -53,9 +53,9 @@ def check_extent(file: BinaryIO, title: str) -> None:
 def too_far(place: str, *cells: str) -> InvalidInput:
     """Return the error for one or two ``cells`` that make a sheet too large."""
     return InvalidInput(
-        f"{place}: the cell {' or '.join(cells)} is too far out; sheets have at most {MAX_ROWS:,} "
-        f"rows, columns up to {letters(MAX_COLUMNS - 1)}, and {MAX_CELLS:,} cells up to their last "
-        "ones. Delete it, if it is there by mistake"
+        f"{place}: cell {' or '.join(cells)} is out of range; a sheet is limited to {MAX_ROWS:,} "
+        f"rows, columns up to {letters(MAX_COLUMNS - 1)}, and {MAX_CELLS:,} cells in its used "
+        "range. Delete the cell if it is there by accident"
     )
 
 

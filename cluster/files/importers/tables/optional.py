@@ -64,11 +64,13 @@ def filled_table(sheet: Sheet, columns: Columns, *, needs_rows: bool = True) -> 
     texts = (text for row in sheet.rows for text in map(cells.text, row) if text)
     first, second = next(texts, ""), next(texts, "")
     if not second:
-        content = f"has only the text {first[:40]!r}" if first else "is empty"
+        content = f"contains only the text {first[:40]!r}" if first else "is empty"
         raise InvalidInput(f"{sheet.title} {content}")
     table = table_of(sheet, columns)
     if not table.columns:
-        raise InvalidInput(f"{sheet.title} has no known column, and begins with {first[:40]!r}")
+        raise InvalidInput(
+            f"{sheet.title} doesn't have any known columns; it starts with {first[:40]!r}"
+        )
     if needs_rows and next(table.rows(), None) is None:
         raise InvalidInput(f"{sheet.title} has no rows below its header")
     return table

@@ -109,7 +109,9 @@ class Table:
         """Raise ``InvalidInput`` with the cells that could not be read, if there are any."""
         shown = self.mistakes[:_MOST_MISTAKES]
         if len(self.mistakes) > len(shown):
-            shown.append(f"{self.sheet.title}: {len(self.mistakes) - len(shown)} more such cells")
+            shown.append(
+                f"{self.sheet.title}: {len(self.mistakes) - len(shown)} more cells like this"
+            )
         if shown:
             raise InvalidInput("\n".join(shown))
 
@@ -193,7 +195,7 @@ class Row:
         """Record that the ``value`` of a cell is not of a ``kind``, unless it stands for none."""
         written = cells.text(value)
         if written.casefold() not in _NOTHING:
-            sentence = f"{written[:40]!r} is not {kind}; correct the cell, or empty it"
+            sentence = f"{written[:40]!r} is not {kind}; fix the cell, or clear it"
             self.table.mistakes.append(f"{self.place(key)}: {sentence}")
 
 
@@ -252,18 +254,19 @@ def _found(header: Sequence[object], columns: Columns) -> tuple[dict[str, int], 
 
 
 def _without(sheet: Sheet, header_row: int, missing: Sequence[str], *, found_any: bool) -> str:
-    noun = "is no column" if len(missing) == 1 else "are no columns"
+    noun = "column" if len(missing) == 1 else "columns"
     place = f"{sheet.title}, row {header_row}" if found_any else sheet.title
-    sentence = f"{place}: there {noun} {', '.join(missing)}"
+    sentence = f"{place}: missing {noun} {', '.join(missing)}"
     row = sheet.rows[header_row - 1] if sheet.rows else []
     there = [name for value in row if (name := cells.text(value)[:40])]
     close = closest(missing[0], there)
     if close:
-        return f"{sentence}; did you mean {close!r}? Name it {missing[0]}"
+        return f"{sentence}; did you mean {close!r}? Rename it to {missing[0]}"
     if not there:
         return f"{sentence}: the sheet is empty; export it again"
     more = ", ..." if len(there) > _MOST_NAMES else ""
     listed = ", ".join(map(repr, there[:_MOST_NAMES]))
     return (
-        f"{sentence}, but {listed}{more}; export it again, or restore the header if it was changed"
+        f"{sentence} (found {listed}{more}); export it again, or restore the header if it was "
+        "changed"
     )

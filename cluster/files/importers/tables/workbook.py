@@ -51,7 +51,7 @@ class Workbook:
         from python_calamine import CalamineWorkbook
 
         if path.stat().st_size > MAX_FILE_BYTES:
-            raise InvalidInput(f"{path} is too large; at most {MAX_FILE_BYTES >> 20} MiB are read")
+            raise InvalidInput(f"{path} is too large; the limit is {MAX_FILE_BYTES >> 20} MiB")
         self._title, content = _title_and_content(path)
         with _reported(self._title):
             check_extent(io.BytesIO(content), self._title)
@@ -133,10 +133,10 @@ def _reported(title: str) -> Iterator[None]:
         yield
     except PasswordError:
         raise InvalidInput(
-            f"{title} is protected with a password; save it without one, and import that"
+            f"{title} is password-protected; save a copy without a password, and import that"
         ) from None
     except (CalamineError, zipfile.BadZipFile, zlib.error) as error:
         raise InvalidInput(
-            f"{title} is not a complete workbook ({error}); open it in a spreadsheet and save it "
-            "again, or export it again"
+            f"{title} is not a complete workbook ({error}); open it in a spreadsheet program and "
+            "save it again, or export it again"
         ) from None

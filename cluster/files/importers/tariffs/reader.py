@@ -72,8 +72,8 @@ def read_readings(path: Path, notation: Notation = UNNAMED) -> list[Readings]:
         if found is not None:
             return _readings(*found, path.name, notation)
     raise InvalidInput(
-        f"{path.name} has no column with prices or carbon intensities beside times such as "
-        f"2025-01-31 08:00; name the columns time, {_EXAMPLES[Quantity.PRICE]}, and "
+        f"{path.name} needs a price or carbon intensity column, next to times such as 2025-01-31 "
+        f"08:00; name the columns time, {_EXAMPLES[Quantity.PRICE]}, and "
         f"{_EXAMPLES[Quantity.CARBON]}"
     )
 
@@ -143,8 +143,8 @@ def _of_one_area(rows: Sequence[Row]) -> list[Row]:
     areas = list(dict.fromkeys(filter(None, (row.text("area") for row in rows))))
     if len(areas) > 1:
         raise InvalidInput(
-            f"{rows[0].place('area')}: there are values for {areas[0]} and {areas[1]}; keep the "
-            "rows of one"
+            f"{rows[0].place('area')}: there are values for both {areas[0]} and {areas[1]}; keep "
+            "the rows for just one area"
         )
     return [row for row in rows if row.text("sequence") == rows[0].text("sequence")]
 
@@ -173,7 +173,7 @@ def _check_times(rows: Sequence[Row], at_s: Floats) -> None:
         row = rows[int(others[0])]
         raise InvalidInput(
             f"{row.place('time')}: there are several values for {cells.text(row.value('time'))}; "
-            "keep one for each time"
+            "keep only one per time"
         )
 
 
@@ -185,7 +185,7 @@ def _factor(title: Title, values: Floats, place: str) -> float:
     plausible = most <= _MOST_PRICE if title.quantity is Quantity.PRICE else most >= _LEAST_GRAMS
     if most and not plausible:
         raise InvalidInput(
-            f"{place}: the unit is not clear, as there are values of {most:g}; name the column "
+            f"{place}: can't tell the unit, because values reach {most:g}; name the column "
             f"{_EXAMPLES[title.quantity]}"
         )
     return 1.0

@@ -63,7 +63,7 @@ def _currency(found: Sequence[Readings], usual: str) -> str:
     for source, other in named:
         if other.casefold() != currency.casefold():
             raise InvalidInput(
-                f"--tariff: prices are in {currency} in {first}, and in {other} in {source}; "
+                f"--tariff: {first} has prices in {currency}, but {source} has them in {other}; "
                 "convert them to one currency"
             )
     return currency
@@ -74,7 +74,7 @@ def _on_zones(found: Sequence[Readings]) -> Iterator[str]:
     sources = {each.zone: each.source for each in found if each.zone}
     if len(sources) > 1:
         zones = ", ".join(f"{source} in {zone}" for zone, source in sources.items())
-        yield f"{zones}: times are used as written, so one of them is off by some hours"
+        yield f"{zones}: times are used as written, so one of them is a few hours off"
 
 
 def _joined(parts: Sequence[Readings]) -> Readings:
@@ -83,8 +83,8 @@ def _joined(parts: Sequence[Readings]) -> Readings:
         return parts[0]
     if len({each.daily for each in parts}) > 1:
         raise InvalidInput(
-            f"--tariff: {parts[0].source} and {parts[1].source} both have a {parts[0].quantity}, "
-            "and one of them has no dates; leave one out"
+            f"--tariff: {parts[0].source} and {parts[1].source} both provide a "
+            f"{parts[0].quantity}, and one of them doesn't have dates; remove one"
         )
     at_s = np.concatenate([each.at_s for each in parts])
     order = np.argsort(at_s, kind="stable")
@@ -109,18 +109,18 @@ def _with_ends(readings: Readings) -> tuple[Floats, Floats, list[str]]:
     at_s, values, notes = readings.at_s, readings.values, []
     if (gap := readings.first_gap) is not None:
         if readings.daily:
-            notes.append(f"{gap.place} has no value; the last value of the day is used")
+            notes.append(f"{gap.place} is empty; using the last value of the day")
         elif at_s[0] - gap.at_s <= _LONGEST_GAP_S:
             at_s, values = np.append(gap.at_s, at_s), np.append(values[0], values)
-            notes.append(f"{gap.place} has no value; the next value is used")
+            notes.append(f"{gap.place} is empty; using the next value")
         else:
-            notes.append(f"{gap.place} has no value; values begin at {_date(at_s[0])}")
+            notes.append(f"{gap.place} is empty; values start at {_date(at_s[0])}")
     if (gap := readings.last_gap) is not None:
         if readings.daily or gap.at_s - at_s[-1] <= _LONGEST_GAP_S:
             at_s, values = np.append(at_s, gap.at_s), np.append(values, values[-1])
-            notes.append(f"{gap.place} has no value; the previous value is used")
+            notes.append(f"{gap.place} is empty; using the previous value")
         else:
-            notes.append(f"{gap.place} has no value; values end at {_date(at_s[-1])}")
+            notes.append(f"{gap.place} is empty; values end at {_date(at_s[-1])}")
     return at_s, values, notes
 
 
@@ -138,19 +138,19 @@ def _rate(readings: Readings, start_s: float, until_s: float) -> tuple[Rate, lis
     notes = [*on_ends]
     if readings.missing:
         missing = format_count(readings.missing, f"{readings.quantity} value")
-        notes.append(f"{source}: {missing} missing; the previous value is used")
+        notes.append(f"{source}: {missing} missing; using the previous value")
     found = matched(at_s, values, ends_s, start_s, until_s)
     if found is None:
         lasting = format_duration(ends_s - float(at_s[0]))
         raise InvalidInput(
-            f"--tariff: {source} has values for {lasting} only, at another time than the study, "
-            f"which begins at {_date(start_s)}; add those of a whole day"
+            f"--tariff: {source} covers only {lasting}, at a different time from the study, which "
+            f"starts at {_date(start_s)}; provide values for a whole day"
             + "".join(f"\n{note}" for note in on_ends)
         )
     if found.match is not Match.SAME_TIME and not readings.daily:
         notes.append(
-            f"{source} has no {readings.quantity} for {_date(start_s)}; the value of the "
-            f"{found.match.value} is used, from {_date(found.begins_s)} on"
+            f"{source} doesn't have a {readings.quantity} for {_date(start_s)}; using values from "
+            f"the {found.match.value}, starting at {_date(found.begins_s)}"
         )
     return found.rate, notes
 

@@ -95,7 +95,7 @@ class Times:
         if self.daily:
             clock = _CLOCK.fullmatch(written)
             if clock is None or int(clock[1]) >= _DAY_HOURS:
-                raise ValueError("is not a time of the day; write for example 08:00")
+                raise ValueError("is not a time of day; for example, 08:00")
             return 3600.0 * int(clock[1]) + 60.0 * int(clock[2])
         if _is_since_1970(written):
             return float(written)

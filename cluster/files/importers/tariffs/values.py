@@ -35,7 +35,7 @@ def values_of(rows: Sequence[Row], title: Title, notation: Notation) -> tuple[li
                 factor=title.factor or own.factor, currency=title.currency or own.currency
             )
         elif own is not None:
-            row.report(title.quantity, row.value(title.quantity), "in the unit of its column")
+            row.report(title.quantity, row.value(title.quantity), "in the same unit as its column")
         bare.append(value)
     thousands = Thousands(
         (each for each in bare if isinstance(each, str)), notation, is_whole=False
@@ -85,5 +85,5 @@ def _number(row: Row, quantity: Quantity, value: object) -> float:
     if found is None:
         row.report(quantity, row.value(quantity), "a number")
     elif found < 0 and quantity is Quantity.CARBON:
-        row.report(quantity, value, "a carbon intensity, which is 0 or more")
+        row.report(quantity, value, "a carbon intensity (0 or more)")
     return math.nan if found is None else found

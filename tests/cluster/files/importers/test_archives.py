@@ -49,10 +49,10 @@ def test_a_zipped_folder_is_read(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("files", "message"),
     [
-        ({"a.xlsx": "", "b.xlsx": ""}, "{} has several workbooks (a.xlsx"),
+        ({"a.xlsx": "", "b.xlsx": ""}, "{} contains several workbooks (a.xlsx"),
         ({"a.xlsx": "PK"}, "a.xlsx in {} is not a complete workbook"),
-        ({"a/vInfo.csv": VMS, "b/vInfo.csv": VMS}, "{} has several folders"),
-        ({"vInfo.csv": VMS}, "{}: there is no CSV file vHost"),
+        ({"a/vInfo.csv": VMS, "b/vInfo.csv": VMS}, "{} contains several folders"),
+        ({"vInfo.csv": VMS}, "{}: missing CSV file vHost"),
     ],
 )
 def test_unusable_archives(tmp_path: Path, files: dict[str, str], message: str) -> None:
@@ -72,7 +72,7 @@ def test_a_cut_archive_is_not_taken_for_a_workbook(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(
     ("field", "value", "message"),
-    [("file_size", 300 << 20, "unpacks to 300 MiB"), ("flag_bits", 1, "has a password")],
+    [("file_size", 300 << 20, "unpacks to 300 MiB"), ("flag_bits", 1, "is password-protected")],
 )
 def test_entries_that_are_not_unpacked(
     tmp_path: Path, field: str, value: int, message: str
@@ -85,4 +85,4 @@ def test_entries_that_are_not_unpacked(
 
 def test_the_limits_of_workbooks_apply_inside_an_archive(tmp_path: Path) -> None:
     wide = write_workbook(tmp_path / "wide.xlsx", {"vInfo": [[*[""] * 800, "x"]]})
-    assert "is too far out" in refusal(zipped(tmp_path, {"wide.xlsx": wide.read_bytes()}))
+    assert "is out of range" in refusal(zipped(tmp_path, {"wide.xlsx": wide.read_bytes()}))

@@ -78,11 +78,11 @@ def test_a_cluster_has_one_isolation_response(tmp_path, cluster, vms, expected):
     [
         ({"AdmissionControlEnabled": True}, {}, "(c): admission control"),
         ({"Max Failures": 3, "vClusterMinUpTime": 9}, {}, "(c): Max Failures; vClusterMinUpTime"),
-        ({"Isolation Response": "melt"}, {}, "value 'melt' of Isolation Response"),
+        ({"Isolation Response": "melt"}, {}, "value 'melt' for Isolation Response"),
         ({}, {"FT State": "running"}, "(vm1): FT State"),
-        ({}, {"HA Isolation Response": "powerOff"}, "(vm1): an HA Isolation Response other"),
-        ({}, {"Powerstate": "unknown"}, "'unknown' counts as stopped: 1 VM (vm1)"),
-        ({}, {"Powerstate": ""}, "a missing state counts as stopped"),
+        ({}, {"HA Isolation Response": "powerOff"}, "(vm1): an HA Isolation Response that differs"),
+        ({}, {"Powerstate": "unknown"}, "'unknown' is treated as stopped: 1 VM (vm1)"),
+        ({}, {"Powerstate": ""}, "a missing state is treated as stopped"),
     ],
 )
 def test_other_settings_are_named(tmp_path, cluster, vm, words):
@@ -93,8 +93,8 @@ def test_other_settings_are_named(tmp_path, cluster, vm, words):
     ("vm", "start", "words"),
     [
         ({"Powerstate": "Powered_On "}, True, ""),
-        ({"Connection state": "inaccessible"}, True, "'inaccessible' counts as running"),
-        ({"Connection state": "Orphaned "}, False, "'Orphaned' counts as stopped"),
+        ({"Connection state": "inaccessible"}, True, "'inaccessible' is treated as running"),
+        ({"Connection state": "Orphaned "}, False, "'Orphaned' is treated as stopped"),
         (
             {"Cluster rule(s)": "Anti Affinity", "Cluster rule name(s)": '"a,b"'},
             True,
@@ -113,8 +113,8 @@ def test_reservations_are_kept_while_they_fit_when_raised(tmp_path):
     memory = sheet([*rows, {"VM": "vm4", "Memory Reservation Locked To Max": True}])
     found, said = imported(vsphere_export(tmp_path, [{}] * 4, {}, vMemory=memory))
     assert [vm.spec.memory_reservation_bytes // GIB for vm in found.vms] == [0, 2, 3, 24]
-    assert "(vm1): memory reservations that do not fit" in said
-    assert "count as 70 % of the VM: 2 VMs" in said
+    assert "(vm1): memory reservations that don't fit" in said
+    assert "are raised to 70 % of the VM's memory: 2 VMs" in said
 
 
 @pytest.mark.parametrize("autonomy", [False, True])
@@ -126,7 +126,7 @@ def test_fusioncompute_has_states_of_hosts_and_host_autonomy(tmp_path, autonomy)
     found, said = imported(vsphere_export(tmp_path, [{}], cluster, vHost=hosts))
     assert (found.platform, found.manager.needed_for_ha) == ("fusioncompute", not autonomy)
     assert [host.start for host in found.hosts] == [True, False, True, False]
-    assert "'odd' counts as running" in said
+    assert "'odd' is treated as running" in said
 
 
 @pytest.mark.parametrize(

@@ -129,7 +129,7 @@ def test_hosts_that_are_off_keep_their_disks(tmp_path: Path, on: int, off: int) 
     tank = pools_at_launch(found.spec)["tank"]
     assert tank.spec.disk_bytes == 1200 * GIB // (on + off)
     assert (tank.condition, tank.missing) == ("degraded", (f"h{on + off}",))
-    assert ("started for the disks" in found.file.read_text()) == (off > 1)
+    assert ("powered on because its pool needs its disks" in found.file.read_text()) == (off > 1)
 
 
 def test_the_command_reports_pools_and_policies(tmp_path: Path, fusion: Fusion) -> None:
@@ -138,7 +138,7 @@ def test_the_command_reports_pools_and_policies(tmp_path: Path, fusion: Fusion) 
     said = fusion(*words).out
     assert "pool tank: vSAN on 4 hosts" in said
     assert "assumed: vSAN keeps 2 full copies" in said
-    assert "on one array" not in said
+    assert "share one array" not in said
     lacking = json.loads(fusion(*words, "--json").out)["not_modelled"]
     assert lacking == {"tank": ["erasure coding", "storage policies per VM"]}
 
@@ -160,7 +160,7 @@ def test_three_fault_domains_are_racks(tmp_path: Path) -> None:
 def test_a_witness_is_no_spare_host(tmp_path: Path, cells: dict, mounts: str, hosts: int) -> None:
     found = Estate(rvtools(tmp_path, [{}, {}, {"Cluster": "", **cells}], [{"Hosts": mounts}]))
     assert (len(found.spec.hosts), found.spec.pools["tank"].has_witness) == (hosts, True)
-    assert ("may be the witness" in found.warnings) == (hosts == 3)
+    assert ("may be a vSAN witness" in found.warnings) == (hosts == 3)
 
 
 @pytest.mark.parametrize(
@@ -341,7 +341,7 @@ def test_odd_exports_are_valid_and_launch(tmp_path: Path, count: int) -> None:
     [
         (5, 900, "images", 10, "nas has only 5 GiB in use"),
         (400, 401, "images", 5, "disks of 5 VMs"),
-        (400, 400, "images", 0, "no volume is assumed on tank.h1"),
+        (400, 400, "images", 0, "no volumes were placed on tank.h1"),
         (1000, 1001, "images", 0, "no volume"),
         (99, 900, "images,backup", 9, "disks of 9 VMs"),
         (101, 900, "images,backup", 0, ""),
@@ -355,7 +355,7 @@ def test_disks_of_proxmox_follow_the_space_in_use(
     local = {"shared": 0, "disk": local_gib * GIB, "content": content}
     found = Estate(proxmox_export(tmp_path, [{"maxdisk": 100 * GIB}] * 10, ["online"], nas, local))
     assert found.places.count("tank.h1") == on_local
-    assert warning in found.warnings if warning else "assumed on" not in found.warnings
+    assert warning in found.warnings if warning else "check each volume" not in found.warnings
 
 
 @pytest.mark.parametrize("used", [800, 802])

@@ -139,6 +139,6 @@ def test_a_node_without_a_copy_is_a_finding(tmp_path, targets, is_found):
 
 def test_containers_and_missing_host_rules_are_printed(tmp_path):
     of_proxmox = import_export(proxmox({"type": "lxc"}, NAS)(tmp_path)).inventory
-    assert any("containers migrate live" in it for it in of_proxmox.decisive_assumptions)
+    assert any("containers are live-migrated" in it for it in of_proxmox.decisive_assumptions)
     of_vsphere = import_export(rvtools(tmp_path, [{}] * 3)).inventory
     assert sum("VM-to-host rules" in it for it in of_vsphere.decisive_assumptions) == 1

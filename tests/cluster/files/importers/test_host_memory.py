@@ -152,5 +152,5 @@ def test_a_vm_beyond_any_overcommitment_is_stopped_with_a_line(tmp_path):
     made = Import(vsphere_export(tmp_path, [{"Memory": 65000}] * 40, {}, hosts=1))
     stopped = sum(not vm.start for vm in made.site.vms)
     assert 0 < stopped < 40
-    line = f"running VMs that no host can take are stopped: {stopped} VMs"
+    line = f"running VMs are stopped if no host can take them: {stopped} VMs"
     assert any(it.startswith(line) for it in made.inventory.decisive_assumptions)

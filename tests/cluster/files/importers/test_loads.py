@@ -57,8 +57,8 @@ def test_loads_of_get_stat_reach_the_study(
     command = ["import", str(export(tmp_path / "csv")), str(file), "--loads", str(loads)]
     assert run(command) == 0
     out = capsys.readouterr().out
-    assert "measured loads: 1 VM, 1h from 2026-11-29 00:30, one each 30m" in out
-    assert "no VM of that name: 1 (gone)" in out
+    assert "measured loads: 1 VM, 1h from 2026-11-29 00:30, one sample every 30m" in out
+    assert "no VM with that name: 1 (gone)" in out
     assert "1 running VM without a measured load keeps the load from the inventory (db)" in out
     web, *_ = load(str(file)).vms
     assert isinstance(web.spec.workload, Trace)
@@ -168,7 +168,7 @@ def test_an_unknown_unit_is_asked_for(tmp_path: Path) -> None:
     with pytest.raises(InvalidInput, match=r"0\.2 to 0\.4; add --load-unit mhz"):
         joined(tmp_path, text)
     assert loads_of(joined(tmp_path, text, unit="cores")) == {"web-01": [10.0, 20.0]}
-    with pytest.raises(InvalidInput, match="'hours' is not a unit of load"):
+    with pytest.raises(InvalidInput, match="'hours' is not a load unit"):
         joined(tmp_path, text, unit="hours")
 
 
@@ -244,13 +244,13 @@ def test_a_view_without_times_has_constant_loads(tmp_path: Path) -> None:
     found = joined(tmp_path, text)
     assert loads_of(found) == {"web-01": [20.0] * 48}
     assert found.joined is not None
-    assert found.joined.notes == ["loads without times and peaks are constant"]
+    assert found.joined.notes == ["loads without timestamps or peaks are treated as constant"]
 
 
 def test_measured_loads_of_all_vms_replace_assumed_ones(tmp_path: Path) -> None:
     some = joined(tmp_path, "time,vm,cpu [%]\n0,web-01,3\n")
-    assert "equal shares of the load" in some.text
-    assert "equal shares" not in joined(tmp_path, "time,vm,cpu [%]\n0,web-01,3\n0,db,3\n").text
+    assert "an equal share of their host's load" in some.text
+    assert "an equal share" not in joined(tmp_path, "time,vm,cpu [%]\n0,web-01,3\n0,db,3\n").text
 
 
 def test_names_match_in_all_forms_and_never_one_of_several_vms(tmp_path: Path) -> None:
@@ -298,19 +298,22 @@ def test_identities_count_only_if_names_confirm_them(tmp_path: Path) -> None:
     ("text", "mistake"),
     [
         ("", "is empty"),
-        ("hello\n", "has no times"),
-        ("time,vm,memory [MiB]\n0,web-01,3\n", "no column with CPU loads"),
+        ("hello\n", "doesn't have timestamps"),
+        ("time,vm,memory [MiB]\n0,web-01,3\n", "doesn't have a CPU load column"),
         ("time,vm,cpu [MHz]\n0,web-01,3\n60,web-01,x\n", "line 3, column 'cpu .MHz.': 'x' is not"),
-        ("time,vm,cpu [MHz]\n0,x,3\n", "no VM gets a load: no VM of that name: 1 .x."),
+        ("time,vm,cpu [MHz]\n0,x,3\n", "no VM got a load: no VM with that name: 1 .x."),
         (
             "time,vm,cpu [cores]\n0,web-01,300\n",
-            "15,000 % of their vCPUs as load; correct the unit",
+            "15,000 % of their vCPUs; fix the unit",
         ),
-        ("time,vm,cpu [%]\n0,web-01,3\n0,web-01,9\n", "no VM gets a load: several different loads"),
-        ('{"data": {"result": [{"metric": {}, "value": [0, "1"]}]}}', "ask .* with query_range"),
-        ('{"data": {"result": [{"metric": {"vm": "a"}, "values": [1]}]}}', "not a load at a time"),
+        ("time,vm,cpu [%]\n0,web-01,3\n0,web-01,9\n", "no VM got a load: conflicting loads"),
+        ('{"data": {"result": [{"metric": {}, "value": [0, "1"]}]}}', "query .* with query_range"),
+        (
+            '{"data": {"result": [{"metric": {"vm": "a"}, "values": [1]}]}}',
+            "not a valid load and timestamp",
+        ),
         ('{"status": "error", "error": "bad query"}', "contains a Prometheus error.* bad query"),
-        ('{"data": {"result": [', "is not complete JSON"),
+        ('{"data": {"result": [', "is incomplete or invalid JSON"),
     ],
 )
 def test_files_without_usable_loads_are_refused_in_one_sentence(
@@ -393,7 +396,9 @@ def test_clocks_that_are_set_back_repeat_no_hour(tmp_path: Path) -> None:
 
 def test_a_zone_or_a_unit_that_changes_is_refused_with_its_place(tmp_path: Path) -> None:
     text = "time,vm,cpu\n2026-11-29 00:30 CET,web-01,10 %\n2026-11-29 01:30 {},web-01,{}\n"
-    with pytest.raises(InvalidInput, match=r"line 3, column 'time'.* not known, XYZ; write UTC"):
+    with pytest.raises(
+        InvalidInput, match=r"line 3, column 'time'.* unknown time zone, XYZ; use UTC"
+    ):
         joined(tmp_path, text.format("XYZ", "20 %"))
     with pytest.raises(InvalidInput, match=r"line 3, column 'cpu': '20 MHz' has a different unit"):
         joined(tmp_path, text.format("CET", "20 MHz"))

@@ -40,7 +40,9 @@ def managers(source: Path, **options: Any) -> tuple[list[str], list[str]]:
     marked = {each.name for each in datacenter.unknowns if each.kind == "manager"}
     assert marked == {vm.name for vm in possible if vm.start}
     assumed = found.inventory.decisive_assumptions
-    assert any("runs on none of these hosts" in it for it in assumed) != bool(written or possible)
+    assert any("doesn't run on any of these hosts" in it for it in assumed) != bool(
+        written or possible
+    )
     lines = [it.partition("add: ")[2] for it in assumed if "add: vrm" in it]
     assert len(lines) == bool(possible)
     if any(vm.start for vm in possible):

@@ -64,7 +64,7 @@ def test_other_cells_and_the_unit_decide_a_load(
 @pytest.mark.parametrize("cells", ["1.857 2.168", "1.857 950", "1.857 950.5 1.234,5"])
 def test_a_load_that_stays_open_needs_the_option(tmp_path: Path, cells: str) -> None:
     file = loads(tmp_path, cells)
-    with pytest.raises(InvalidInput, match=r"line 2.*may be 1.857 or 1857; add --decimal-mark"):
+    with pytest.raises(InvalidInput, match=r"line 2.*could be 1.857 or 1857; add --decimal-mark"):
         read_loads(file)
     for mark, first in ((".", 1.857), (",", 1857)):
         hints = Hints(Notation(decimal_mark=mark))
@@ -144,9 +144,9 @@ def test_prices_are_read_with_separators_and_currencies(
 @pytest.mark.parametrize(
     ("cells", "sentence"),
     [
-        ("1.857|2.125", "may be 1.857 or 1857; add --decimal-mark"),
-        ("£80|£7", "not in the unit of its column"),
-        ("8 ct/kWh|7", "not in the unit of its column"),
+        ("1.857|2.125", "could be 1.857 or 1857; add --decimal-mark"),
+        ("£80|£7", "not in the same unit as its column"),
+        ("8 ct/kWh|7", "not in the same unit as its column"),
     ],
 )
 def test_prices_that_stay_open_are_refused(tmp_path: Path, cells: str, sentence: str) -> None:
@@ -179,8 +179,8 @@ def test_prices_may_have_units_day_numbers_and_totals(tmp_path: Path, lines: tup
 @pytest.mark.parametrize(
     ("cells", "note"),
     [
-        ("n/a|2|3|4|5|6|7|8", "(B2) has no value; the next value is used"),
-        ("1|2|3|4|5|6|7|", "(B9) has no value; the previous value is used"),
+        ("n/a|2|3|4|5|6|7|8", "(B2) is empty; using the next value"),
+        ("1|2|3|4|5|6|7|", "(B9) is empty; using the previous value"),
     ],
 )
 def test_a_day_with_an_empty_end_is_a_whole_day(tmp_path: Path, cells: str, note: str) -> None:

@@ -30,7 +30,7 @@ def without_line(text: str, sheet: str, cause: str) -> str:
         *((sheet, b"No data collected\n", "only the text 'No data collected'") for sheet in SHEETS),
         ("vCPU", b"", "is empty"),
         ("vDatastore", b"Name,Hosts\n", "no rows below its header"),
-        ("vMemory", b"Machine,Reservation\ndb,1024\n", "there is no column VM"),
+        ("vMemory", b"Machine,Reservation\ndb,1024\n", "missing column VM"),
         ("vDisk", b"VM,Capacity\0\0", "is not a text file"),
         ("vDisk", b"VM,Capacity,Path\nweb-01,9,[new] a\ndb,big,\n", "(B3): 'big'"),
         ("vCPU", b"VM,Overall,Shares\nweb-01,100,7\ndb,a,b\n", "(and 1 more error)"),
@@ -62,7 +62,7 @@ def test_the_other_sheets_of_a_workbook_are_read(tmp_path: Path) -> None:
 def test_a_sheet_that_is_there_twice_is_left_out(tmp_path: Path) -> None:
     copies = dict.fromkeys(("vCPU (1)", "vCPU (2)"), "VM,Overall\ndb,100\n")
     [line] = import_export(export(tmp_path, **copies)).inventory.omitted
-    assert "several of one kind" in line
+    assert "several sheets of the same kind" in line
 
 
 def test_standalone_hosts_need_no_rows_on_vcluster(tmp_path: Path) -> None:

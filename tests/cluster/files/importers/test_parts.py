@@ -69,7 +69,9 @@ def test_names_of_the_export_and_of_the_file(tmp_path: Path, names: list, hosts:
 
 
 def test_an_unknown_name_lists_the_clusters(tmp_path: Path) -> None:
-    with pytest.raises(InvalidInput, match="no cluster 'x'; it has Production, Test-Dev"):
+    with pytest.raises(
+        InvalidInput, match=r"cluster 'x' not found in .*; available: Production, Test-Dev"
+    ):
         import_export(export(tmp_path), clusters=["x"])
 
 

@@ -34,5 +34,5 @@ def test_an_unknown_host_in_a_table_is_named_with_its_cell(tmp_path: Path) -> No
 def test_a_table_without_any_name_is_refused(tmp_path: Path, text: str) -> None:
     racks = tmp_path / "racks.csv"
     racks.write_text(text)
-    with pytest.raises(InvalidInput, match=r"racks\.csv names no host and no datastore"):
+    with pytest.raises(InvalidInput, match=r"racks\.csv doesn't list any hosts or datastores"):
         import_export(export(tmp_path / "csv"), [racks])

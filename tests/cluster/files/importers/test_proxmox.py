@@ -69,7 +69,7 @@ def test_vms_of_nodes_that_the_user_may_not_see(tmp_path: Path) -> None:
         ("dns", ""),
         ("web-1", ""),  # it runs, and gets its host after all that have one
     ]
-    assert "their hosts are not in the export (pve3)" in " ".join(imported.inventory.assumptions)
+    assert "their hosts aren't in the export (pve3)" in " ".join(imported.inventory.assumptions)
 
 
 def test_other_json_is_refused_with_the_right_command(tmp_path: Path) -> None:

@@ -79,7 +79,7 @@ def test_a_job_that_fits_no_vm_is_reported(tmp_path):
 
 def test_the_suggested_lines_replicate_the_pool(tmp_path):
     assumptions = imported(tmp_path, None).inventory.assumptions
-    [lines] = [it.partition("with base: ")[2] for it in assumptions if "with base: " in it]
+    [lines] = [it.partition("as its base: ")[2] for it in assumptions if "as its base: " in it]
     (tmp_path / "own.yaml").write_text(f"base: dc.yaml\n{lines}\n")
     assert copies_in(tmp_path / "own.yaml")["erp"] == (900, ["pve2", "pve3"])
     assert all(it.kind != "replication" for it in load(str(tmp_path / "own.yaml")).unknowns)

@@ -79,7 +79,7 @@ def test_vms_of_hosts_that_are_not_exported_have_the_load_of_the_others(tmp_path
     assert vms["db"].spec.workload == Constant(20)  # that of the host that seems to have no VM
     text = import_export(source).text
     assert (
-        "1 of 3 VMs have no initial host, since their hosts are not in the export (old-esx-02)"
+        "1 of 3 VMs have no initial host, because their hosts aren't in the export (old-esx-02)"
         in text
     )
     # Without such a host, its own is as busy as that of the cluster: 4 cores, for 8 vCPUs.
@@ -92,7 +92,7 @@ def test_vms_of_hosts_that_are_not_exported_have_the_load_of_the_others(tmp_path
     # Without any load of hosts, it has the usual one, which the file states.
     source = export(tmp_path / "csv", vInfo=VMS, vHost=hosts.replace(",16,25,", ",16,,"))
     assert imported(source, tmp_path).vms[-1].spec.workload == Constant(10)
-    assert "default load of 10 % (2)" in import_export(source).text
+    assert "default 10 % load (2 VMs)" in import_export(source).text
 
 
 def test_nothing_follows_from_assumed_loads_and_those_of_one_instant(tmp_path: Path) -> None:
@@ -157,14 +157,14 @@ def test_memory_is_overcommitted_where_it_was(tmp_path: Path) -> None:
         ),
         (
             {"vInfo": VMS.replace("Memory", "Arbeitsspeicher")},
-            "vInfo.csv, row 1: there is no column Memory",
+            "vInfo.csv, row 1: missing column Memory",
         ),
-        ({"vHost": HOSTS.splitlines()[0] + "\n"}, "vHost.csv: there is no host below the header"),
+        ({"vHost": HOSTS.splitlines()[0] + "\n"}, "vHost.csv: no hosts found below the header"),
         (
             {"vHost": HOSTS + HOSTS.splitlines()[1]},
             "row 5, column Host (A5): 'esx-01' is also in row 2",
         ),
-        ({"vInfo": "Server name,Cores\nweb,2\n"}, "there are no columns VM, CPUs, Memory"),
+        ({"vInfo": "Server name,Cores\nweb,2\n"}, "missing columns VM, CPUs, Memory"),
     ],
 )
 def test_mistakes_name_the_cell(tmp_path: Path, sheets: dict[str, str], sentence: str) -> None:
@@ -206,7 +206,7 @@ def test_the_power_of_hosts_follows_from_their_processors(tmp_path: Path) -> Non
     ]
     assert [host.assumes_power for host in found.hosts] == [True, True, False]
     assert any(
-        "power curve of 2 of 3 hosts" in each
+        "power curve is estimated from the CPU type for 2 of 3 hosts" in each
         for each in import_export(source).inventory.assumptions
     )
 

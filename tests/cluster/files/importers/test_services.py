@@ -14,7 +14,7 @@ def test_names_that_differ_in_one_number_are_a_service_without_the_comment(tmp_p
     rows = [f"{name},poweredOn,1,1024,esx-01\n" for name in names]
     vms = "".join(["VM,Powerstate,CPUs,Memory,Host\n", *rows, "mail-2,poweredOff,1,1024,esx-01\n"])
     text = import_export(export(tmp_path / "csv", vInfo=vms)).text
-    assert "# Assumed: datastores without an array are on one array" in text
+    assert "# Assumed: datastores with no known array share one array" in text
     file = tmp_path / "estate.yaml"
     file.write_text(text.replace("# services:", "services:").replace("#   - ", "  - "))
     checked = check_file(str(file))

@@ -39,7 +39,7 @@ def test_a_shared_raw_disk_counts_once_on_its_own_datastore(tmp_path: Path, disk
     volumes, assumed = imported(tmp_path, *(it | {"Raw": True} for it in disks))
     assert volumes == [[OWN, ("raw-disks", 4000)], [OWN, ("raw-disks", 1)]]
     assert "raw disks (RDM)" in assumed
-    assert "a shared disk counts once" in assumed
+    assert "a shared disk is counted once" in assumed
 
 
 def test_raw_disks_of_one_vm_each_need_their_mapping_files(tmp_path: Path) -> None:
@@ -53,7 +53,7 @@ def test_raw_disks_of_one_vm_each_need_their_mapping_files(tmp_path: Path) -> No
 def test_a_shared_file_counts_once(tmp_path: Path, datastore: str, link: list) -> None:
     volumes, assumed = imported(tmp_path, *[{"Path": f"[{datastore}] a.vmdk"}] * 2)
     assert volumes == [[OWN, (datastore, 4000)], [OWN, *link]]
-    assert "a shared disk counts once" in assumed
+    assert "a shared disk is counted once" in assumed
     assert "RDM" not in assumed
 
 

@@ -40,8 +40,8 @@ def test_other_files_get_the_list_of_sources(tmp_path: Path, content: bytes) -> 
 @pytest.mark.parametrize(
     ("content", "advice"),
     [
-        (b'[{"id": "node/pve1", "cp', "not JSON; write the file with: pvesh"),
-        (b'[{"type": "qemu", "vmid": 100}]', "there is no node in it; write the file with: pvesh"),
+        (b'[{"id": "node/pve1", "cp', "invalid JSON; create the file with: pvesh"),
+        (b'[{"type": "qemu", "vmid": 100}]', "no nodes found; create the file with: pvesh"),
         ('[{"type": "node"}]'.encode("utf-16-le"), "save it with a byte-order mark"),
     ],
 )

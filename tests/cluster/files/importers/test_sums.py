@@ -47,7 +47,7 @@ def test_zeros_on_a_busy_host_were_not_measured(tmp_path: Path) -> None:
     found = imported(tmp_path, 0)
     # The VMs share the load that their host reports.
     assert [vm.used_mhz for vm in found.vms] == [8000, 8000]
-    assert any("a load of 0 counts as not measured" in each for each in found.assumptions)
+    assert any("a load of 0 is treated as unmeasured" in each for each in found.assumptions)
 
 
 @pytest.mark.parametrize(
@@ -57,8 +57,11 @@ def test_zeros_on_a_busy_host_were_not_measured(tmp_path: Path) -> None:
         ({"used": 16000}, "hosts report 40 % CPU utilisation, but its VMs add up to 80 %"),
         ({"memory": 60}, "hosts report 60 % memory utilisation, but its VMs add up to 25 %"),
         ({"vms": 10}, "hosts report 10 VMs, but the export lists 2"),
-        ({"vCluster": "Name,NumHosts\nprod,3\n"}, "reports 3 hosts for it, but lists 1"),
-        ({"vInfo": f"{VMS}Total,,20,32768,,\n"}, "(C4): the total is 20, and the rows have 16"),
+        ({"vCluster": "Name,NumHosts\nprod,3\n"}, "says it has 3 hosts, but lists 1"),
+        (
+            {"vInfo": f"{VMS}Total,,20,32768,,\n"},
+            "(C4): the total is 20, but the rows add up to 16",
+        ),
     ],
 )
 def test_sums_that_the_rows_contradict_are_named(

@@ -102,7 +102,7 @@ def test_hours_in_a_column_of_their_own(tmp_path, text, expected):
 
 def test_values_of_several_zones_without_a_name_are_refused(tmp_path):
     rows = [f"2025-01-01 {hour:02d}:00,{zone},0.1" for zone in "ab" for hour in range(24)]
-    with pytest.raises(InvalidInput, match="several values for 2025-01-01 00:00; keep one"):
+    with pytest.raises(InvalidInput, match="several values for 2025-01-01 00:00; keep only one"):
         read(tmp_path, "\n".join(["time,zone,price", *rows]))
 
 
@@ -117,17 +117,17 @@ def test_a_workbook_is_the_same_as_its_table(tmp_path):
 @pytest.mark.parametrize(
     ("text", "mistake"),
     [
-        ("time,price\n2025-01-01,95.5\n", "column price: the unit is not clear"),
+        ("time,price\n2025-01-01,95.5\n", "column price: can't tell the unit"),
         ("time,carbon\n2025-01-01,0.35\n", "name the column carbon [g/kWh] or carbon [kg/kWh]"),
         ("time,price\n2025-01-01,cheap\n", "t.csv, row 2, column price (B2): 'cheap' is not a num"),
         ("time,price\n2025-01-01,0.1\n2025-13-01,0.1\n", "(A3): '2025-13-01' is not a time"),
-        ("time,carbon\n2025-01-01,-4\n", "'-4' is not a carbon intensity, which is 0 or more"),
-        ("time,cpu\n2025-01-01,4\n", "t.csv has no column with prices or carbon intensities"),
-        ("", "t.csv has no column with prices"),
+        ("time,carbon\n2025-01-01,-4\n", "'-4' is not a carbon intensity (0 or more)"),
+        ("time,cpu\n2025-01-01,4\n", "t.csv needs a price or carbon intensity column"),
+        ("", "t.csv needs a price"),
         ("time,price\n2025-01-01,-\n", "t.csv has no values below its header"),
         (
             "time,area,price\n2025-01-01,DE,0.1\n2025-01-01,FR,0.1\n",
-            "there are values for DE and FR; keep the rows of one",
+            "there are values for both DE and FR; keep the rows for just one",
         ),
     ],
 )
@@ -180,14 +180,16 @@ def test_a_note_names_the_day_that_counts(tmp_path):
         tmp_path, "time,price\n2024-05-01 00:00,0.1\n2024-05-01 12:00,\n2024-05-01 18:00,0.3\n"
     )
     assert notes == [
-        "0.csv: 1 price value missing; the previous value is used",
-        "0.csv has no price for 2025-02-01 00:00; the value of the same hour is used, from "
-        "2024-05-01 00:00 on",
+        "0.csv: 1 price value missing; using the previous value",
+        "0.csv doesn't have a price for 2025-02-01 00:00; using values from the same hour, "
+        "starting at 2024-05-01 00:00",
     ]
 
 
 def test_several_currencies_are_refused(tmp_path):
-    with pytest.raises(InvalidInput, match=r"in EUR in 0.csv, and in USD in the datacenter file"):
+    with pytest.raises(
+        InvalidInput, match=r"0.csv has prices in EUR, but the datacenter file has them in USD"
+    ):
         tariff(tmp_path, "time,price [EUR/MWh]\n00:00,50\n", currency="USD")
 
 
@@ -196,7 +198,7 @@ def test_a_note_names_tables_in_several_time_zones(tmp_path):
     carbon = "Datetime (UTC),carbon\n2025-02-01 00:00,400\n"
     _, notes = tariff(tmp_path, price, carbon)
     assert notes == [
-        "0.csv in CET/CEST, 1.csv in UTC: times are used as written, so one of them is off by "
-        "some hours"
+        "0.csv in CET/CEST, 1.csv in UTC: times are used as written, so one of them is a few "
+        "hours off"
     ]
     assert not tariff(tmp_path, price)[1]

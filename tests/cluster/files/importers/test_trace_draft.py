@@ -18,9 +18,9 @@ def test_the_file_has_room_for_the_peak(tmp_path: Path) -> None:
     made = draft(tmp_path / "my set", tmp_path / "estate.yaml")
     assert made.summary == (
         "40 VMs, at most 2 at a time with 8 vCPUs and 140 GiB of memory",
-        "VMs of more than 24 cores or 64 GB count as 30 cores or 70 GB (40)",
+        "VMs with more than 24 cores or 64 GB count as 30 cores or 70 GB (40)",
     )
-    assert "# Assumed: mhz, which the trace does not have.\n" in made.text
+    assert "# Assumed: mhz, which the trace doesn't provide.\n" in made.text
     (tmp_path / "estate.yaml").write_text(made.text)
     datacenter = load(str(tmp_path / "estate.yaml"))
     assert (len(datacenter.hosts), len(datacenter.vms)) == (1, 40)

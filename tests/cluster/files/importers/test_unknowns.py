@@ -112,7 +112,7 @@ def test_a_name_that_matches_nothing_is_noted(
     for command in (["validate"], ["study", "--lose=host:h1"]):
         said = fusion(*command, str(untyped.file))
         assert said.code == 0
-        assert ("there is no" in said.out + said.err) == is_noted
+        assert ("not found" in said.out + said.err) == is_noted
 
 
 def test_tables_supply_facts(tmp_path: Path) -> None:

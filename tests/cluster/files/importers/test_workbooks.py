@@ -165,7 +165,7 @@ def test_vms_of_clusters_that_are_not_exported_are_left_out(tmp_path: Path) -> N
 
 def test_unusable_files_are_refused_with_a_remedy(tmp_path: Path) -> None:
     other = write_workbook(tmp_path / "other.xlsx", {"Servers": [["Name"]], "vHost": HOSTS})
-    with pytest.raises(InvalidInput, match=r"there is no sheet vInfo, but 'Servers', 'vHost'"):
+    with pytest.raises(InvalidInput, match=r"missing sheet vInfo \(found 'Servers', 'vHost'\)"):
         import_export(other)
     cut = tmp_path / "cut.xlsx"
     cut.write_bytes(other.read_bytes()[:300])
@@ -173,18 +173,18 @@ def test_unusable_files_are_refused_with_a_remedy(tmp_path: Path) -> None:
         import_export(cut)
     text = tmp_path / "notes.txt"
     text.write_text("hosts: 5")
-    with pytest.raises(InvalidInput, match="neither an export that can be imported"):
+    with pytest.raises(InvalidInput, match="not a supported export"):
         import_export(text)
 
 
 def test_a_cell_far_out_is_refused_before_the_sheet_is_read(tmp_path: Path) -> None:
     wide = [*HEADER, *[""] * 800, "x"]
     source = write_workbook(tmp_path / "wide.xlsx", {"vInfo": [wide], "vHost": HOSTS})
-    with pytest.raises(InvalidInput, match="the cell ADZ1 is too far out"):
+    with pytest.raises(InvalidInput, match="cell ADZ1 is out of range"):
         import_export(source)
     long = [HEADER, *[[]] * MAX_ROWS, ["x"]]
     source = write_workbook(tmp_path / "long.xlsx", {"vInfo": long, "vHost": HOSTS})
-    with pytest.raises(InvalidInput, match=f"the cell A{MAX_ROWS + 2} is too far out"):
+    with pytest.raises(InvalidInput, match=f"cell A{MAX_ROWS + 2} is out of range"):
         import_export(source)
 
 
@@ -201,7 +201,7 @@ def test_a_stray_cell_is_named(tmp_path: Path, cells: list[str], named: str) -> 
     with zipfile.ZipFile(file, "w") as archive:
         sheet = "".join(f'<c r="{cell}"><v>1</v></c>' for cell in cells)
         archive.writestr("xl/worksheets/sheet1.xml", sheet + '<c r="XFD900000" s="1"/>' * 9999)
-    with pytest.raises(InvalidInput, match=f"the cell {named} is too far out"):
+    with pytest.raises(InvalidInput, match=f"cell {named} is out of range"):
         import_export(file)
 
 
@@ -210,5 +210,5 @@ def test_a_workbook_that_unpacks_to_too_much_is_not_unpacked(tmp_path: Path) -> 
     with zipfile.ZipFile(file, "w") as archive:
         archive.writestr("xl/sharedStrings.xml", "")
         archive.infolist()[0].file_size = 300 << 20
-    with pytest.raises(InvalidInput, match="unpacks to 300 MiB, and at most 256 MiB"):
+    with pytest.raises(InvalidInput, match="unpacks to 300 MiB, and the limit is 256 MiB"):
         import_export(file)
