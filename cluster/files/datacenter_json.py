@@ -68,7 +68,7 @@ def from_json(tree: object) -> Datacenter:
     if isinstance(tree, dict) and "format" in tree:
         tree = dict(tree)
         if (number := tree.pop("format")) not in range(1, FORMAT + 1):
-            raise InvalidInput(f"configuration.format: this version reads no format {number!r}")
+            raise InvalidInput(f"configuration.format: this version can't read format {number!r}")
     datacenter = record_from_json(Datacenter, tree, "configuration")
     if not _marks_full_datastores(tree):
         from fusion.policy.launch_space import with_full_datastores
@@ -209,7 +209,7 @@ def _reader_of(kind: Any) -> _Reader:
         try:
             return convert(value)
         except (TypeError, ValueError, binascii.Error):
-            raise _Mistake(f": {str(value)[:40]!r} is not what belongs there") from None
+            raise _Mistake(f": {str(value)[:40]!r} is not a valid value") from None
 
     return read
 
@@ -221,7 +221,7 @@ def _reader_of_kinds(kinds: tuple[Any, ...]) -> _Reader:
         name = value.get("kind") if isinstance(value, dict) else None
         if name not in readers:
             known = ", ".join(readers)
-            raise _Mistake(f".kind: {name!r} is unknown; possible here: {known}")
+            raise _Mistake(f".kind: {name!r} is unknown; valid kinds: {known}")
         return readers[name]({key: item for key, item in value.items() if key != "kind"})
 
     return read
@@ -262,12 +262,13 @@ def _reader_of_values(hints: Mapping[str, Any]) -> _Reader:
 
     def read(value: Any) -> dict[str, Any]:
         if not isinstance(value, dict):
-            raise _Mistake(": this is not a mapping")
+            raise _Mistake(": expected a mapping")
         found = {}
         for key, item in value.items():
             if key not in readers:
                 raise _Mistake(
-                    f".{key}: unknown to this version; replay it with the one that wrote it"
+                    f".{key}: not supported by this version; replay it with the version that "
+                    "wrote it"
                 )
             try:
                 found[key] = readers[key](item)
@@ -285,7 +286,7 @@ def _reader_of_tuple(hints: tuple[Any, ...]) -> _Reader:
 
     def read(value: Any) -> tuple[Any, ...]:
         if not isinstance(value, list):
-            raise _Mistake(": this is not a list")
+            raise _Mistake(": expected a list")
         each = [first] * len(value) if hints[-1] is ... else readers
         found = []
         for index, (item, read_item) in enumerate(zip(value, each, strict=True)):
@@ -304,7 +305,7 @@ def _reader_of_mapping(hint: Any) -> _Reader:
 
     def read(value: Any) -> dict[str, Any]:
         if not isinstance(value, dict):
-            raise _Mistake(": this is not a mapping")
+            raise _Mistake(": expected a mapping")
         found = {}
         for name, item in value.items():
             try:

@@ -51,7 +51,7 @@ def record_from_text(text: str, until_s: float) -> GuestRecord:
         return _record_of(json.loads(text))
     except (ValueError, KeyError, TypeError):
         record = GuestRecord()
-        record.add(RecordGap(-math.inf, until_s, "the saved state has no guest record"))
+        record.add(RecordGap(-math.inf, until_s, "the saved state doesn't have a guest record"))
         return record
 
 
@@ -83,7 +83,7 @@ def _entry_of(tree: Any) -> Entry:
             return ProcessChange(at_s, source, _cause_of(cause))
         case ["gap", at_s, until_s, why]:
             return RecordGap(at_s, until_s, why)
-    raise ValueError("it is no entry of a guest record")
+    raise ValueError("not a guest record entry")
 
 
 def _cause_of(value: str | None) -> DownCause | None:

@@ -14,7 +14,7 @@ def state_to_text(state: PoolState) -> str:
 
 
 def state_from_text(text: str) -> PoolState:
-    return record_from_json(PoolState, json.loads(text), "the state of a pool")
+    return record_from_json(PoolState, json.loads(text), "the pool state")
 
 
 def change_to_text(change: VolumeChange) -> str:
@@ -22,4 +22,4 @@ def change_to_text(change: VolumeChange) -> str:
 
 
 def change_from_text(text: str) -> VolumeChange:
-    return record_from_json(VolumeChange, json.loads(text), "a change of a pool")
+    return record_from_json(VolumeChange, json.loads(text), "a pool change")

@@ -96,11 +96,11 @@ class Manifest:
         """Return the manifest in JSON of a known format. Raises ``ValueError``."""
         at_s = float(_value(tree, "at_s", int | float))
         if not 0.0 <= at_s < math.inf:
-            raise ValueError("at_s is no instant")
+            raise ValueError("at_s is not a valid time")
         stores = _value(tree, "stores", dict)
         for name in stores:
             if not _STORE.fullmatch(name):
-                raise ValueError(f"{name!r} is no name of a store")
+                raise ValueError(f"{name!r} is not a valid store name")
         return Manifest(
             datacenter=_value(tree, "datacenter", str),
             datacenter_sha256=_value(tree, "datacenter_sha256", str),
@@ -117,7 +117,7 @@ def format_of(tree: Any) -> int:
     """Return the format of a manifest. Raises ``ValueError``."""
     number: int = _value(tree, "format", int)
     if number < 1:
-        raise ValueError(f"there is no format {number}")
+        raise ValueError(f"unknown format {number}")
     return number
 
 
@@ -134,5 +134,5 @@ def _digests(tree: Any, key: str) -> dict[str, str]:
 
 def _value(tree: Any, key: str, kind: Any) -> Any:
     if not isinstance(tree, dict) or not isinstance(tree.get(key), kind):
-        raise ValueError(f"{key} is missing, or has a wrong value")
+        raise ValueError(f"{key} is missing or invalid")
     return tree[key]

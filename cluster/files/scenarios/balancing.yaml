@@ -1,9 +1,9 @@
-# Load balancing (DRS): 40 VMs start on 2 of 8 hosts. DRS spreads them within minutes, and then
-# follows the day: offices are busy at noon, shops in the evening, reports at night, and builds
-# whenever they like, so that other hosts get hot every few hours.
+# Load balancing (DRS): 40 VMs start on 2 of 8 hosts. DRS spreads them out within minutes, then
+# follows the daily load: office VMs are busy at noon, shops in the evening, reports at night and
+# builds at random, so different hosts run hot every few hours.
 #
 #   fusion up balancing                              # then: fusion drs show, fusion drs history
-#   fusion sim balancing --for 24h                   # the whole day, and with --drs off without DRS
+#   fusion sim balancing --for 24h                   # the whole day; add --drs off to compare
 datacenter: balancing
 starts_at: 2026-03-02 08:00
 heartbeat: {interval: 10s}
@@ -22,7 +22,7 @@ flavours:
   medium: {vcpus: 4, mhz: 2600, memory: 4GiB}
   large: {vcpus: 8, mhz: 2600, memory: 8GiB}
 
-# A sine is highest a quarter of its period after its start, so a phase of 1h means 13:00 here.
+# A sine wave peaks a quarter of a period after it starts, so a phase of 1h means 13:00 here.
 vms:
   - name: "office-{:02d}"
     count: 12

@@ -1,6 +1,6 @@
 # Boot storm: 100 desktops on one storage array, all powered off at first. A desktop boots in 30 s
-# if its disk never waits. Started together they want 15,000 operations a second, and the array
-# serves 6,000. Three web servers share it, and have clients.
+# if it never has to wait for its disk. Started together, they need 15,000 IOPS, but the array
+# delivers only 6,000. Three web servers with clients share the same array.
 #
 #   fusion chaos run a-boot-storm-at-eight-oclock
 datacenter: boot-storm

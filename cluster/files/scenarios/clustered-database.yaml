@@ -1,5 +1,5 @@
-# Guest clusters on shared volumes: one database with an active and a standby VM, and one whose
-# three VMs all write.
+# Guest clusters on shared volumes: one database with an active and a standby VM, and one with three
+# VMs that all write.
 #
 #   fusion up clustered-database --detach
 #   fusion guest-cluster list

@@ -1,5 +1,5 @@
 # Server consolidation: 60 physical servers with one application each. They use 5 to 25 % of their
-# processors, and draw power day and night. As VMs they share a few hosts.
+# CPU, but draw power day and night. As VMs, they can share a few hosts.
 #
 #   fusion study consolidation --policy static --policy thr-mmt
 datacenter: consolidation
@@ -10,7 +10,7 @@ hosts_per_process: 15
 clusters:
   - {name: default, placement: balance, power_management: true}
 
-# The power is that of an IBM x3550 M3 with two Xeon X5670 (SPECpower_ssj2008).
+# Power values are for an IBM x3550 M3 with two Xeon X5670 CPUs (SPECpower_ssj2008).
 hosts:
   - name: "server-{:02d}"
     count: 60
@@ -24,7 +24,7 @@ hosts:
 flavours:
   application: {vcpus: 4, mhz: 2900, memory: 12GiB}
 
-# A sine is highest a quarter of its period after its start, so a phase of -7h means 13:00.
+# A sine wave peaks a quarter of a period after it starts, so a phase of -7h means 13:00.
 vms:
   - name: "office-{:02d}"
     count: 30

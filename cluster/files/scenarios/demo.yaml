@@ -1,7 +1,7 @@
 # A first look: a small datacenter that uses the main features and fits on a laptop. Two racks of
-# four hosts carry forty VMs; the web servers breathe, batch jobs come and go, databases have
-# processors reserved, and builds are kept short. Clients write to the ledgers of web servers and
-# databases, so that what a failure costs is measured.
+# four hosts run forty VMs: web server load rises and falls, batch jobs come and go, databases have
+# reserved CPU, and builds are capped. Clients write to the ledgers on the web servers and databases
+# to measure the impact of a failure.
 datacenter: demo
 seed: 1
 heartbeat: {interval: 1s, misses: 3}
@@ -19,7 +19,7 @@ hosts:
   - {name: "cna-{:02d}", count: 4, first: 5, rack: r2, sockets: 2, cores: 4, mhz: 2600, memory: 128GiB}
 
 vms:
-  # Diurnal load on a short day, each server at another time of it.
+  # A daily load cycle on a shortened day, with each server peaking at a different time.
   - name: "web-{:02d}"
     count: 16
     flavour: small
@@ -27,7 +27,7 @@ vms:
     memory_profile: web-server
     boot: 4s
     shutdown: 2s
-  # Steady, and sure of their processors whatever the neighbours do.
+  # Steady load, with CPU guaranteed no matter what the other VMs do.
   - name: "db-{:02d}"
     count: 8
     flavour: medium
@@ -37,7 +37,7 @@ vms:
     memory_profile: database
     boot: 4s
     shutdown: 2s
-  # Nothing for a while, then everything.
+  # Idle for a while, then flat out.
   - name: "batch-{:02d}"
     count: 10
     flavour: large
@@ -46,7 +46,7 @@ vms:
     memory_profile: java-heap
     boot: 4s
     shutdown: 2s
-  # Would take all they can get, so a limit holds them.
+  # These would use all the CPU they can get, so they have a limit.
   - name: "build-{:02d}"
     count: 6
     flavour: medium

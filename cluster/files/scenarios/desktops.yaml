@@ -1,6 +1,6 @@
-# Memory overcommitment: 300 desktops on hosts with memory for 150. Hosts share zero pages, and take
-# memory that idle desktops do not need. After ten minutes all desktops wake, and need more than
-# there is: hosts swap, and only desktops with reserved memory stay fast.
+# Memory overcommitment: 300 desktops on hosts with memory for 150. Hosts share zero pages and
+# reclaim memory from idle desktops. After ten minutes, all desktops wake up and need more memory
+# than there is: hosts swap, and only desktops with reserved memory stay fast.
 #
 #   fusion up desktops
 #   fusion host memory cna-01

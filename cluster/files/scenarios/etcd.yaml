@@ -1,5 +1,5 @@
-# Real programs: three unchanged etcd servers in three racks, and a client that writes to them. It
-# needs etcd and etcdctl, and the option --run-programs; see 'fusion docs program-examples'.
+# Real programs: three unmodified etcd servers in three racks, and a client that writes to them.
+# Requires etcd, etcdctl and --run-programs; see 'fusion docs program-examples'.
 datacenter: etcd
 seed: 1
 heartbeat: {interval: 1s, misses: 3}
@@ -33,11 +33,12 @@ vms:
         - --initial-cluster=etcd-1=http://etcd-1:2380,etcd-2=http://etcd-2:2380,etcd-3=http://etcd-3:2380
       ready: {run: [etcdctl, endpoint, health]}
 
-# etcdctl refuses --endpoints beside this variable.
+# etcdctl rejects --endpoints if this variable is set.
 client_environment: {ETCDCTL_ENDPOINTS: "etcd-1:2379,etcd-2:2379,etcd-3:2379"}
 
 probes:
-  # Each acknowledged key is added to a file of the clients, which checks compare with the store.
+  # Each acknowledged key is appended to a client-side file, which the checks compare with the
+  # store.
   - name: writes
     every: 250ms
     timeout: 1s

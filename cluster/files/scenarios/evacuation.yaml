@@ -1,4 +1,4 @@
-# Datastore evacuation while VMs run: an old array, and a new one with two datastores.
+# Datastore evacuation while VMs are running: an old array, and a new one with two datastores.
 #
 #   fusion chaos run a-datastore-is-emptied-under-load
 #   fusion up evacuation --detach; fusion datastore evacuate gold

@@ -1,6 +1,5 @@
-# Stress test of all features together: a standby VRM, arrays in pairs, a second site, guest
-# clusters, a protected VM, overcommitted memory, GPUs, limits of volumes, balancing and power
-# management.
+# Stress test of all features together: a standby VRM, array pairs, a second site, guest clusters, a
+# protected VM, overcommitted memory, GPUs, volume limits, DRS and power management.
 #
 #   fusion sim everything --for 10m --seeds 1..200 --orders 1s --orders-for everything
 datacenter: everything

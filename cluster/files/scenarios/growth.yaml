@@ -1,5 +1,5 @@
-# Datastore expansion: databases fill a small datastore in a minute, and a free device can extend
-# it.
+# Datastore expansion: databases fill a small datastore in a minute, and a free device is available
+# to extend it.
 #
 #   fusion chaos run a-datastore-fills-up-and-grows
 #   fusion up growth --detach; fusion datastore expand gold --device lun-2

@@ -1,7 +1,7 @@
-# High availability: what happens to VMs and to acknowledged writes when hosts, the VRM, arrays and
-# links fail. Two clusters share two arrays: production acts on every fault (an isolated host halts
-# its VMs, VMs that lose their storage are restarted elsewhere), development waits for better times.
-# Either has room for the VMs of one host that is lost.
+# High availability: what happens to VMs and acknowledged writes when hosts, the VRM, arrays and
+# links fail. Two clusters share two arrays. Production reacts to every fault (an isolated host
+# stops its VMs, and VMs that lose their storage restart elsewhere), while development waits for the
+# fault to clear. Each cluster has enough capacity to lose one host.
 #
 #   fusion sim ha --for 20m --seeds 1..1000 --faults random
 datacenter: ha
@@ -23,7 +23,7 @@ hosts:
   - {name: "cna-{:02d}", cluster: production, count: 4, rack: r1, sockets: 2, cores: 4, mhz: 2600, memory: 64GiB}
   - {name: "cna-{:02d}", cluster: development, count: 4, first: 5, rack: r2, sockets: 2, cores: 4, mhz: 2600, memory: 64GiB}
 
-# A lease spans three renewals; a host is found dead after about as long.
+# A lease lasts three renewal intervals; it takes about as long to detect a dead host.
 storage:
   lease: 9s
   renewal: 3s
@@ -32,7 +32,7 @@ storage:
     - {name: san-2, iops: 1000, service_time: 4ms, datastores: [{name: large, capacity: 20TiB}]}
 
 vms:
-  # Come first after a failure, and lose everything if either array does.
+  # These restart first after a failure, and depend on both arrays.
   - name: "db-{:02d}"
     cluster: production
     count: 6
@@ -59,7 +59,7 @@ vms:
     restart_priority: low
     boot: 6s
     shutdown: 3s
-  # Stay down with their host.
+  # These stay down if their host dies.
   - name: "scratch-{:02d}"
     cluster: development
     count: 4

@@ -1,6 +1,6 @@
-# Hosting provider: customers' VMs share hosts, in service tiers with prices. Gold ones have their
-# processors reserved, silver ones half of them, and bronze ones get what is left. The bill has what
-# each tier pays, and credits for VMs that got less than was promised.
+# Hosting provider: customers' VMs share hosts, in priced service tiers. Gold VMs have all their CPU
+# reserved, silver VMs half, and bronze VMs get what is left. The bill shows what each tier pays,
+# with credits for VMs that got less than promised.
 #
 #   fusion study hosting --vary hosts=8..12
 datacenter: hosting

@@ -1,6 +1,6 @@
-# Disks on hosts: five hosts keep three copies of all data in one pool, as FusionStorage does. The
-# death of any host stalls the writes of all VMs for some seconds, and its data is rebuilt on the
-# others after five minutes. Without two of the first three hosts, the pool has no quorum.
+# Disks on hosts: five hosts keep three copies of all data in one pool, as FusionStorage does. If
+# any host dies, writes stall on all VMs for a few seconds, and its data is rebuilt on the other
+# hosts after five minutes. The pool loses quorum if two of the first three hosts are lost.
 #
 #   fusion chaos survey hyperconverged
 datacenter: hyperconverged

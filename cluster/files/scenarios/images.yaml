@@ -3,7 +3,7 @@
 #
 #   fusion sim images --for 6m --seeds 1..1000 --orders 1s --orders-for images
 #
-# Each party fails about once in a run: hosts, arrays and the VRM.
+# Each component (hosts, arrays and the VRM) fails about once per run.
 datacenter: images
 heartbeat: {interval: 1s, misses: 3}
 

@@ -1,5 +1,5 @@
 # Real programs: two HAProxy load balancers share a floating address through keepalived (VRRP), in
-# front of two web servers. It needs keepalived and haproxy, and the option --run-programs; see
+# front of two web servers. Requires keepalived, haproxy and --run-programs; see
 # 'fusion docs program-examples'.
 datacenter: keepalived
 seed: 1

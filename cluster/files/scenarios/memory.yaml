@@ -3,8 +3,8 @@
 #
 #   fusion sim memory --for 8m --seeds 1..1000 --orders 1s --orders-for memory
 #
-# Operators change the sizes of running VMs, move them, hibernate them and take snapshots, while hosts,
-# arrays, guests and the VRM fail. The last three minutes of a run are without faults.
+# Operators resize, move, hibernate and snapshot running VMs while faults hit hosts, arrays, guests
+# and the VRM. The last three minutes of a run are fault-free.
 datacenter: memory
 heartbeat: {interval: 1s, misses: 3}
 

@@ -1,6 +1,7 @@
-# Live migration: guests of every kind move over a 1 Gbit/s network while their clients write. Web
-# servers and databases have clients that ask often enough to see how long a hand-over keeps them
-# waiting; one guest writes faster than any link, and is slowed down to move.
+# Live migration: guests of every kind move over a 1 Gbit/s network while their clients are writing.
+# The web server and database clients send requests often enough to show how long the switchover
+# keeps them waiting. One guest writes faster than any link can copy, so it has to be throttled to
+# migrate.
 #
 #   fusion vm migrate web-01 --dry-run
 #   fusion vm migrate web-01 --compression none

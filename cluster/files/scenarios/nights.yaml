@@ -1,8 +1,8 @@
-# Power management: 8 hosts are busy by day and idle at night, except for an hour of backups. Hosts
-# that are not needed are emptied and switched off, and are on again before the morning, though they
-# take minutes to boot. At any time the cluster can lose a host.
+# Power management: 8 hosts are busy by day and idle at night, except for an hour of backups.
+# Unneeded hosts are evacuated and powered off. They are back on before morning, even though they
+# take minutes to boot. The cluster can tolerate a host failure at any time.
 #
-#   fusion sim nights --for 24h                      # and with --power-management off
+#   fusion sim nights --for 24h                      # add --power-management off to compare
 datacenter: nights
 starts_at: 2026-03-02 18:00
 heartbeat: {interval: 10s}
@@ -14,7 +14,7 @@ clusters:
     drs: true
     power_management: true
 
-# The power is that of an IBM x3550 M3 with two Xeon X5670 (SPECpower_ssj2008).
+# Power values are for an IBM x3550 M3 with two Xeon X5670 CPUs (SPECpower_ssj2008).
 hosts:
   - name: "cna-{:02d}"
     count: 8
@@ -28,7 +28,7 @@ hosts:
 flavours:
   medium: {vcpus: 4, mhz: 2600, memory: 4GiB}
 
-# A sine is highest a quarter of its period after its start, so a phase of 11h means 13:00 here.
+# A sine wave peaks a quarter of a period after it starts, so a phase of 11h means 13:00 here.
 vms:
   - name: "office-{:02d}"
     count: 24

@@ -1,4 +1,4 @@
-# Storage array with a standby node: databases write all the time, and clients check that no write
+# Storage array with a standby node: databases write continuously, and clients check that no write
 # is lost.
 #
 #   fusion chaos run an-array-loses-its-machine

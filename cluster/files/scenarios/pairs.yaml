@@ -3,8 +3,8 @@
 #
 #   fusion sim pairs --for 6m --seeds 1..1000 --faults aimed --orders 2s --orders-for pairs
 #
-# Most faults hit a pair while it begins, while it takes a checkpoint, or while its home array decides
-# on the owner of the VM. The others here happen at any time, so that failures overlap.
+# Most faults hit a pair while it is starting up, taking a checkpoint, or waiting for its home array
+# to decide who owns the VM. The other faults here happen at any time, so that failures overlap.
 datacenter: pairs
 heartbeat: {interval: 1s, misses: 3}
 

@@ -1,9 +1,8 @@
-# Real programs: PostgreSQL with a replica under Patroni, its etcd, and a client that writes. It
-# needs Patroni, PostgreSQL and etcd, and the option --run-programs; see
-# 'fusion docs program-examples'.
+# Real programs: PostgreSQL with a replica under Patroni, its etcd, and a client that writes.
+# Requires Patroni, PostgreSQL, etcd and --run-programs; see 'fusion docs program-examples'.
 datacenter: patroni
 seed: 1
-# HA waits longer than Patroni's ttl, so that Patroni alone responds to a host that hangs.
+# HA waits longer than Patroni's ttl, so that only Patroni reacts to a hung host.
 heartbeat: {interval: 2s, misses: 20}
 
 clusters:
@@ -35,7 +34,7 @@ vms:
       run: [patroni, "${DATA}/configuration"]
       ready: {http: 8008/health}
       environment: &environment
-        # Debian and Ubuntu keep the server outside the usual path.
+        # Debian and Ubuntu install the server outside the usual path.
         PATH: &path /usr/lib/postgresql/18/bin:/usr/lib/postgresql/17/bin:/usr/lib/postgresql/16/bin:/usr/lib/postgresql/15/bin:/usr/lib/postgresql/14/bin:/usr/local/bin:/usr/bin:/bin
       files:
         configuration/member.yml: &member |
@@ -43,7 +42,7 @@ vms:
           name: ${VM}
           etcd3: {host: "etcd:2379"}
           restapi: {listen: "${ADDRESS}:8008", connect_address: "${VM}:8008"}
-          # By default, Patroni uses the watchdog of the machine and overwrites ~/.pgpass.
+          # By default, Patroni uses the machine's watchdog and overwrites ~/.pgpass.
           watchdog: {mode: "off"}
           postgresql:
             pgpass: ${DATA}/pgpass
@@ -75,7 +74,7 @@ client_environment:
   PGCONNECT_TIMEOUT: 2
 
 probes:
-  # Each acknowledged row is added to a file of the clients, with the server that has taken it.
+  # Each acknowledged row is appended to a client-side file, along with the server that accepted it.
   - name: writes
     every: 500ms
     timeout: 3s

@@ -1,16 +1,18 @@
 # Consolidation, energy and DRS on measured load: 800 small hosts of two kinds, and one VM for each
-# of 1,052 PlanetLab traces. They are those of 2011-03-03, which CloudSim's studies use (Beloglazov
-# and Buyya, CCPE 2012). The files, sorted by name, make four equal blocks of flavours.
+# of 1,052 PlanetLab traces. The traces are from 2011-03-03, as used in the CloudSim studies
+# (Beloglazov and Buyya, CCPE 2012). The files are sorted by name and split into four equal blocks,
+# one per flavour.
 #
-# Put the folder planetlab-20110303 beside you or under FUSION_DATASETS. Without the real one:
+# Put the planetlab-20110303 folder in the current folder or under FUSION_DATASETS. If you don't
+# have the real traces, generate some:
 #   fusion traces planetlab-20110303 --count 1052
 datacenter: planetlab
 seed: 1
-# A day passes in 24 minutes. Much faster, and the 8 agent processes, the VRM and whoever watches
-# would no longer follow on two cores; at speed 1 a trace changes only every five minutes.
+# A day passes in 24 minutes. Much faster, and the 8 agent processes, the VRM and any observers
+# couldn't keep up on two cores. At speed 1, a trace changes only every five minutes.
 speed: 60
-# A trace's samples last 300 s, and so do a heartbeat and a tick: one report a sample, every 5 s of
-# wall time. Orders act at once all the same.
+# Trace samples last 300 s, and so do heartbeats and ticks: one report per sample, every 5 s of wall
+# time. Commands still take effect immediately.
 heartbeat: {interval: 300s, misses: 3}
 hosts_per_process: 100
 
@@ -24,7 +26,7 @@ flavours:
   micro: {vcpus: 1, mhz: 500, memory: 613MB}
 
 hosts:
-  # Alternately HP ProLiant G4 and G5; the studies know no management domain.
+  # Alternating HP ProLiant G4 and G5; the studies don't model a management domain.
   - name: "host-{:03d}"
     count: 800
     sockets: 1
@@ -33,7 +35,7 @@ hosts:
     memory: 4GiB
     nics: [{name: eth0, link: 1Gbit/s}]
     dom0: none
-    # SPECpower_ssj2008 of the two models, as in the studies.
+    # SPECpower_ssj2008 values for the two models, as in the studies.
     power:
       - [86, 89.4, 92.6, 96, 99.5, 102, 106, 108, 112, 114, 117]
       - [93.7, 97, 101, 105, 110, 116, 121, 125, 129, 133, 135]

@@ -1,6 +1,5 @@
-# Real programs: a Redis primary with two replicas, three Sentinels, and a client that writes. It
-# needs redis-server and redis-cli, and the option --run-programs; see
-# 'fusion docs program-examples'.
+# Real programs: a Redis primary with two replicas, three Sentinels, and a client that writes.
+# Requires redis-server, redis-cli and --run-programs; see 'fusion docs program-examples'.
 datacenter: redis
 seed: 1
 heartbeat: {interval: 1s, misses: 3}
@@ -18,7 +17,7 @@ hosts:
   - {name: "cna-{:02d}", count: 4, cores: 8, mhz: 2600, memory: 64GiB, boot: 10s}
 
 vms:
-  # Sentinel rewrites these files after a failover, and a restart keeps them.
+  # Sentinel rewrites these files after a failover, and they survive a restart.
   - name: redis-1
     flavour: small
     boot: 4s

@@ -1,5 +1,5 @@
-# Two redundant switches: each of three hosts has one network card to each, and both cards carry
-# all planes. The array, the VRM and the users are connected to both switches too.
+# Two redundant switches: three hosts each have one NIC per switch, and both NICs carry all planes.
+# The array, the VRM and the users are also connected to both switches.
 #
 #   fusion chaos run both-switches-are-updated-in-turn
 #   fusion chaos survey redundant-switches       # is there still a single point of failure?

@@ -1,5 +1,5 @@
-# ZFS replication: two Proxmox nodes with a QDevice. Each VM is copied to the other node every
-# five minutes, so HA can restart it there, without its last writes.
+# ZFS replication: two Proxmox nodes with a QDevice. Each VM is copied to the other node every five
+# minutes, so HA can restart it there, minus its most recent writes.
 #
 #   fusion chaos run a-node-with-replicated-disks-dies
 #   fusion chaos survey replicated-zfs       # which failures lose data?

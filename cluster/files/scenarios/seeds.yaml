@@ -1,11 +1,12 @@
 # Stress test with many seeds: 6 hosts and 12 VMs, small enough for a thousand runs, with every
-# capability in use. The last three minutes of a run are without faults.
+# capability in use. The last three minutes of a run are fault-free.
 #
 #   fusion sim seeds --for 8m --seeds 1..1000                        # faults of all kinds
 #   fusion sim seeds --for 8m --seeds 1..1000 --faults random --orders 5s
 #
-# At first the load is low, and hosts go on standby; it is highest after four minutes. There is room
-# for the VMs of one lost host, as admission control demands. Those of a second one may have to wait.
+# The load starts low, so hosts go on standby, and peaks after four minutes. There is enough
+# capacity to lose one host, as admission control requires. If a second host is lost, its VMs may
+# have to wait.
 datacenter: seeds
 heartbeat: {interval: 1s, misses: 3}
 

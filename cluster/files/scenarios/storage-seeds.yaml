@@ -1,5 +1,5 @@
-# Stress test of the storage services with many seeds: the scenario `seeds` with a guest cluster of
-# each mode, swap files, limits of volumes, and free devices for datastores to grow on.
+# Stress test of the storage services with many seeds: the `seeds` scenario plus one guest cluster
+# per mode, swap files, volume limits, and free devices for expanding datastores.
 #
 #   fusion sim storage-seeds --for 8m --seeds 1..1000 --orders 5s --orders-for storage
 datacenter: storage-seeds

@@ -1,6 +1,6 @@
 # Large scale: 1,000 hosts in ten racks and 10,000 VMs. The hosts are packed into four agent
-# processes, so that two cores run them at speed 1 with a heartbeat a second. The guests take 10 s
-# to boot.
+# processes, so two cores can run them at speed 1 with one heartbeat per second. The guests take
+# 10 s to boot.
 datacenter: thousand
 seed: 1
 heartbeat: {interval: 1s, misses: 3}
@@ -13,7 +13,7 @@ flavours:
   small: {vcpus: 1, mhz: 2000, memory: 2GiB}
   medium: {vcpus: 2, mhz: 2400, memory: 4GiB}
 
-# What a rack's hosts have in common is written once, and merged into each.
+# Settings shared by all racks are written once, and merged into each entry.
 hosts:
   - &rack {name: "cna-{:04d}", count: 100, rack: r01, sockets: 2, cores: 8, mhz: 2600, memory: 128GiB}
   - {<<: *rack, first: 101, rack: r02}

@@ -1,6 +1,6 @@
-# A tour of the main features: DRS, fault tolerance (the VM pay) and a distributed switch. It also
-# has a service with an objective, and a VRM and an array with standbys, so every Grafana dashboard
-# has something to show.
+# A tour of the main features: DRS, fault tolerance (VM pay) and a distributed switch. It also has a
+# service with an objective, and a VRM and an array with standbys, so every Grafana dashboard has
+# something to show.
 #
 #   fusion up tour --observe
 #   fusion chaos inject host_crash cna-02 --for 70s
@@ -48,7 +48,7 @@ vms:
     disk: {iops: 1200}
     volumes: [{size: 400GiB, datastore: gold, thin: false}]
     nics: [{port_group: db}]
-  # Their bursts unbalance the hosts, so that balancing migrates VMs.
+  # Their bursts unbalance the hosts, so DRS migrates VMs.
   - name: "batch-{:02d}"
     count: 6
     vcpus: 4

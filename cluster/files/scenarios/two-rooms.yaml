@@ -1,5 +1,5 @@
-# A stretched cluster: each of two rooms has hosts and one node of the array. The VRM, the witness
-# and the clients reach both rooms.
+# A stretched cluster: two rooms, each with hosts and one array node. The VRM, the witness and the
+# clients can reach both rooms.
 #
 #   fusion chaos run the-link-between-rooms-is-cut
 datacenter: two-rooms

@@ -1,5 +1,5 @@
-# Sizing for virtual desktops (VDI): how many hosts 400 employees need who work on VMs in place of
-# PCs. What they do takes 100 ms of a processor, and longer if it has to wait for one.
+# Sizing for virtual desktops (VDI): how many hosts you need for 400 employees who use VMs instead
+# of PCs. Each user action takes 100 ms of CPU time, plus any time spent waiting for a CPU.
 #
 #   fusion study virtual-desktops --vary hosts=10..16
 datacenter: virtual-desktops

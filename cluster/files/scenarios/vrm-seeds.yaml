@@ -1,5 +1,5 @@
-# Stress test of the active and the standby VRM with many seeds: the scenario `seeds` with a
-# standby. Its nodes crash, hang and lose their machines, and links to each other and to the witness
+# Stress test of the active and standby VRM with many seeds: the `seeds` scenario plus a standby.
+# The nodes crash, hang and lose their machines, and their links to each other and to the witness
 # fail.
 #
 #   fusion sim vrm-seeds --for 8m --seeds 1..1000 --orders 5s

@@ -1,5 +1,5 @@
-# A branch office: a vSAN of two hosts with a direct cable. Its witness, the party `arbiter`, is at
-# the main site. The first host is the preferred one.
+# A branch office: a two-host vSAN with a direct cable. Its witness (`arbiter`) is at the main site.
+# The first host is the preferred one.
 #
 #   fusion chaos run the-vsan-cable-breaks
 #   fusion chaos run a-vsan-loses-a-host-and-then-its-witness

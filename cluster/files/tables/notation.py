@@ -31,10 +31,10 @@ class Notation:
         """Return the notation that options name. Raises ``InvalidInput``."""
         mark, order = ((each or "").strip().casefold() for each in (decimal_mark, date_order))
         if decimal_mark is not None and mark not in _MARKS:
-            raise InvalidInput(f"--decimal-mark: {mark[:40]!r} is unknown; write point or comma")
+            raise InvalidInput(f"--decimal-mark: {mark[:40]!r} is not valid; use point or comma")
         if date_order is not None and order not in _DAY_FIRST:
             raise InvalidInput(
-                f"--date-order: {order[:40]!r} is unknown; write day-first or month-first"
+                f"--date-order: {order[:40]!r} is not valid; use day-first or month-first"
             )
         return Notation(encoding, _MARKS.get(mark), _DAY_FIRST.get(order))
 

@@ -98,7 +98,7 @@ def number_at(place: Callable[[], str], cell: str, delimiter: str) -> float:
         raise InvalidInput(f"{place()}: {cell.strip()[:40]!r} is not a number") from None
     if "," in cell and delimiter == "," and _THOUSANDS.fullmatch(cell.strip()):
         raise InvalidInput(
-            f"{place()}: {cell.strip()!r} may have a decimal comma or separate thousands; write a "
-            "point, or no separator"
+            f"{place()}: {cell.strip()!r} is ambiguous: the comma could be a decimal mark or a "
+            "thousands separator; use a decimal point, or no separator"
         )
     return value

@@ -64,7 +64,7 @@ class TextFile:
                 yield from codecs.iterdecode(blocks, named)
             except UnicodeError:
                 raise InvalidInput(
-                    f"--encoding: {self._path} is not text in {self._encoding}; name another "
+                    f"--encoding: {self._path} is not valid {self._encoding} text; try another "
                     "encoding"
                 ) from None
         elif b"\0" in first[:_TEXT_BYTES]:
@@ -88,7 +88,7 @@ class TextFile:
             if not _is_utf8(sample, is_whole=len(following) < _BLOCK_BYTES):
                 self.assumed_encoding = _WINDOWS
             encoding = self.assumed_encoding or "utf-8"
-            remedy = "save it as UTF-8, or name its encoding to 'fusion import --encoding'"
+            remedy = "save it as UTF-8, or pass its encoding to 'fusion import --encoding'"
             yield from self._decoded(chain([sample], blocks), encoding, remedy)
 
     def _decoded(self, blocks: Iterator[bytes], encoding: str, remedy: str) -> Iterator[str]:
@@ -130,9 +130,7 @@ def _blocks(path: Path, most_bytes: int | None = None) -> Generator[bytes, None,
             while block := content.read(_BLOCK_BYTES):
                 size_bytes += len(block)
                 if most_bytes is not None and max(size_bytes, stored_bytes) > most_bytes:
-                    raise InvalidInput(
-                        f"{path} is too large; at most {most_bytes >> 20} MiB are read"
-                    )
+                    raise InvalidInput(f"{path} is too large; the limit is {most_bytes >> 20} MiB")
                 yield block
         except (EOFError, gzip.BadGzipFile, zlib.error) as error:
             raise InvalidInput(f"{path} cannot be unpacked: {error}; copy it again") from None
@@ -157,7 +155,7 @@ def _codec_name(encoding: str) -> str:
         "".encode(encoding)  # unlike a look-up, this refuses codecs that are not for text
     except (LookupError, ValueError):
         raise InvalidInput(
-            f"--encoding: {encoding!r} is unknown; write for example cp1252 or latin-1"
+            f"--encoding: {encoding!r} is unknown; for example, cp1252 or latin-1"
         ) from None
     name = codecs.lookup(encoding).name
     return f"{name}-le" if name in ("utf-16", "utf-32") else name

@@ -56,8 +56,8 @@ class Thousands:
                 return large
             if self._largest > most:
                 return small
-        remedy = "write one of these" if self._notation is None else NAME_THE_MARK
-        raise ValueError(f"may be {small:g} or {large:.0f}; {remedy}")
+        remedy = "replace it with one of these" if self._notation is None else NAME_THE_MARK
+        raise ValueError(f"could be {small:g} or {large:.0f}; {remedy}")
 
     def _learn(self, cell: str) -> None:
         if cell.isdecimal():

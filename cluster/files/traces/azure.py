@@ -35,9 +35,9 @@ READING_COLUMNS = 5
 #: Sizes that the set of 2019 gives to its largest VMs, and those with which its authors calculate.
 LARGEST = {">24": 30.0, ">64": 70.0}
 
-LARGEST_VMS = "VMs of more than 24 cores or 64 GB count as 30 cores or 70 GB"
-REPEATED_VMS = "VMs that occur twice count once"
-WITHOUT_READINGS = "VMs without readings have their average load"
+LARGEST_VMS = "VMs with more than 24 cores or 64 GB count as 30 cores or 70 GB"
+REPEATED_VMS = "VMs that appear twice are counted once"
+WITHOUT_READINGS = "VMs without readings use their average load"
 
 
 def table_header(path: Path) -> tables.Header | None:
@@ -116,7 +116,7 @@ def _vms(
     header = table_header(path)
     if header is None:
         raise InvalidInput(
-            f"{source} is not a table of VMs of the Azure trace, which has {TABLE_COLUMNS} columns"
+            f"{source} is not an Azure trace VM table, which has {TABLE_COLUMNS} columns"
         )
     vms: list[TracedVm] = []
     names: set[str] = set()
@@ -134,7 +134,7 @@ def _vms(
         if deleted_s < created_s:
             place = tables.place_of(source, line, header, DELETED)
             raise InvalidInput(
-                f"{place}: the VM is deleted at {deleted_s:g} s, before its creation at "
+                f"{place}: the VM is deleted at {deleted_s:g} s, before it is created at "
                 f"{created_s:g} s"
             )
         if not selection.has(created_s, max(deleted_s, created_s + INTERVAL_S)):
@@ -165,7 +165,7 @@ def _cell(row: Sequence[str], column: int, source: str, line: int, header: table
     value = tables.cell_number(row, column, source, line, header)
     if math.isnan(value) or value < 0:
         place = tables.place_of(source, line, header, column)
-        raise InvalidInput(f"{place}: {written[:40]!r} is not a number of 0 or more")
+        raise InvalidInput(f"{place}: {written[:40]!r} must be a number, 0 or more")
     return value
 
 
@@ -191,12 +191,14 @@ class _Loads:
             if tables.is_empty(path):
                 return
             raise InvalidInput(
-                f"{source} has no readings of the Azure trace, which have {READING_COLUMNS} columns"
+                f"{source} doesn't contain Azure trace readings, which have {READING_COLUMNS} "
+                "columns"
             )
         for line, row in tables.rows(path, source, header):
             if len(row) != READING_COLUMNS:
                 raise InvalidInput(
-                    f"{source}, line {line}: {len(row)} cells; a reading has {READING_COLUMNS}"
+                    f"{source}, line {line}: found {len(row)} cells, but a reading needs "
+                    f"{READING_COLUMNS}"
                 )
             if row[READ_ID] not in self._first:
                 continue  # of a VM that is not wanted
@@ -219,7 +221,7 @@ class _Loads:
         at_s = _cell(row, READ_AT, source, line, header)
         if at_s < self._at_s:
             place = tables.place_of(source, line, header, READ_AT)
-            raise InvalidInput(f"{place}: the time runs backwards; sort the readings by time")
+            raise InvalidInput(f"{place}: the time goes backwards; sort the readings by time")
         self._at, self._at_s = row[READ_AT], at_s
 
     def _add(self, name: str, load: float) -> None:

@@ -56,8 +56,8 @@ _MULTIPLES = {
 #: Least load in per cent from which the speed of a processor is derived.
 _PRECISE_PERCENT = 1.0
 
-RESIZED = "VMs that were resized have their largest size"
-NEVER_THERE = "VMs without a processor at any time are left out"
+RESIZED = "resized VMs use their largest size"
+NEVER_THERE = "VMs that never have a CPU are left out"
 
 
 def recognises(names: Sequence[str]) -> bool:
@@ -94,8 +94,8 @@ def _readings(path: Path, source: str, end_s: float) -> dict[str, Floats]:
     header = tables.find_header(path, recognises)
     if header is None:
         raise InvalidInput(
-            f"{source} has no columns {', '.join(COLUMNS[:CAPACITY])} and so on; the files of a "
-            "Bitbrains or Materna trace have them in their first line"
+            f"{source} is missing the columns {', '.join(COLUMNS[:CAPACITY])} and so on; "
+            "Bitbrains and Materna trace files have them in the first line"
         )
     columns = [
         next(place for place, name in enumerate(header.names) if name.startswith(column))
@@ -119,7 +119,7 @@ def _multiple(header: tables.Header, source: str, column: int, known: Mapping[st
     if unit not in known:
         names = ", ".join(name for name in known if name)
         place = tables.place_of(source, header.line, header, column)
-        raise InvalidInput(f"{place}: the unit {unit!r} is not known; write one of {names}")
+        raise InvalidInput(f"{place}: unknown unit {unit!r}; use one of {names}")
     return known[unit]
 
 
@@ -161,11 +161,13 @@ def _checked_readings(
         name = "" if vm is None else row[vm].strip() if vm < len(row) else ""
         if vm is not None and not name:
             place = tables.place_of(source, line, header, vm)
-            raise InvalidInput(f"{place}: empty; write the name of the VM")
+            raise InvalidInput(f"{place}: empty; enter the VM's name")
         if at_s < last_s.get(name, -math.inf):
             place = tables.place_of(source, line, header, columns[AT])
-            several = "" if vm is not None else ", or name several VMs in a column VM"
-            raise InvalidInput(f"{place}: the time runs backwards; {instants.remedy}{several}")
+            several = (
+                "" if vm is not None else ", or add a VM column if the file covers several VMs"
+            )
+            raise InvalidInput(f"{place}: the time goes backwards; {instants.remedy}{several}")
         last_s[name] = at_s
         values = [tables.cell_number(row, each, source, line, header) for each in columns[1:]]
         if not any(map(math.isnan, values)):

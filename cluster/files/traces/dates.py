@@ -37,8 +37,8 @@ DAY_NUMBERS = 36526, 73050
 _HALF_DAY = 12
 _CENTURY = 2000  # of years with two digits
 
-_FORM = "write dates as 2024-12-31 23:55"
-NO_TIME = f"is not a time; write seconds, or {_FORM[6:]}"
+_FORM = "use dates like 2024-12-31 23:55"
+NO_TIME = f"is not a time; use seconds, or {_FORM[4:]}"
 
 
 def is_date(written: str) -> bool:
@@ -103,7 +103,7 @@ def day_comes_first(cells: Iterable[str], notation: Notation | None = None) -> b
     if len(dates) > 1 and 1 in (len(firsts), len(seconds)) and not may_be_monthly:
         return len(firsts) > 1
     remedy = _FORM if notation is None else NAME_THE_ORDER
-    raise ValueError(f"may begin with the day or the month; {remedy}")
+    raise ValueError(f"could start with the day or the month; {remedy}")
 
 
 def plain(written: str) -> str:
@@ -126,7 +126,7 @@ def _date(year: str, month: str, day: str, *clock: str | None) -> float:
     hour, minute, second = (int(each or 0) for each in clock[:3])
     half = clock[3]
     if half and not 1 <= hour <= _HALF_DAY:
-        raise ValueError(f"is not a time of the 12-hour clock; {_FORM}")
+        raise ValueError(f"is not a valid 12-hour time; {_FORM}")
     if half:
         hour = hour % _HALF_DAY + (_HALF_DAY if half == "P" else 0)
     try:

@@ -88,7 +88,7 @@ def read(
         return part_of(found, selection)
     files = trace_files(path)
     if not files:
-        raise InvalidInput(f"the folder {path} has no files")
+        raise InvalidInput(f"folder {path} doesn't contain any files")
     match form:
         case Format.BITBRAINS:
             files = files[: selection.count]
@@ -123,7 +123,7 @@ def trace_files(path: Path) -> list[Path]:
     folders = sorted((each for each in entries if each.is_dir()), key=str)
     if len(folders) > 1:
         names = ", ".join(folder.name for folder in folders[:3])
-        raise InvalidInput(f"the folder {path} has several folders ({names}); name one of them")
+        raise InvalidInput(f"folder {path} contains several folders ({names}); specify one of them")
     return trace_files(folders[0]) if folders else []
 
 
@@ -160,5 +160,5 @@ def _azure_files(path: Path, written: str) -> tuple[Path, list[Path]]:
     )
     table = next((file for file in files if _TABLE in file.name), None)
     if table is None:
-        raise InvalidInput(f"{written} has no file vmtable.csv or vmtable.csv.gz")
+        raise InvalidInput(f"{written} doesn't contain vmtable.csv or vmtable.csv.gz")
     return table, [file for file in files if _READINGS in file.name]

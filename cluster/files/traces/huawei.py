@@ -32,7 +32,9 @@ def read(path: Path, source: str, selection: Selection) -> TraceSet:
     """Return the VMs of ``selection``. Raises ``InvalidInput`` with the source, line and column."""
     header = tables.find_header(path, recognises)
     if header is None:
-        raise InvalidInput(f"{source} has no columns {','.join(COLUMNS)} in its first lines")
+        raise InvalidInput(
+            f"{source} is missing the columns {','.join(COLUMNS)} in its first lines"
+        )
     columns = [header.names.index(name) for name in COLUMNS]
     vms: list[TracedVm] = []
     place_of: dict[str, int] = {}  # of the VMs that are there
@@ -46,13 +48,13 @@ def read(path: Path, source: str, selection: Selection) -> TraceSet:
         for size, column in ((cpu, columns[1]), (memory, columns[2])):
             if not size > 0:
                 at = tables.place_of(source, line, header, column)
-                raise InvalidInput(f"{at}: a VM needs a number of CPUs and some memory")
+                raise InvalidInput(f"{at}: a VM needs both CPUs and memory")
         if not at_s >= last_s:
-            raise InvalidInput(f"{place}: the time runs backwards; sort the rows by time")
+            raise InvalidInput(f"{place}: the time goes backwards; sort the rows by time")
         last_s = at_s
         if kind == CREATION:
             if name in place_of:
-                raise InvalidInput(f"{place}: VM {name} is created again before its deletion")
+                raise InvalidInput(f"{place}: VM {name} is created again before it is deleted")
             place_of[name] = len(vms)
             vms.append(_vm(name, cpu, memory, at_s, source))
         elif kind == DELETION:

@@ -45,7 +45,7 @@ def scale_of(first: float, column: str) -> float:
     if since_1970 and not (unit_s and unit_s < _UNITS_S["ms"]):
         return since_1970[-1]
     if unit_s is None:
-        raise ValueError(f"has the unit {unit!r}, which is not known; write seconds")
+        raise ValueError(f"has an unknown unit, {unit!r}; use seconds")
     return unit_s
 
 
@@ -97,7 +97,7 @@ class Instants:
     def remedy(self) -> str:
         """Correction of a table whose time runs backwards."""
         if self._dated:
-            return "sort the rows by time; if the clocks were set back, write UTC"
+            return "sort the rows by time; if the clocks were set back, use UTC"
         return "sort the rows by time"
 
     def _instant(self, text: str) -> float:

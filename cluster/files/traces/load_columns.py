@@ -102,8 +102,7 @@ class Columns:
         unit = unit_of_load(written)
         if unit is None:
             raise InvalidInput(
-                f"{self._place(column)}: the unit {written!r} is not known; write per cent, MHz or "
-                "cores"
+                f"{self._place(column)}: unknown unit {written!r}; use percent, MHz or cores"
             )
         return LoadColumn(vm, column, *unit)
 
@@ -112,8 +111,8 @@ class Columns:
         if self.vm is not None or self._sizes:
             column = next(iter(self._sizes.values())) if self.vm is None else self.vm
             raise InvalidInput(
-                f"{self._place(column)}: there is no column cpu beside it; give that name to the "
-                "column with the loads"
+                f"{self._place(column)}: there is no cpu column to go with it; rename the load "
+                "column to cpu"
             )
         found: dict[str, LoadColumn] = {}
         for column, written in enumerate(self._header.written):
@@ -124,19 +123,19 @@ class Columns:
             unit = unit_of_load(title.unit.casefold()) if vm[-1] in "])%" else None
             if unit is not None and unit[0] is not PERCENT:
                 raise InvalidInput(
-                    f"{self._place(column)}: write per cent, or a row for each reading with the "
-                    "columns time, vm, cpu [MHz], vcpus and mhz"
+                    f"{self._place(column)}: use percent, or one row per reading with the columns "
+                    "time, vm, cpu [MHz], vcpus and mhz"
                 )
             load = LoadColumn(vm, column) if unit is None else LoadColumn(title.name, column, *unit)
             if load.vm in found:
                 raise InvalidInput(
-                    f"{self._place(column)}: VM {load.vm!r} has another column; delete one of "
-                    "them, or give it another name"
+                    f"{self._place(column)}: VM {load.vm!r} already has a column; delete or "
+                    "rename one of them"
                 )
             found[load.vm] = load
         if not found:
             raise InvalidInput(
-                f"{self._place(self.time)}: there is no column cpu beside it; add one"
+                f"{self._place(self.time)}: there is no cpu column to go with it; add one"
             )
         return list(found.values())
 
@@ -151,7 +150,7 @@ class Columns:
                 vcpus = tables.cell_number(row, column, self._source, line, self._header)
                 if not 0 <= vcpus == round(vcpus) <= _MOST_VCPUS:
                     raise InvalidInput(
-                        f"{self._place(column, line)}: {cell!r} is not a number of vCPUs; write a "
+                        f"{self._place(column, line)}: {cell!r} is not a number of vCPUs; use a "
                         f"whole number up to {_MOST_VCPUS}"
                     )
                 found[key] = vcpus
@@ -173,7 +172,7 @@ class Columns:
     def check_name(self, vm: str, line: int) -> None:
         """Raise ``InvalidInput`` if the name of a VM is missing."""
         if not vm:
-            raise InvalidInput(f"{self.place_of_name(line)}: empty; write the name of the VM")
+            raise InvalidInput(f"{self.place_of_name(line)}: empty; enter the VM's name")
 
     def place_of_name(self, line: int) -> str:
         """Return the place of the name of a VM, for messages."""
@@ -187,8 +186,8 @@ class Columns:
         missing = [key for key in needed if not size.get(key)]
         if missing:
             raise InvalidInput(
-                f"{self._place(load.column, line)}: the size of the VM is needed for this unit; "
-                f"add {' and '.join(missing)} as columns, or write per cent"
+                f"{self._place(load.column, line)}: this unit needs the VM's size; add "
+                f"{' and '.join(missing)} as columns, or use percent"
             )
         whole = size[VCPUS] * (1.0 if load.kind is CORES else size[CORE_MHZ])
         return 100 * load.factor / whole

@@ -39,9 +39,9 @@ DEFAULT_INTERVAL_S = 300.0
 #: Least time between readings.
 LEAST_INTERVAL_S = 0.5
 
-REPEATED = "several readings of a VM at the same time are averaged"
-DATED = "times are day numbers of a spreadsheet"
-SHARES = "VMs have no load above 1 %; if the table has shares, write per cent"
+REPEATED = "multiple readings for a VM at the same time are averaged"
+DATED = "times are read as spreadsheet day numbers"
+SHARES = "no VM has a load above 1 %; if the table uses fractions, convert them to percent"
 
 
 def recognises(names: Sequence[str]) -> bool:
@@ -69,8 +69,8 @@ class _Readings:
         """
         if self.apart > _FEW_APART * len(self.at_s):  # one that migrates can have a few
             raise InvalidInput(
-                f"{self.apart_at}: there are several VMs {name!r}, or several values of one; keep "
-                "one of them, or give them different names"
+                f"{self.apart_at}: there are several VMs named {name!r}, or several values for "
+                "one VM; keep one of them, or give them different names"
             )
         at_s = np.array(self.at_s)
         corrections[REPEATED] += int((np.diff(at_s) == 0).sum())
@@ -115,7 +115,8 @@ def _read_file(
     header = tables.find_header(path, recognises)
     if header is None:
         raise InvalidInput(
-            f"{source} has no header with a time; write for example time,vm,cpu in its first line"
+            f"{source} doesn't have a header with a time column; add a first line such as "
+            "time,vm,cpu"
         )
     columns = Columns(header, source, path.name.partition(".")[0])
     instants = Instants(path, source, header, columns.time, columns.clock)
@@ -144,7 +145,7 @@ def _read_file(
             elif at_s < vm.at_s[-1]:
                 place = tables.place_of(source, line, header, columns.time)
                 raise InvalidInput(
-                    f"{place}: the time of VM {name!r} runs backwards; {instants.remedy}"
+                    f"{place}: the time goes backwards for VM {name!r}; {instants.remedy}"
                 )
             elif columns.apart:
                 labels, last = columns.labels(row), vm.labels
@@ -167,11 +168,13 @@ def _read_file(
 def _check(load: float, place: str) -> None:
     """Raise ``InvalidInput`` for a ``load`` in per cent that is a mistake."""
     if load < 0:
-        raise InvalidInput(f"{place}: a load of {load:g} % is negative; write 0 to 100")
+        raise InvalidInput(
+            f"{place}: a load of {load:g} % is negative; it must be between 0 and 100"
+        )
     if load >= _NO_PERCENT:
         raise InvalidInput(
-            f"{place}: a load of {load:,.0f} % is too much; check the unit in the name of the "
-            "column, as in cpu [MHz]"
+            f"{place}: a load of {load:,.0f} % is too high; check the unit in the column name, as "
+            "in cpu [MHz]"
         )
 
 
@@ -204,8 +207,8 @@ def _usual_interval(vms: Iterable[_Readings]) -> float:
             usual_s = median_low(steps[steps > 0].tolist())
             if usual_s < LEAST_INTERVAL_S:
                 raise InvalidInput(
-                    f"{vm.source}: readings are {usual_s:.3g} s apart; if their times are the day "
-                    "numbers of a spreadsheet, give the cells a format such as 2024-12-31 23:55"
+                    f"{vm.source}: readings are {usual_s:.3g} s apart; if the times are "
+                    "spreadsheet day numbers, format the cells as dates, such as 2024-12-31 23:55"
                 )
             return max(float(round(usual_s)), 1.0)
     return DEFAULT_INTERVAL_S

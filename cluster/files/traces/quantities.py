@@ -80,7 +80,7 @@ def quantity(cell: str, unit: str, known: Plausible, *, commas_separate: bool) -
         raise mistakes[0]
     if len(plausible) > 1 and commas_separate and "," in text:
         raise InvalidInput(
-            f"{text!r} may have a decimal comma or separate thousands; write a point, or no "
-            "separator"
+            f"{text!r} is ambiguous: the comma could be a decimal mark or a thousands separator; "
+            "use a decimal point, or no separator"
         )
     return plausible[0]

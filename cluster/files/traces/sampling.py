@@ -20,8 +20,8 @@ def check_one_vm(at_s: Floats, source: str) -> None:
     """Raise ``InvalidInput`` if the readings of one VM seem to be those of several."""
     if np.count_nonzero(np.diff(at_s) == 0) > _SEVERAL_VMS * len(at_s):
         raise InvalidInput(
-            f"{source} has several readings at each time; if they are of several VMs, name these "
-            "in a column vm"
+            f"{source} has several readings per timestamp; if they are for different VMs, add a "
+            "vm column"
         )
 
 

@@ -44,9 +44,9 @@ def part_of(found: TraceSet, selection: Selection) -> TraceSet:
     ends_s = max((_known_until_s(vm, found.interval_s) for vm in found.vms), default=0.0)
     if ends_s <= selection.begin_s:
         raise InvalidInput(
-            f"the trace ends after {format_duration(ends_s)}; write a shorter skip"
+            f"the trace ends after {format_duration(ends_s)}; use a shorter skip"
             if ends_s
-            else "the trace has no VMs in this time; write another skip or length"
+            else "the trace doesn't have any VMs in this period; change skip or length"
         )
     vms = [vm for vm in found.vms if selection.has(vm.created_s, vm.deleted_s)]
     cut = tuple(_cut(vm, found.interval_s, selection) for vm in vms)

@@ -55,5 +55,5 @@ def _ahead_s(zone: str) -> float:
         return _HOURS[zone] * _HOUR_S
     found = _OFFSET.fullmatch(zone)
     if found is None:
-        raise ValueError(f"has a time zone that is not known, {zone}; write UTC")
+        raise ValueError(f"has an unknown time zone, {zone}; use UTC")
     return float(f"{found[1]}1") * (int(found[2]) * _HOUR_S + int(found[3] or 0) * 60)

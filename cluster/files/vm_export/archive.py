@@ -71,11 +71,11 @@ class ArchiveReader:
             raise self.damage("it is empty")
         if not self._stream.read(_BLOCK).startswith(f"{MAGIC}\0".encode()[:size_bytes]):
             raise InvalidInput(
-                f"{self._title} is not an exported VM; 'fusion vm export' makes such files"
+                f"{self._title} is not an exported VM; create one with 'fusion vm export'"
             )
         content_bytes = size_bytes - _TRAILER_BYTES
         if content_bytes < _BLOCK or not self._has_trailer(content_bytes):
-            raise self.damage("its end is missing; copy it again, or export the VM again")
+            raise self.damage("it is truncated; copy it again, or export the VM again")
         if not self._matches(content_bytes):
             raise self.damage(self._first_difference(content_bytes))
         return list(self._members(content_bytes))
@@ -121,7 +121,7 @@ class ArchiveReader:
             )
             for member in members[:-1]:
                 if hashlib.sha256(self.read(member)).hexdigest() != checksums[member.name]:
-                    return f"{member.name} in it is damaged"
+                    return f"{member.name} is damaged"
         except (InvalidInput, ValueError, LookupError):
             pass
         return "it is damaged"

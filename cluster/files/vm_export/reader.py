@@ -49,7 +49,7 @@ class ExportFile:
                 try:
                     part = images_pb2.MemoryPart.FromString(self._unpacked(member))
                 except DecodeError:
-                    raise self._archive.damage(f"{member.name} is no memory") from None
+                    raise self._archive.damage(f"{member.name} is not a memory image") from None
                 yield pb.TransferPiece(memory=part)
         yield pb.TransferPiece(end=self.totals)
 
@@ -59,22 +59,22 @@ class ExportFile:
             found = json.loads(self._archive.read(self._members[0]))
             its_format, version = found["format"], int(found["version"])
         except (ValueError, TypeError, LookupError):
-            raise self._archive.damage("it names no version of its format") from None
+            raise self._archive.damage("it doesn't specify a format version") from None
         if its_format != FORMAT or version > VERSION:
             raise self._archive.damage(
-                f"it has format {its_format} {version}, of a newer version of fusion; this one "
-                f"reads up to {FORMAT} {VERSION}"
+                f"it uses format {its_format} {version}, from a newer version of fusion; this "
+                f"version supports up to {FORMAT} {VERSION}"
             )
 
     def _message(self, name: str, message: _Message) -> _Message:
         member = next((each for each in self._members if each.name == name), None)
         if member is None:
-            raise self._archive.damage(f"it has no {name}")
+            raise self._archive.damage(f"{name} is missing")
         try:
             return ParseDict(json.loads(self._archive.read(member)), message)
         except (ParseError, ValueError) as problem:
             raise self._archive.damage(
-                f"{name} has something that this version of fusion does not know ({problem})"
+                f"{name} contains something that this version of fusion doesn't support ({problem})"
             ) from None
 
     def _blocks(self, member: Member, volume: int) -> Iterator[pb.TransferPiece]:
@@ -86,7 +86,9 @@ class ExportFile:
                 data = base64.b64decode(encoded, validate=True)
                 piece.blocks.blocks.add(offset=offset, size_bytes=size_bytes, data=data)
             except (ValueError, TypeError):
-                raise self._archive.damage(f"{member.name} has a line that is no block") from None
+                raise self._archive.damage(
+                    f"{member.name} has a line that isn't a valid block"
+                ) from None
             data_bytes += len(data)
             if len(piece.blocks.blocks) >= MOST_BLOCKS or data_bytes >= MOST_DATA_BYTES:
                 yield piece

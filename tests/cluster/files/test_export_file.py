@@ -81,7 +81,7 @@ def test_each_flipped_bit_is_found(bit: int) -> None:
 
 @given(st.integers(0, len(FILE) - 1))
 def test_each_cut_is_found(size_bytes: int) -> None:
-    expected = "its end is missing" if size_bytes else "it is empty"
+    expected = "it is truncated" if size_bytes else "it is empty"
     assert expected in problem(FILE[:size_bytes])
 
 
@@ -90,7 +90,7 @@ def test_the_damaged_part_is_named() -> None:
         at = archive.getmember("disk-1/000000.jsonl.gz").offset_data
     damaged = bytearray(FILE)
     damaged[at + 20] ^= 1
-    assert "disk-1/000000.jsonl.gz in it is damaged" in problem(bytes(damaged))
+    assert "disk-1/000000.jsonl.gz is damaged" in problem(bytes(damaged))
 
 
 def archive(**members: object) -> bytes:
@@ -112,10 +112,10 @@ HEAD = {"format": "fusion-vm-export", "version": 1}
         (b"hosts: []\n", "is not an exported VM"),
         (b"PK", "is not an exported VM"),
         (archive(other={}), "is not an exported VM"),
-        (archive(**{MAGIC: {**HEAD, "version": 2}}), "of a newer version of fusion"),
-        (archive(**{MAGIC: {}}), "it names no version"),
-        (archive(**{MAGIC: HEAD}), "it has no vm.json"),
-        (archive(**{MAGIC: HEAD, "vm_json": {"soul": 1}}), "does not know"),
+        (archive(**{MAGIC: {**HEAD, "version": 2}}), "from a newer version of fusion"),
+        (archive(**{MAGIC: {}}), "it doesn't specify a format version"),
+        (archive(**{MAGIC: HEAD}), "vm.json is missing"),
+        (archive(**{MAGIC: HEAD, "vm_json": {"soul": 1}}), "doesn't support"),
     ],
 )
 def test_foreign_and_newer_files_are_refused(file: bytes, expected: str) -> None:

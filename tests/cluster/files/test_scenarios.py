@@ -161,9 +161,9 @@ def test_planetlab_without_traces_says_where_to_get_some(
     with pytest.raises(DatacenterFileError) as refused:
         load("planetlab")
     assert refused.value.mistakes == (
-        f"vms[0].workload.folder: '{FOLDER}' was not found in {tmp_path}; "
-        "set FUSION_DATASETS to the folder that has it, "
-        f"or make synthetic ones with: fusion traces {FOLDER} --count 1052",
+        f"vms[0].workload.folder: '{FOLDER}' was not found in {tmp_path}; set FUSION_DATASETS to "
+        f"the folder that contains it, or generate synthetic traces with: fusion traces {FOLDER} "
+        "--count 1052",
     )
 
 

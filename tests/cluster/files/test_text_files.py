@@ -53,9 +53,12 @@ def test_every_marked_encoding_is_read(tmp_path: Path, encoding: str, line_end: 
 @pytest.mark.parametrize(
     ("content", "sentence"),
     [
-        ("a\ncafé".encode("latin-1"), "save it as such (line 2 is the first that differs)"),
-        ("abc".encode("utf-16-le"), "if it is in UTF-16, save it with a byte-order mark"),
-        (b"\xff\xfe\x00", "begins as text in UTF-16 and is not"),
+        (
+            "a\ncafé".encode("latin-1"),
+            "save it as UTF-8 (the first invalid character is on line 2)",
+        ),
+        ("abc".encode("utf-16-le"), "if it is UTF-16, save it with a byte-order mark"),
+        (b"\xff\xfe\x00", "starts like UTF-16 text, but isn't valid"),
     ],
 )
 def test_what_is_in_no_such_encoding_is_refused(content: bytes, sentence: str) -> None:
@@ -69,7 +72,7 @@ def test_a_file_past_the_limit_is_not_read_to_its_end(tmp_path: Path) -> None:
     with path.open("wb") as file:
         file.truncate(MAX_FILE_BYTES * 1000)  # takes no space
     for loader in (load, load_experiment):
-        with pytest.raises(DatacenterFileError, match=r"is too large; at most 16 MiB are read"):
+        with pytest.raises(DatacenterFileError, match="is too large; the limit is 16 MiB"):
             loader(str(path))
 
 

@@ -127,7 +127,7 @@ def test_imports_take_a_named_encoding(
 
 @pytest.mark.parametrize(
     ("named", "reason"),
-    [("klingon", "is unknown"), ("hex", "is unknown"), ("ascii", "is not text in ascii")],
+    [("klingon", "is unknown"), ("hex", "is unknown"), ("ascii", "is not valid ascii text")],
 )
 @pytest.mark.parametrize("reader", OF_IMPORTS)
 def test_a_wrong_encoding_is_refused(
@@ -198,7 +198,7 @@ def test_the_limit_of_size_applies_to_the_unpacked_file(tmp_path: Path) -> None:
     (tmp_path / "t").write_bytes(gzip.compress(b"0,1\n" * (1 << 19)))
     with (
         tables.TextFile(tmp_path / "t", most_bytes=1 << 20) as file,
-        pytest.raises(InvalidInput, match="is too large; at most 1 MiB"),
+        pytest.raises(InvalidInput, match="is too large; the limit is 1 MiB"),
     ):
         list(file)
 

@@ -105,11 +105,11 @@ def test_joined_files_without_a_column_of_vms_are_refused(tmp_path: Path) -> Non
     (folder / "2.csv").unlink()
     (folder / "1.csv").write_text("\n".join([header, *first, *second]))
     with pytest.raises(
-        InvalidInput, match=r"runs backwards; .*, or name several VMs in a column VM"
+        InvalidInput, match=r"goes backwards; .*, or add a VM column if the file covers several VMs"
     ):
         found(folder)
     (folder / "1.csv").write_text("\n".join([header, *sorted(first + second)]))
-    with pytest.raises(InvalidInput, match=r"several readings at each time; .* in a column vm"):
+    with pytest.raises(InvalidInput, match=r"several readings per timestamp; .* add a vm column"):
         found(folder)
 
 
@@ -311,7 +311,7 @@ def test_a_part_of_the_time_begins_at_the_launch(tmp_path: Path) -> None:
     assert [vm.name for vm in part.vms] == ["1", "2", "3"]
     assert loads(part) == [[3, 4, 5, 6, 7, 8, 9], [50], [60, 60]]
     assert lives(part) == [(0, math.inf), (0, 300), (1500, math.inf)]
-    with pytest.raises(InvalidInput, match="the trace ends after 1h40m; write a shorter skip"):
+    with pytest.raises(InvalidInput, match="the trace ends after 1h40m; use a shorter skip"):
         found(folder, Selection(begin_s=86400))
 
 
@@ -337,42 +337,41 @@ def write(name: str, text: str) -> Callable[[Path], Path]:
     [
         (
             write("a.csv", "time,vm,cpu\n300,a,1\n0,a,1\n"),
-            "t, line 3, column 'time': the time of VM 'a' runs backwards; sort the rows by time",
+            "t, line 3, column 'time': the time goes backwards for VM 'a'; sort the rows by time",
         ),
         (write("a.csv", "time,cpu\n0,x\n"), "t, line 2, column 'cpu': 'x' is not a number"),
         (
             write("a.csv", "time,cpu\n0,-3\n"),
-            "t, line 2, column 'cpu': a load of -3 % is negative; write 0 to 100",
+            "t, line 2, column 'cpu': a load of -3 % is negative; it must be between 0 and 100",
         ),
         (
             write("a.csv", "time,cpu\n01/02/2024 00:00,3\n"),
-            "t, line 2, column 'time': '01/02/2024 00:00' may begin with the day or the month; "
-            "write dates as 2024-12-31 23:55",
+            "t, line 2, column 'time': '01/02/2024 00:00' could start with the day or the month; "
+            "use dates like 2024-12-31 23:55",
         ),
         (
             write("a.csv", "time,cpu [MHz],vcpus\n0,72,2\n"),
-            "t, line 2, column 'cpu [MHz]': the size of the VM is needed for this unit; add mhz as "
-            "columns, or write per cent",
+            "t, line 2, column 'cpu [MHz]': this unit needs the VM's size; add mhz as columns, or "
+            "use percent",
         ),
         (
             write("a.csv", "time,cpu [parsecs]\n0,72\n"),
-            "t, line 1, column 'cpu [parsecs]': the unit 'parsecs' is not known; write per cent, "
-            "MHz or cores",
+            "t, line 1, column 'cpu [parsecs]': unknown unit 'parsecs'; use percent, MHz or cores",
         ),
         (
             write("a.csv", "time,a [MHz],b [MHz]\n0,72,80\n"),
-            "t, line 1, column 'a [MHz]': write per cent, or a row for each reading with the "
-            "columns time, vm, cpu [MHz], vcpus and mhz",
+            "t, line 1, column 'a [MHz]': use percent, or one row per reading with the columns "
+            "time, vm, cpu [MHz], vcpus and mhz",
         ),
         (
             write("a.csv", "time,vm,load\n0,a,80\n"),
-            "t, line 1, column 'vm': there is no column cpu beside it; give that name to the "
-            "column with the loads",
+            "t, line 1, column 'vm': there is no cpu column to go with it; rename the load column "
+            "to cpu",
         ),
         (
             write("a.csv", 'time,cpu,vcpus,mhz,memory [GiB]\n0,5,2,2400,"1,024"\n'),
-            "t, line 2, column 'memory [GiB]': '1,024' may have a decimal comma or separate "
-            "thousands; write a point, or no separator",
+            "t, line 2, column 'memory [GiB]': '1,024' is ambiguous: the comma could be a decimal "
+            "mark or a thousands separator; use a decimal point, or no separator",
         ),
         (
             write("a.csv", "time,cpu,mhz\n0,5,2.4\n"),
@@ -380,46 +379,44 @@ def write(name: str, text: str) -> Callable[[Path], Path]:
         ),
         (
             write("a.csv", "time,cpu\n0,5\n0,6\n300,5\n300,6\n"),
-            "t has several readings at each time; if they are of several VMs, name these in a "
-            "column vm",
+            "t has several readings per timestamp; if they are for different VMs, add a vm column",
         ),
         (write("a.csv", "time,cpu\n"), "t has no readings after its header"),
         (
             write("a.csv", "time,\n0,\n"),
-            "t, line 1, column 'time': there is no column cpu beside it; add one",
+            "t, line 1, column 'time': there is no cpu column to go with it; add one",
         ),
         (
             write("a.csv", "time;cpu [MHz];vcpus;mhz\n0;1.200;2;2400\n300;2.400;2;2400\n"),
-            "t, line 2, column 'cpu [MHz]': '1.200' may be 1.2 or 1200; write one of these",
+            "t, line 2, column 'cpu [MHz]': '1.200' could be 1.2 or 1200; replace it with one of "
+            "these",
         ),
         (
             write("a.csv", "time [weeks],cpu\n1,5\n"),
-            "t, line 2, column 'time [weeks]': '1' has the unit 'weeks', which is not known; write "
-            "seconds",
+            "t, line 2, column 'time [weeks]': '1' has an unknown unit, 'weeks'; use seconds",
         ),
         (
             write("a.csv", "time,cluster,vm,cpu\n0,x,a,5\n0,y,a,6\n"),
-            "t, line 3, column 'vm': there are several VMs 'a', or several values of one; keep one "
-            "of them, or give them different names",
+            "t, line 3, column 'vm': there are several VMs named 'a', or several values for one "
+            "VM; keep one of them, or give them different names",
         ),
         (
             write("a.csv", "time,a,b,a\n0,5,6,7\n"),
-            "t, line 1, column 'a': VM 'a' has another column; delete one of them, or give it "
-            "another name",
+            "t, line 1, column 'a': VM 'a' already has a column; delete or rename one of them",
         ),
         (
             write("a.csv", "time,a,b\n0,5,8505\n"),
-            "t, line 2, column 'b': a load of 8,505 % is too much; check the unit in the name of "
-            "the column, as in cpu [MHz]",
+            "t, line 2, column 'b': a load of 8,505 % is too high; check the unit in the column "
+            "name, as in cpu [MHz]",
         ),
         (
             write("a.csv", "time,cpu,vcpus\n0,5,-2\n"),
-            "t, line 2, column 'vcpus': '-2' is not a number of vCPUs; write a whole number up to "
+            "t, line 2, column 'vcpus': '-2' is not a number of vCPUs; use a whole number up to "
             "4096",
         ),
         (
             write("a.csv", "vmid,cpu,memory,time,type\n0,1,2,9,0\n1,1,2,3,0\n"),
-            "t, line 3, column 'time': the time runs backwards; sort the rows by time",
+            "t, line 3, column 'time': the time goes backwards; sort the rows by time",
         ),
     ],
 )
@@ -436,6 +433,6 @@ def test_bitbrains_rows_that_run_backwards(tmp_path: Path) -> None:
     folder = bitbrains(tmp_path, [[(1, 10.0), (1, 20.0)]])
     header, first, second = (folder / "1.csv").read_text().splitlines()
     (folder / "1.csv").write_text("\n".join([header, second, first]))
-    place = r"^t/1.csv, line 3, column 'Timestamp \[ms\]': the time runs"
+    place = r"^t/1.csv, line 3, column 'Timestamp \[ms\]': the time goes"
     with pytest.raises(InvalidInput, match=place):
         found(folder)
