@@ -109,7 +109,7 @@ def answers(
     for question in questions:
         if question not in QUESTIONS:
             raise InvalidInput(
-                f"--question: {question!r} is unknown; there are {', '.join(QUESTIONS)}"
+                f"--question: {question!r} is unknown; use one of {', '.join(QUESTIONS)}"
             )
     datacenter = checked.expand()
     parts = {written: _parts(written, datacenter) for written in lost}
@@ -229,23 +229,29 @@ def _on_failures(
         workloads = (vm for vm in datacenter.vms if vm.at_launch and not vm.spec.belongs_to_host)
         binding = {vm.spec.only_host for vm in workloads}
         if any(binding.intersection(loss.hosts) for losses in lost.values() for loss in losses):
-            yield "VMs that cannot leave their host are workloads, unless they have belongs_to_host"
+            yield ("VMs that can't leave their host are workloads, unless belongs_to_host is set")
     if FEWEST_HOSTS in questions and any(each.quorum for each in datacenter.clusters):
-        yield "hosts that are not needed are removed: those that are only off count for the quorum"
+        yield (
+            "unneeded hosts are removed, because hosts that are just powered off still count "
+            "towards quorum"
+        )
     if FEWEST_HOSTS in questions and any(it.on_hosts and not it.local for it in datacenter.arrays):
-        yield "hosts that are not needed leave their pools one by one, after their data has moved"
+        yield "unneeded hosts leave their pools one at a time, after their data has been moved"
     if any(each.restart_ratio for each in datacenter.clusters):
         if any(loss.overfilled for losses in lost.values() for loss in losses):
-            yield "failovers may overfill hosts (restart_ratio); VMs there may become slower"
+            yield "failovers may overfill hosts (restart_ratio), which can slow down their VMs"
         if set(questions) - {OVERSIZED}:
-            yield "room for a failure counts only real memory, not the excess of restart_ratio"
+            yield (
+                "failover capacity counts only physical memory, not the extra allowed by "
+                "restart_ratio"
+            )
 
 
 def _with_power(basis: Basis, replaced: Mapping[str, Replacement]) -> Basis:
     """Return the basis of an answer that compares the power of present and new hosts."""
-    more = ["power is calculated for a load that is spread evenly over the hosts"]
+    more = ["power is calculated with the load spread evenly across the hosts"]
     if any(each.new.assumes_power for each in replaced.values()):
-        more.append("new hosts have an assumed power curve, typical of servers with their CPU type")
+        more.append("new hosts use an estimated power curve, typical for their CPU type")
     return replace(basis, has_energy=True, disk_hosts=0, more=tuple(more))
 
 

@@ -22,7 +22,7 @@ _DAY_S = 86400.0
 
 _PEAKS = {
     "together": "all peaks are assumed to coincide, which is the worst case",
-    "spread": "peaks are assumed to coincide as far as the measured peak of their host allows",
+    "spread": "peaks are assumed to coincide, up to their host's measured peak",
 }
 
 
@@ -59,13 +59,16 @@ class Basis:
         told, loads = f"{format_duration(self.until_s)}{begin}", format_duration(self.loads_s)
         if self.loads_s > self.until_s:
             rest = format_duration(self.loads_s - self.until_s)
-            told += f"; {rest} of the {loads} of load data are left out; omit --for to include them"
+            told += (
+                f"; this leaves out {rest} of the {loads} of load data; omit --for to include it "
+                "all"
+            )
         elif self.loads_s == self.until_s:
-            told += ", the whole length of the load data"
+            told += ", the full length of the load data"
         elif self.loads_s:
-            told += f", in which the {loads} of load data repeat"
+            told += f", with the {loads} of load data repeating"
         if self.has_capacity and self.until_s > (judged_s := longest_judged_s(self.loads_s)):
-            told += f"; capacity is judged by the first {format_duration(judged_s)} only"
+            told += f"; capacity is based on the first {format_duration(judged_s)} only"
         return told
 
     @property
@@ -102,8 +105,8 @@ class Basis:
         vms = format_count(self.vms, "VM")
         if self.host_vms:
             yield (
-                f"VMs that belong to their hosts ({self.host_vms:,}) take room there, and go with "
-                "them; they are not counted as workloads"
+                f"VMs that belong to their hosts ({self.host_vms:,}) use capacity there and go "
+                "down with them; they aren't counted as workloads"
             )
         if self.assumed_loads:
             yield (
@@ -118,7 +121,7 @@ class Basis:
 
     def _on_memory(self) -> Iterator[str]:
         if self.counts_used_memory:
-            yield "used memory counts (memory_overcommit), and no VM uses more than its memory_used"
+            yield ("only used memory counts (memory_overcommit), and no VM exceeds its memory_used")
 
     def _on_power(self) -> Iterator[str]:
         if self.has_energy:
@@ -127,8 +130,9 @@ class Basis:
             )
         if self.has_energy and self.disk_hosts:
             yield (
-                f"{self.disk_hosts:,} of {format_count(self.hosts, 'host')} cannot be switched off "
-                "by any policy: pools or local volumes need their disks"
+                f"no policy can power off {self.disk_hosts:,} of "
+                f"{format_count(self.hosts, 'host')}, because pools or local volumes need their "
+                "disks"
             )
 
 

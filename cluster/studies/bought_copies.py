@@ -56,7 +56,7 @@ class _Space(NamedTuple):
         if has_room_for_copy(needed_bytes, self.capacity_bytes):
             return ""
         needed, has = distinct_sizes(needed_bytes, self.capacity_bytes)
-        return f"datastore {self.name} needs {needed} on each host, and has {has}"
+        return f"datastore {self.name} needs {needed} on each host, but has {has}"
 
 
 def with_copies_judged(answer: FewestHosts, present: Datacenter) -> FewestHosts:

@@ -28,38 +28,37 @@ def parse_map(
     for pair in (pair for each in written for pair in each.split(",")):
         old, equals, new = (part.strip() for part in pair.partition("="))
         if not (old and equals):
-            raise InvalidInput(f"--map: {pair.strip()!r} is not a pair; write for example old=new")
+            raise InvalidInput(f"--map: {pair.strip()!r} is not a pair; for example, old=new")
         destination = _known(new, there, "the new platform") if new else ""
         if is_pattern(old):
             patterns[old.casefold()] = destination
             continue
         name = _known(old, present, "the estate")
         if names.setdefault(name, destination) != destination:
-            raise InvalidInput(f"--map: {name} has two destinations; leave one out")
+            raise InvalidInput(f"--map: {name} has two destinations; remove one")
     targets = destinations(present, there, names, patterns)
     found = {name: target for name, target in targets.items() if target}
     unclear = [name for name in present if name not in targets and name not in empty]
     if unclear:
         raise InvalidInput(_question(unclear, there))
     if not set(found) - set(empty):
-        raise InvalidInput("--map: no VM would move; let at least one cluster move")
+        raise InvalidInput("--map: no VM would move; map at least one cluster")
     return found
 
 
 def _question(unclear: Sequence[str], there: Sequence[str]) -> str:
-    goes = "goes" if len(unclear) == 1 else "go"
     example = f"--map {unclear[0]}={there[0]}"
     if len(unclear) > 1:
         example += f" --map '*={there[-1]}'"
     return (
-        f"--map: it is not clear where {format_names(unclear, _MOST_NAMED)} {goes}; the new "
-        f"platform has {format_names(there, _MOST_NAMED)}, so write for example {example}"
+        f"--map: it isn't clear where {format_names(unclear, _MOST_NAMED)} should go; the new "
+        f"platform has {format_names(there, _MOST_NAMED)}, so add something like {example}"
     )
 
 
 def _known(name: str, names: Sequence[str], whose: str) -> str:
     found = equal_name(name, names)
     if found is None:
-        hint = suggestion(name, names, f"there are {format_names(names, _MOST_NAMED)}")
-        raise InvalidInput(f"--map: {whose} has no cluster {name!r}; {hint}")
+        hint = suggestion(name, names, f"available: {format_names(names, _MOST_NAMED)}")
+        raise InvalidInput(f"--map: {whose} doesn't have a cluster {name!r}; {hint}")
     return found

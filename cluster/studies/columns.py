@@ -138,8 +138,8 @@ def left_out_of(*, faults: bool, clients: bool, programs: bool, protected: int) 
     notes = []
     if protected:
         notes.append(
-            f"standbys of {format_count(protected, 'protected VM')}: left out; the results name "
-            "the VMs whose standby has no room at the launch"
+            f"standbys for {format_count(protected, 'protected VM')}: left out; the results list "
+            "the VMs whose standby doesn't fit at launch"
         )
     if faults:
         notes.append("faults: left out; use fusion sim to study failures")

@@ -26,7 +26,7 @@ def worst_of(losses: Sequence[Loss]) -> Loss:
 def outcome(losses: Sequence[Loss]) -> str:
     """Return how many of several ``losses`` leave VMs down, and how many do other harm."""
     fatal = sum(bool(loss.staying_down) for loss in losses)
-    lead = f"{fatal:,} would leave VMs down" if fatal else "all VMs find another host"
+    lead = f"{fatal:,} would leave VMs down" if fatal else "all VMs can restart on another host"
     return "; ".join((lead, *other_harms(losses)))
 
 
@@ -39,19 +39,19 @@ def other_harms(losses: Sequence[Loss]) -> Iterator[str]:
     }
     for harm, count in counts.items():
         if count:
-            yield f"{harm} in {count:,} of the cases" if len(losses) > 1 else harm
+            yield f"{harm} in {count:,} of these cases" if len(losses) > 1 else harm
 
 
 def fate_of_vms(loss: Loss) -> str:
     """Return which VMs a loss would leave down and why, and how many others return."""
     if not loss.vms:
-        return "no VM runs there"
+        return "no VMs are running there"
     returning = loss.vms - len(loss.staying_down)
     without = f", {loss.without_standby:,} without a standby" if loss.without_standby else ""
     if not loss.staying_down:
-        moved = "its VM returns" if returning == 1 else f"its {returning:,} VMs return"
+        moved = "its VM recovers" if returning == 1 else f"its {returning:,} VMs recover"
         return f"{moved} elsewhere{without}"
-    moved = "1 other returns" if returning == 1 else f"{returning:,} others return"
+    moved = "1 other recovers" if returning == 1 else f"{returning:,} others recover"
     others = f"; {moved} elsewhere{without}" if returning else ""
     return f"{format_staying_down(loss.staying_down)}{others}"
 
@@ -81,14 +81,14 @@ def worst_case(cluster: ClusterLosses) -> str:
     """Return the main harm of the worst loss with its reason; empty if the table says it all."""
     _, effect = cluster.worst
     if effect.left_out and not effect.busiest:
-        return "no host is left"
+        return "no hosts are left"
     parts = []
     if effect.left_out:
         commonest = effect.left_out[0]
         why = commonest.why.brief if isinstance(commonest.why, Reason) else ""
         parts.append(f"{format_names(commonest.vms, 1)} cannot run: {why or commonest.why}")
         if any(each.why == DRS_MAY_HELP for each in effect.stay_down):
-            parts.append("DRS may make room")
+            parts.append("DRS may free up capacity")
     elif effect.stay_down:
         reasons = {vm: each.why for each in effect.stay_down for vm in each.vms}
         parts.append(format_staying_down(reasons))
@@ -102,4 +102,4 @@ def worst_case(cluster: ClusterLosses) -> str:
 
 
 def shortage(share: float) -> str:
-    return f"CPU demand exceeds capacity for {100 * share:.0f} % of the time" if share else ""
+    return f"CPU demand exceeds capacity {100 * share:.0f} % of the time" if share else ""

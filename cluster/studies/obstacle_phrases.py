@@ -23,14 +23,14 @@ _OF_ROOM = Lack.HOST, Lack.MEMORY, Lack.CPU, Lack.LIMITS
 def why_no_host_may_fail(obstacle: Obstacle, loss: Share) -> str:
     """Return the reason for a cluster whose VMs need the share ``loss`` after a host failure."""
     if obstacle.lack is Lack.QUORUM:
-        return "without any one host, it loses its quorum"
+        return "it loses quorum if any one host dies"
     resource = resource_name(loss.resource)
     without = f"without {obstacle.hosts[0]}, "
     is_too_small = obstacle.lack in _OF_ROOM and loss.share > 1
     if is_too_small and not isfinite(loss.share):
-        return f"{without}its VMs have no {resource} at all"
+        return f"{without}no {resource} is left for its VMs"
     if is_too_small:
-        restart = ", and restart only by overfilling hosts" * (obstacle.lack is Lack.MEMORY)
+        restart = ", and can restart only by overfilling hosts" * (obstacle.lack is Lack.MEMORY)
         return f"{without}its VMs need {format_filling(loss.share)} of the {resource}{restart}"
     concerns_any_host = obstacle.lack in OF_BOUND_VMS
     return _what_happens(obstacle) if concerns_any_host else without + _what_happens(obstacle)
@@ -40,27 +40,27 @@ def why_racks_must_not_fail(racks: Mapping[str, Obstacle]) -> str:
     """Return a sentence on the ``racks`` of a cluster, with the reason for the first."""
     rack, obstacle = next(iter(racks.items()))
     if len(racks) == 1:
-        return f"rack {rack} must not fail: without it, {_what_happens(obstacle)}"
+        return f"rack {rack} is critical: without it, {_what_happens(obstacle)}"
     names = format_names(list(racks), _MOST_NAMED)
-    return f"racks {names} must not fail: without {rack}, {_what_happens(obstacle)}"
+    return f"racks {names} are critical: without {rack}, {_what_happens(obstacle)}"
 
 
 def _what_happens(obstacle: Obstacle) -> str:
     vms = format_count(obstacle.vms, "VM")
     return {
-        Lack.QUORUM: "the cluster loses its quorum",
+        Lack.QUORUM: "the cluster loses quorum",
         Lack.MANAGEMENT: ONE_HOST,
-        Lack.STORAGE: f"{vms} would have no disks",
+        Lack.STORAGE: f"{vms} would lose disk access",
         Lack.COPY: why_stranded(obstacle),
         Lack.HA_FOR_COPY: why_stranded(obstacle),
         Lack.LOCAL_DISKS: (
-            f"{obstacle.vms:,} of its VMs can run on one host only; local volumes fail with their "
-            "host; mark VMs that are a part of their host with belongs_to_host"
+            f"{obstacle.vms:,} of its VMs can run on only one host, and local volumes go down "
+            "with their host; set belongs_to_host on VMs that are part of their host"
         ),
-        Lack.PINNED_HOST: f"{obstacle.vms:,} of its VMs can run on one host only",
-        Lack.RULE: "affinity rules leave some of its VMs no host",
-        Lack.HOST: "not all of its VMs find a host with enough room",
-        Lack.MEMORY: f"its VMs restart only by overfilling {obstacle.part}",
+        Lack.PINNED_HOST: f"{obstacle.vms:,} of its VMs can run on only one host",
+        Lack.RULE: "affinity rules leave some of its VMs without a host",
+        Lack.HOST: "some of its VMs don't fit on any host",
+        Lack.MEMORY: f"its VMs can restart only by overfilling {obstacle.part}",
         Lack.CPU: f"{obstacle.part} is short of CPU",
         Lack.POOL: obstacle.clause,
         Lack.LIMITS: "its VMs exceed the limits",

@@ -106,10 +106,10 @@ def _first_full(found: Overview) -> Iterator[Finding]:
     need = f"its VMs need {format_filling(fullest.first.share)} of the {resource}"
     if fullest.without_host:
         none = format_count(fullest.without_host, "VM")
-        yield Finding(f"{fullest.name} is full", f"{need}, and {none} found no host")
+        yield Finding(f"{fullest.name} is full", f"{need}, and {none} couldn't be placed")
     else:
         host = fullest.fullest_host
-        at = f"its fullest host is {host.host}, with {format_filling(host.share)}"
+        at = f"its fullest host is {host.host}, at {format_filling(host.share)}"
         is_alone = len(found.clusters) == 1
         state = f"is {format_filling(fullest.first.share)} full" if is_alone else "fills up first"
         yield Finding(f"{fullest.name} {state}", f"{need}; {at}")
@@ -125,7 +125,7 @@ def _without_spare(found: Overview) -> Iterator[Finding]:
     if obstacle.lack is Lack.QUORUM:
         why += "; add a vote"
     whose = f"in {worst.name}, " if len(bad) > 1 else ""
-    yield Finding(f"{_names(bad)} could not tolerate a host failure", whose + why)
+    yield Finding(f"{_names(bad)} can't tolerate a host failure", whose + why)
 
 
 def _fatal_racks(found: Overview) -> Iterator[Finding]:
@@ -134,7 +134,7 @@ def _fatal_racks(found: Overview) -> Iterator[Finding]:
     if bad:
         why = why_racks_must_not_fail(found.fatal_racks[bad[0].name])
         whose = f"in {bad[0].name}, " if len(bad) > 1 else ""
-        yield Finding(f"{_names(bad)} could not tolerate a rack failure", whose + why)
+        yield Finding(f"{_names(bad)} can't tolerate a rack failure", whose + why)
 
 
 def _missing_copies(found: Overview) -> Iterator[Finding]:
@@ -149,14 +149,14 @@ def _without_ha(found: Overview) -> Iterator[Finding]:
     if not count:
         return
     off = [each for each in found.clusters if each.vms and not each.ha]
-    why = "they would stay down if their host failed"
+    why = "they would stay down if their host died"
     if count == 1:
-        why = "it would stay down if its host failed"
+        why = "it would stay down if its host died"
     if off:
         vms = format_count(sum(each.vms for each in off), "VM")
         why += f"; HA is off in {format_count(len(off), 'cluster')} with {vms}: {_names(off)}"
     every = format_count(sum(each.vms for each in found.clusters), "VM")
-    yield Finding(f"{count:,} of {every} {'has' if count == 1 else 'have'} no HA", why)
+    yield Finding(f"{count:,} of {every} {'is' if count == 1 else 'are'} not protected by HA", why)
 
 
 def _troubled_pools(found: Overview) -> Iterator[Finding]:
@@ -164,7 +164,7 @@ def _troubled_pools(found: Overview) -> Iterator[Finding]:
     told = next((each for each in found.clusters if not each.survives), None)
     for each in found.clusters:
         for clause in each.pools[each is told and each.loss.resource.startswith(POOL) :]:
-            yield Finding(f"If a host of {each.name} fails", clause)
+            yield Finding(f"If a host in {each.name} dies", clause)
 
 
 def nearly_full(datastores: Sequence[DatastoreUse]) -> Iterator[Finding]:
@@ -183,10 +183,10 @@ def _full_datastores(found: Overview) -> Iterator[Finding]:
     full = [each for each in found.datastores if each.overcommit > _MOST_PROVISIONED]
     full.sort(key=lambda each: -each.overcommit)
     if full:
-        whose = "its volumes" if len(full) == 1 else f"volumes of {full[0].name}"
+        whose = "its volumes" if len(full) == 1 else f"the volumes on {full[0].name}"
         yield Finding(
             f"Datastore{'s' if len(full) > 1 else ''} {_names(full)} could fill up",
-            f"{whose} may grow to {format_filling(full[0].overcommit)} of its size",
+            f"{whose} can grow to {format_filling(full[0].overcommit)} of its size",
         )
 
 
@@ -197,8 +197,8 @@ def _many_vcpus(found: Overview) -> Iterator[Finding]:
         whose = "it has" if len(many) == 1 else f"{most.name} has"
         yield Finding(
             f"{_names(many)} may have CPU contention",
-            f"{whose} {most.vcpus_per_core:.1f} vCPUs per core, while up to "
-            f"{_USUAL_VCPUS_PER_CORE} are usual for servers",
+            f"{whose} {most.vcpus_per_core:.1f} vCPUs per core; up to {_USUAL_VCPUS_PER_CORE} is "
+            "typical for servers",
         )
 
 

@@ -131,8 +131,8 @@ def _overload_policy(written: str, rules: str) -> CustomPolicy:
     if callable(getattr(made.policy, "limits", None)) or isinstance(made.policy, FunctionType):
         return made
     raise InvalidInput(
-        f"{written}: by the rules of {rules}, a policy only decides which hosts are overloaded; "
-        "give it a method limits(hosts), or leave --rules out"
+        f"{written}: under the {rules} rules, a policy only decides which hosts are overloaded; "
+        "give it a limits(hosts) method, or remove --rules"
     )
 
 
@@ -200,8 +200,8 @@ def _vrm_with_files(policy: str, estate: Estate, switches_off: bool = True) -> D
             settings = {} if plans else _balancing(policy)
             if plans and plans.planner.only_switches and not switches_off:
                 raise InvalidInput(
-                    f"{policy}: this agent only switches hosts, which all stay on; leave "
-                    "--power-management off out"
+                    f"{policy}: this agent only powers hosts on and off, so it would have nothing "
+                    "to do; remove --power-management off"
                 )
             clusters = tuple(_planned(each, plans, settings, switches_off) for each in clusters)
         estate = replace(estate, clusters=clusters)

@@ -18,7 +18,7 @@ def parse_power(written: str | None) -> bool | None:
         return None
     word = written.strip().lower()
     if word not in ("on", "off"):
-        raise InvalidInput(f"--power-management: {written[:60]!r} is unknown; write on or off")
+        raise InvalidInput(f"--power-management: {written[:60]!r} is not valid; use on or off")
     return word == "on"
 
 
@@ -58,10 +58,12 @@ def notes_on_power(
     on = [name for name in different if name not in off]
     if not (off and on):
         return ()
-    what = f"{_listed(off, 'switches', 'switch')} hosts off, and {_listed(on, 'leaves', 'leave')}"
+    what = f"{_listed(off, 'powers', 'power')} hosts off, but {_listed(on, 'leaves', 'leave')}"
     if can_change:
-        return (f"{what} them on; to compare energy, add --power-management on, or off",)
-    return (f"{what} them on, which affects the comparison of energy",)
+        return (
+            f"{what} them on; for a fair energy comparison, set --power-management to on or off",
+        )
+    return (f"{what} them on, which affects the energy comparison",)
 
 
 def _listed(names: Sequence[str], one: str, many: str) -> str:

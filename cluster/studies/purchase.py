@@ -85,17 +85,17 @@ def parse_kind(written: str) -> HostGroup:
     in_braces = text if text.startswith("{") else f"{{{text}}}"
     tree, mistakes = document.parse(in_braces, "--buy")
     if mistakes or not isinstance(tree, dict) or all(value is None for value in tree.values()):
-        raise InvalidInput(f"--buy: {written!r} describes no host; write for example {_EXAMPLE}")
+        raise InvalidInput(f"--buy: {written!r} doesn't describe a host; for example, {_EXAMPLE}")
     keys = {str(key).strip().lower(): value for key, value in tree.items()}
     if superfluous := [key for key in _SUPERFLUOUS_KEYS if key in keys]:
         raise InvalidInput(
-            f"--buy: leave out {' and '.join(superfluous)}; new hosts have names of their own, and "
-            "are on"
+            f"--buy: remove {' and '.join(superfluous)}; new hosts are named automatically and "
+            "are always powered on"
         )
     if "cluster" in keys and "count" not in keys:
         raise InvalidInput(
-            "--buy: leave out cluster, since the answer is the number of hosts for each cluster; "
-            "or add the count of hosts that join the present ones"
+            "--buy: remove cluster, because the answer gives the number of hosts for every "
+            "cluster; or set count to the number of hosts to add to the existing ones"
         )
     try:
         kind = HostGroup.read({"name": "new-{}", **keys})
@@ -103,9 +103,11 @@ def parse_kind(written: str) -> HostGroup:
         why = "; ".join(sentences(error.flaws, keys))
         raise InvalidInput(f"--buy: {why}") from None
     if "mhz" not in kind.given:  # the answer depends on it too much for a default
-        raise InvalidInput("--buy: mhz: missing; write for example mhz: 2600")
+        raise InvalidInput("--buy: mhz: missing; for example, mhz: 2600")
     if kind.memory <= kind.dom0.memory:
-        raise InvalidInput("--buy: Dom0 takes all the memory of such a host; give it more memory")
+        raise InvalidInput(
+            "--buy: Dom0 would use all of this host's memory; give the host more memory"
+        )
     return kind
 
 
@@ -121,10 +123,10 @@ def with_measured_dom0(checked: CheckedFile, kind: HostGroup) -> tuple[HostGroup
     size = format_size(most_bytes)
     if most_bytes >= kind.memory:
         raise InvalidInput(
-            f"--buy: present hosts use up to {size} themselves, which leaves nothing of such a "
-            "host; give it more memory, or its own dom0"
+            f"--buy: the existing hosts use up to {size} for themselves, which would leave "
+            "nothing for VMs on this host; give it more memory, or its own dom0"
         )
-    clause = f"new hosts keep {size} for themselves, the most that was measured (dom0 in --buy)"
+    clause = f"new hosts reserve {size} for themselves, the highest amount measured (dom0 in --buy)"
     return kind.changed(dom0=kind.dom0.changed(memory=most_bytes)), (clause,)
 
 
@@ -174,27 +176,28 @@ def on_new_disks(checked: CheckedFile, kind: HostGroup) -> Sequence[str]:
     assumptions = []
     if pools:
         assumptions.append(
-            "new hosts join each pool of their cluster, with the same disks as its hosts"
+            "new hosts join every pool in their cluster, with the same disks as the existing hosts"
         )
     if any(pool.domain == "rack" for pool in pools):
         if keeps_present_hosts:
             assumptions.append(f"new hosts are all in rack {kind.rack}")
         else:
-            assumptions.append("new hosts are spread evenly over the racks of their pool")
+            assumptions.append("new hosts are spread evenly across their pool's racks")
     workloads = VmPlans(plan for plan in checked.vms if not plan.group.belongs_to_host)
     if len(workloads) < len(checked.vms):
         assumptions.append(
-            "no VMs belong to new hosts; give these a dom0 of that size if they need any"
+            "new hosts don't get VMs with belongs_to_host; if they need any, give them a dom0 of "
+            "the same size"
         )
     replicated = {entry.name for entry in checked.file.storage.local if entry.replication}
     if replicated:
-        assumptions.append("new hosts have the same replicated datastores as the present ones")
+        assumptions.append("new hosts have the same replicated datastores as the existing ones")
     volumes = volumes_of_groups(replace(checked, vms=workloads))
     local = {entry_of(volume.datastore, volume.host) for _, volume in volumes if volume.host}
     if not keeps_present_hosts and local - replicated:
         assumptions.append(
-            "VMs with local volumes count as if these were on shared storage; on local disks of "
-            "new hosts, they would not restart elsewhere"
+            "VMs with local volumes are treated as if they were on shared storage; on the new "
+            "hosts' local disks, they wouldn't restart elsewhere"
         )
     return assumptions
 

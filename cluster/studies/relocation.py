@@ -58,7 +58,7 @@ def relocation_of(
     """
     planned = [vm for vm in present.vms if not (vm.created_s or vm.spec.belongs_to_host)]
     if not planned:
-        raise InvalidInput(f"{present.name} has no VMs that could move")
+        raise InvalidInput(f"{present.name} doesn't have any VMs to move")
     old_file, new_file = files
     if new_file and new_file.content.has_design:
         _check_not_moved_already(planned, platform, new_file.content.origins.top.name)
@@ -90,8 +90,8 @@ def _check_not_moved_already(moving: Sequence[PlannedVm], design: Datacenter, fi
     there = {vm.spec.name for vm in design.vms}
     if all(vm.spec.name in there for vm in moving):
         raise InvalidInput(
-            f"--into: {file} is a design that has these VMs already; to see whether they fit, run "
-            f"fusion study {file}; to plan waves, give --into a copy without base and replaces"
+            f"--into: {file} is a design that already has these VMs; to see whether they fit, run "
+            f"fusion study {file}; to plan waves, pass --into a copy without base and replaces"
         )
 
 
@@ -150,6 +150,6 @@ def _waves(
     if earlier:
         notes.append(
             f"{format_names(earlier, 3)} {'moves' if len(earlier) == 1 else 'move'} earlier than "
-            "the table says, with VMs that a rule keeps on the same host"
+            "the table says, along with VMs that a rule keeps on the same host"
         )
     return chosen, notes

@@ -51,14 +51,14 @@ def _on_inherited_rules(platform: Datacenter, after: Datacenter) -> Iterator[str
     for cluster in after.clusters:
         if (rule := _memory_rule(cluster)) != before[cluster.name]:
             yield (
-                f"cluster {cluster.name} takes over the old memory rule ({rule}); give it a "
-                "memory_overcommit to choose another"
+                f"cluster {cluster.name} inherits the old memory rule ({rule}); set its "
+                "memory_overcommit to override this"
             )
 
 
 def _memory_rule(cluster: ClusterSpec) -> str:
     counted = "used" if cluster.counts_used_memory else "configured"
-    restarts = f", {cluster.restart_ratio:g} in failovers" if cluster.restart_ratio else ""
+    restarts = f", {cluster.restart_ratio:g} for failovers" if cluster.restart_ratio else ""
     return f"{counted} memory, ratio {ratio_of(cluster):g}{restarts}"
 
 
@@ -71,16 +71,19 @@ def _on_dom0(present: Datacenter, after: Datacenter) -> Iterator[str]:
     kept_bytes = min(host.dom0.memory_bytes for host in after.hosts)
     if used_bytes > kept_bytes:
         yield (
-            f"the present hosts use up to {format_size(used_bytes)} themselves, but the new ones "
-            f"keep only {format_size(kept_bytes)} (dom0)"
+            f"the existing hosts use up to {format_size(used_bytes)} for themselves, but the new "
+            f"ones reserve only {format_size(kept_bytes)} (dom0)"
         )
 
 
 def _on_disks(present: Datacenter, after: Datacenter) -> Iterator[str]:
     if any(store.other_bytes for array in present.arrays for store in array.datastores):
         yield (
-            "the data in use on a datastore moves with its volumes, in proportion to their sizes, "
-            "and adds to that in use on the new platform"
+            "a datastore's data moves with its volumes, in proportion to their sizes, and is "
+            "added to the space in use on the new platform"
         )
     if any(store.pool and not store.host for array in after.arrays for store in array.datastores):
-        yield "further hosts join each pool of their cluster, with the same disks as its hosts"
+        yield (
+            "additional hosts join every pool in their cluster, with the same disks as its other "
+            "hosts"
+        )

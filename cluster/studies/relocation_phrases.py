@@ -60,9 +60,9 @@ def headline(found: Relocation, tolerated: int | None) -> str:
     """
     vms, hosts = _vms(len(found.vms)), sum(each.hosts for each in found.destinations)
     which = "only host" if hosts == 1 else format_count(hosts, "host")
-    where = f"on the {which} of {found.datacenter.name}"
+    where = f"on the {which} in {found.datacenter.name}"
     if not hosts:
-        where = f"in {found.datacenter.name}, where no host is on"
+        where = f"in {found.datacenter.name}, where no hosts are powered on"
     if not found.fits:
         left_out = sum(len(each.vms) for each in found.left_out)
         return f"{left_out:,} of {vms} {'does' if left_out == 1 else 'do'} not fit {where}"
@@ -74,9 +74,7 @@ def headline(found: Relocation, tolerated: int | None) -> str:
     if found.survives:
         return f"{whose} {where}, even if any one host dies; {limit}"
     bad = [each.filled.cluster for each in found.destinations if not each.filled.survives]
-    return (
-        f"{whose} {where}, but {format_names(bad, _MOST_NAMED)} could not tolerate a host failure"
-    )
+    return f"{whose} {where}, but {format_names(bad, _MOST_NAMED)} can't tolerate a host failure"
 
 
 def details(found: Relocation, tolerated: int | None) -> Iterator[str]:
@@ -84,7 +82,7 @@ def details(found: Relocation, tolerated: int | None) -> Iterator[str]:
     no host may fail, and up to which wave there is room.
     """
     if found.survives and (losses := _more_losses(found)):
-        yield f"the VMs fit even after the failure of {losses}"
+        yield f"the VMs still fit after losing {losses}"
     for each in found.destinations:
         if each.left_out or not (each.filled.survives or tolerated == 0):
             yield f"{each.filled.cluster}: {_lacking(each, tolerated)}"
@@ -97,7 +95,7 @@ def details(found: Relocation, tolerated: int | None) -> Iterator[str]:
     good = _good_waves(found, tolerated)
     if 0 < good < len(found.steps):
         spare = "" if tolerated == 0 else ", even if any one host dies"
-        yield f"up to wave {found.steps[good - 1].wave.name}, all VMs fit{spare}"
+        yield f"all VMs fit up to wave {found.steps[good - 1].wave.name}{spare}"
 
 
 def _good_waves(found: Relocation, tolerated: int | None) -> int:
@@ -114,7 +112,7 @@ def _good_waves(found: Relocation, tolerated: int | None) -> int:
 def _lacking(found: Destination, tolerated: int | None) -> str:
     """Return what a cluster lacks for its VMs, or for the loss of a host."""
     if not found.like:
-        return "none of its hosts takes VMs"
+        return "none of its hosts can take VMs"
     if not found.left_out:
         return _without_spare(found)
     large, all_vms = found.too_large, "the others" if found.too_large else "all VMs"
@@ -142,8 +140,8 @@ def _without_spare(found: Destination) -> str:
     if found.more_with_a_spare is None:
         return why
     return (
-        f"{why}; with {_hosts(found.more_with_a_spare, found.like)}, a host failure can be "
-        "tolerated"
+        f"{why}; with {_hosts(found.more_with_a_spare, found.like)}, it could tolerate a host "
+        "failure"
     )
 
 
@@ -155,7 +153,7 @@ def _more_losses(found: Relocation) -> str:
     """Return which losses all clusters would survive besides that of any one host."""
     hosts = min((each.tolerated_hosts for each in found.destinations), default=0)
     racks = [each.any_rack_may_fail for each in found.destinations]
-    parts = [f"any {hosts} hosts at once"] if hosts > 1 else []
+    parts = [f"any {hosts} hosts at the same time"] if hosts > 1 else []
     if False not in racks and True in racks:
         parts.append("any rack")
     return " or ".join(parts)
@@ -166,38 +164,38 @@ def sentences(found: Relocation) -> Iterator[str]:
     about = found.remarks
     if about.restarting:
         yield (
-            f"{_vms(about.restarting)} cannot be migrated live, since the new CPUs lack features "
-            "of the present CPUs; shut them down for the move"
+            f"{_vms(about.restarting)} can't be live-migrated, because the new CPUs are missing "
+            "features of the current ones; shut them down for the move"
         )
     if about.slower:
         yield (
-            f"{_vms(about.slower)} will be slower at times, since the new cores have fewer MHz "
-            "than the vCPUs demand now"
+            f"{_vms(about.slower)} will sometimes be slower, because the new cores provide fewer "
+            "MHz than the vCPUs currently demand"
         )
     if about.networks:
         networks = format_names(about.networks, _MOST_NAMED)
-        yield f"no new host has {networks}; create what is missing before the move"
+        yield f"none of the new hosts has {networks}; create the missing networks before the move"
     if about.bound:
         are = "is" if about.bound == 1 else "are"
         yield (
-            f"{_vms(about.bound)} {are} tied to certain hosts; name new hosts if the restriction "
-            "is still needed"
+            f"{_vms(about.bound)} {are} tied to specific hosts; specify new hosts if you still "
+            "need that restriction"
         )
     if about.renamed:
         have = "has a name" if about.renamed == 1 else "have names"
         yield (
             f"{_vms(about.renamed)} {have} already in use on the new platform; if they are the "
-            "same VMs, leave them out of one file, or they count twice"
+            "same VMs, remove them from one file so they aren't counted twice"
         )
     if about.off:
-        need = "is off and needs" if about.off == 1 else "are off and need"
-        yield f"{_vms(about.off)} {need} only space for disks"
+        need = "is powered off and needs" if about.off == 1 else "are powered off and need"
+        yield f"{_vms(about.off)} {need} only disk space"
     moved, replicas = {each.name for each in found.vms}, Replicas(found.datacenter)
     specs = (vm.spec for vm in found.datacenter.vms if vm.spec.name in moved)
     if local := sum(bool(vm.local_host) and not replicas.interval_s(vm) for vm in specs):
         yield (
-            f"{_vms(local)} can run on one new host only, whose local datastore was chosen by its "
-            "name or its space alone"
+            f"{_vms(local)} can run on only one new host, whose local datastore was chosen by "
+            "name or by free space alone"
         )
     obstacles = (each.filled.obstacle for each in found.destinations)
     if found.missing_copies and not any(it and it.lack is Lack.COPY for it in obstacles):
@@ -206,10 +204,13 @@ def sentences(found: Relocation) -> Iterator[str]:
     full = [each for each in found.datastores if each.overcommit > 1]
     if full:
         most = format_filling(full[0].overcommit)
-        yield f"{full[0].name} could fill up: its volumes may grow to {most} of its size"
+        yield f"{full[0].name} could fill up: its volumes can grow to {most} of its size"
     if found.without_room:
         stopped = sum(len(each.vms) for each in found.without_room)
-        yield f"{_vms(stopped)} of {found.datacenter.name} find no host there even now"
+        yield (
+            f"{_vms(stopped)} already in {found.datacenter.name} can't be placed even before the "
+            "move"
+        )
 
 
 def _vms(count: int) -> str:

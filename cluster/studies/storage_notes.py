@@ -43,7 +43,7 @@ def blocking_racks(datacenter: Datacenter) -> Iterator[str]:
     rack_of = {host.name: host.rack for host in datacenter.hosts}
     for name, spec in datacenter.pools.items():
         if found := _blocking_rack(spec, rack_of):
-            yield f"without rack {found[0]}, pool {name} can block VMs; {found[1]}"
+            yield f"without rack {found[0]}, pool {name} could block VMs; {found[1]}"
 
 
 def _blocking_rack(pool: PoolSpec, rack_of: Mapping[str, str]) -> tuple[str, str] | None:
@@ -52,9 +52,9 @@ def _blocking_rack(pool: PoolSpec, rack_of: Mapping[str, str]) -> tuple[str, str
     monitors = Counter(rack_of[host] for host in pool.monitors)
     spare = pool.copies - pool.minimum
     least = max(pool.least_domains, MONITORS)
-    lack = f"its copies and its quorum need {least} racks, and domain: rack" * (len(hosts) < least)
+    lack = f"its copies and quorum need {least} racks and domain: rack" * (len(hosts) < least)
     if len(hosts) == 2:
-        lack += "; a stretched cluster is not modelled"
+        lack += "; stretched clusters aren't modelled"
     if len(hosts) == 1 or spare < 1:
         return None
     for rack, number in hosts.items():

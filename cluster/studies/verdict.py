@@ -48,7 +48,7 @@ def verdict_of(results: Sequence[Compared]) -> Verdict | None:
         if _without_host(each) > fewest
     ]
     if len(complete) == 1:
-        return Verdict(f"{complete[0].variant.name} finds a host for the most VMs", others)
+        return Verdict(f"{complete[0].variant.name} places the most VMs", others)
     for name, less in _LESS.items():
         if any(name not in each.measures for each in complete):
             continue
@@ -92,16 +92,16 @@ def _of_sizes(results: Sequence[Compared]) -> Verdict:
     worst = max(results, key=lambda each: _value(each, "ready_share"))
     waits = _value(worst, "ready_share")
     caveat = (
-        f"CPU ready time reaches {format_share(waits)}, with {worst.variant.name}"
+        f"CPU ready time reaches {format_share(waits)} with {worst.variant.name}"
         if waits
-        else "the CPU demand of all running VMs is met"
+        else "all running VMs get the CPU they demand"
     )
     if not full:
-        return Verdict(f"all VMs find a host in all {len(results):,} variants", [caveat])
+        return Verdict(f"all VMs fit in all {len(results):,} variants", [caveat])
     nearest = min(full, key=_without_host)
     return Verdict(
-        f"VMs find no host in {len(full):,} of {len(results):,} variants, the fewest "
-        f"({_without_host(nearest):,}) with {nearest.variant.name}",
+        f"some VMs don't fit in {len(full):,} of {len(results):,} variants; the closest of these "
+        f"is {nearest.variant.name}, with {format_count(_without_host(nearest), 'VM')} left over",
         [caveat],
     )
 

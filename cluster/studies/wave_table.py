@@ -61,12 +61,14 @@ def parse_waves(written: str) -> int | Path:
     if not text.isdecimal():
         if not Path(text).is_file():
             raise InvalidInput(
-                f"--waves: {written!r} is neither a number of waves nor a file; write for example "
-                "4, or name a table with the columns VM and wave"
+                f"--waves: {written!r} is neither a number of waves nor a file; use a number such "
+                "as 4, or a table with the columns VM and wave"
             )
         return Path(text)
     if not 1 <= int(text[:9]) <= MOST_WAVES:
-        raise InvalidInput(f"--waves: {text[:12]} is not possible; write 1 to {MOST_WAVES}")
+        raise InvalidInput(
+            f"--waves: {text[:12]} is out of range; it must be between 1 and {MOST_WAVES}"
+        )
     return int(text)
 
 
@@ -83,26 +85,26 @@ def read_waves(path: Path, vms: Sequence[str]) -> WaveTable:
         if len(found) > 1:
             raise InvalidInput(
                 f"{row.place('vm')}: {row.text('vm')!r} could be "
-                f"{format_names([vm.name for vm in found], _MOST_NAMED)}; write the whole name"
+                f"{format_names([vm.name for vm in found], _MOST_NAMED)}; use the full name"
             )
         wave = spelt.setdefault(_wave(row).casefold(), _wave(row))
         if not found:
             unknown.append(row.text("vm"))
         elif wave_of.setdefault(found[0].name, wave) != wave:
             raise InvalidInput(
-                f"{row.place('wave')}: {found[0].name} is in wave {wave_of[found[0].name]} as "
-                "well; leave one out"
+                f"{row.place('wave')}: {found[0].name} is also in wave {wave_of[found[0].name]}; "
+                "remove one of the rows"
             )
     names = list(dict.fromkeys(wave_of.values()))
     if not names:
-        raise InvalidInput(f"{path}: none of its rows names a VM of the estate and a wave")
+        raise InvalidInput(f"{path}: no row has both a VM from the estate and a wave")
     if len(names) > MOST_WAVES:
-        raise InvalidInput(f"{path}: there are {len(names):,} waves; at most {MOST_WAVES} are read")
+        raise InvalidInput(f"{path}: there are {len(names):,} waves; the limit is {MOST_WAVES}")
     names.sort(key=_order)  # equal ones stay in the order of the table
     notes = []
     if unknown:
         notes.append(
-            f"{path.name} names {format_count(len(unknown), 'VM')} that the estate does not have: "
+            f"{path.name} lists {format_count(len(unknown), 'VM')} not found in the estate: "
             f"{format_names(unknown, _MOST_NAMED)}"
         )
     return WaveTable(names, wave_of, notes)
@@ -129,7 +131,7 @@ def _rows(path: Path) -> Iterator[Row]:
         table = table_of(sheet, _COLUMNS)
         if table.columns.keys() != _COLUMNS.names.keys():
             raise InvalidInput(
-                f"{sheet.title}: there are no columns VM and wave; name them so in the first row"
+                f"{sheet.title}: expected the columns VM and wave; put those names in the first row"
             )
         for row in table.rows():
             if row.text("vm") and _wave(row):

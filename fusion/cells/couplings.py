@@ -135,7 +135,7 @@ def filling_datastores(layout: Layout) -> Iterator[set[str]]:
 COUPLINGS: Mapping[Coupling, str] = {
     services: "services",
     boot_needs: "boot_needs",
-    manager_vms: "the VMs of vrm.vms",
+    manager_vms: "the VMs in vrm.vms",
     shared_volumes: "shared volumes",
     traffic: "traffic between VMs",
     switch_settings: "port mirrors or security rules",

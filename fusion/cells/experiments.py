@@ -66,12 +66,12 @@ def _smallest_part(experiment: Experiment, datacenter: Datacenter) -> EstatePart
     if experiment.random_faults:
         raise _NeedsWhole("the faults are random")
     if not experiment.conditions:
-        raise _NeedsWhole("no condition names a service or VM")
+        raise _NeedsWhole("no condition refers to a service or VM")
     epilogue_s = longest_epilogue_s(experiment, datacenter)
     lasts_s = experiment.settle_s + experiment.duration_s + epilogue_s
     cells = cells_of(datacenter, lasts_s)
     if len(cells) == 1:
-        raise _NeedsWhole(f"they are joined by {joined_by(datacenter, lasts_s)}")
+        raise _NeedsWhole(f"they are linked by {joined_by(datacenter, lasts_s)}")
     needs = _Needs(datacenter, FaultReach(datacenter, cells))
     for condition in (*experiment.conditions, *experiment.aborts):
         needs.add_condition(condition)
@@ -81,11 +81,11 @@ def _smallest_part(experiment: Experiment, datacenter: Datacenter) -> EstatePart
         needs.add_order(order)
     part = needs.part()
     if not part.left_out:
-        raise _NeedsWhole("the experiment concerns all of them")
+        raise _NeedsWhole("the experiment involves all of them")
     extracted = only_clusters(datacenter, part.clusters, part.arrays)
     needs.check_selectors(extracted)
     if _is_sure_to_hit_manager(experiment, extracted):
-        raise _NeedsWhole("the experiment hits a VM of the VRM (vrm.vms)")
+        raise _NeedsWhole("the experiment hits a VRM VM (vrm.vms)")
     return part
 
 
@@ -114,14 +114,16 @@ class _Needs:
         vms = asked_vms(condition, self._datacenter) if is_named else set()
         vms.difference_update(self._parties.guest_clusters)
         if not vms:
-            raise _NeedsWhole(f"the condition on {condition.figure} names no service or VM")
+            raise _NeedsWhole(
+                f"the condition on {condition.figure} doesn't refer to a service or VM"
+            )
         self._add_cells(PartyRole.VM, [*vms])
 
     def add_fault(self, fault: PlannedFault) -> None:
         spec = fault.kind.spec
         if spec.extent not in (Extent.TARGET, Extent.PROCESS):
-            raise _NeedsWhole(f"a fault {fault.kind} also stops other hosts")
-        what = f"the fault {fault.name}"
+            raise _NeedsWhole(f"the {fault.kind} fault also stops other hosts")
+        what = f"fault {fault.name}"
         ends = [self._select(fault.targets, spec.targets, what)]
         if fault.peers is not None:
             ends.append(self._select(fault.peers, ENDS, what))
@@ -150,7 +152,7 @@ class _Needs:
             found = _matches(selector, roles, parties)
             is_same = selector.depends_on_run or found == _matches(selector, roles, self._parties)
             if not (found and is_same):
-                raise _NeedsWhole("a target is in none of the clusters that the experiment needs")
+                raise _NeedsWhole("a target is outside the clusters that the experiment needs")
 
     def _add_roll(self, command: OrderedCommand) -> None:
         patterns, clusters = command.rolled_hosts, command.rolled_clusters
@@ -169,7 +171,7 @@ class _Needs:
             raise _NeedsWhole(f"the targets of {what} are chosen at random")
         found = _matches(selector, roles, self._parties)
         if not found:
-            raise _NeedsWhole(f"the targets of {what} don't exist at the launch")
+            raise _NeedsWhole(f"the targets of {what} don't exist at launch")
         self._selectors.append((selector, roles))
         if selector.depends_on_run:
             return self._stand_ins(selector, roles)

@@ -27,11 +27,11 @@ def why_spread(
     """Return a clause if the ``run`` of an experiment in ``part`` would affect other clusters."""
     fails_in_epilogue = any(fate.vm in whole.manager.vms for fate in run.late_fates)
     if fails_in_epilogue or hits_manager(run, whole):
-        return "a VM of the VRM (vrm.vms) went down"
+        return "a VRM VM (vrm.vms) went down"
     if array_loads:
         sides = [only_clusters(whole, clusters) for clusters in (part.clusters, part.left_out)]
         if SharedArrays(sides).is_any_busy([array_loads]):
-            return "guests made an array busy that other clusters use"
+            return "guests put a heavy load on an array that other clusters use"
     return ""
 
 

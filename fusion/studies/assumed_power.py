@@ -52,11 +52,11 @@ def sentences_on(without: int, assumed: int, hosts: int) -> Iterator[str]:
     """
     if without:
         yield (
-            f"{without:,} of {hosts:,} hosts have no power curve, so their energy use is unknown; "
-            "write their CPU generation, such as power: icelake"
+            f"{without:,} of {hosts:,} hosts don't have a power curve, so their energy use is "
+            "unknown; specify their CPU generation, such as power: icelake"
         )
     if assumed:
         yield (
-            f"{assumed:,} of {hosts:,} hosts have an assumed power curve, typical of servers with "
-            "their CPU type"
+            f"{assumed:,} of {hosts:,} hosts use an estimated power curve, typical for their CPU "
+            "type"
         )

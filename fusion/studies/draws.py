@@ -52,13 +52,13 @@ def why_all_equal(estate: Estate) -> str:
     """
     kind = alike(estate)
     if estate.vms and np.bincount(kind).max() == 1:
-        return "no two VMs of a cluster have the same number of vCPUs"
+        return "no two VMs in a cluster have the same number of vCPUs"
     distinct = kind
     for column in (estate.load.sources(), estate.vm_starts_s, estate.vm_ends_s):
         values, of_vm = np.unique(column, return_inverse=True)
         _, distinct = np.unique(distinct * len(values) + of_vm, return_inverse=True)
     if distinct.max(initial=0) == kind.max(initial=0):
-        return "VMs of one size have the same load"
+        return "VMs of the same size have the same load"
     return ""
 
 

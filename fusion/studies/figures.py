@@ -52,55 +52,55 @@ def _price(value: float) -> str:
 
 #: In the order of tables; the keys are those of JSON documents and CSV files.
 FIGURES: dict[str, Figure] = {
-    "energy_kwh": Figure("Energy", "ENERGY", "energy of the hosts, times the PUE", _kwh),
-    "hosts_on": Figure("Hosts on", "HOSTS ON", "mean number of hosts that are on", _mean),
+    "energy_kwh": Figure("Energy", "ENERGY", "host energy use, multiplied by the PUE", _kwh),
+    "hosts_on": Figure("Hosts on", "HOSTS ON", "average number of hosts powered on", _mean),
     "cpu_utilisation": Figure(
-        "CPU utilisation", "CPU", "CPU utilisation of the hosts that are on", format_share
+        "CPU utilisation", "CPU", "CPU utilisation of powered-on hosts", format_share
     ),
-    "migrations": Figure("Migrations", "MIGRATIONS", "live migrations that began", _count),
+    "migrations": Figure("Migrations", "MIGRATIONS", "live migrations started", _count),
     "ready_share": Figure(
         "CPU ready", "CPU READY", "share of the VMs' CPU demand that was not met", format_share
     ),
     "slatah": Figure(
-        "Full hosts", "SLATAH", "share of the time in which a host's CPU is saturated", format_share
+        "Full hosts", "SLATAH", "share of time that a host's CPU is saturated", format_share
     ),
     "pdm": Figure(
-        "Lost by migration",
+        "Lost to migration",
         "PDM",
-        "share of their CPU demand that VMs lose through migrations",
+        "share of the VMs' CPU demand lost to migrations",
         format_share,
     ),
-    "slav": Figure("SLA violation", "SLAV", "full hosts × lost by migration", _tiny),
-    "esv": Figure("Energy × SLA violation", "ESV", "lower is better in both", _tiny),
+    "slav": Figure("SLA violation", "SLAV", "full hosts × lost to migration", _tiny),
+    "esv": Figure("Energy × SLA violation", "ESV", "lower is better for both", _tiny),
     "response_p50_s": Figure(
         "Median response time",
         "LATENCY P50",
-        "including the wait for a core",
+        "including time spent waiting for a core",
         _time,
     ),
     "response_p95_s": Figure(
         "Response time, p95",
         "LATENCY P95",
-        "including the wait for a core",
+        "including time spent waiting for a core",
         _time,
     ),
     "response_p99_s": Figure(
         "Response time, p99",
         "LATENCY P99",
-        "including the wait for a core",
+        "including time spent waiting for a core",
         _time,
     ),
     "response_on_full_hosts": Figure(
         "Operations on full hosts",
         "ON FULL HOSTS",
-        "share of operations on saturated hosts, whose response time is a lower bound",
+        "share of operations on saturated hosts, where the response time shown is a minimum",
         format_share,
     ),
     "income": Figure("Income", "INCOME", "what customers pay, less credits", _price),
     "energy_price": Figure(
-        "Energy cost", "ENERGY COSTS", "including the overhead of the building (PUE)", _price
+        "Energy cost", "ENERGY COSTS", "including facility overhead (PUE)", _price
     ),
-    "co2_kg": Figure("CO2 emissions", "CO2", "including the overhead of the building (PUE)", _kg),
+    "co2_kg": Figure("CO2 emissions", "CO2", "including facility overhead (PUE)", _kg),
 }
 
 #: Energy and its costs, which are shown together.

@@ -12,7 +12,7 @@ from fusion.health.vm_fates.words import reason_for
 from fusion.studies.pool_losses import PoolLoss
 
 #: Reason for a VM that has no room as the VMs are placed, in a cluster with automatic DRS.
-DRS_MAY_HELP = f"{reason_for(Cause.NO_ROOM)}; DRS may make room"
+DRS_MAY_HELP = f"{reason_for(Cause.NO_ROOM)}; DRS may free up capacity"
 
 
 class Lack(StrEnum):

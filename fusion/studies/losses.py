@@ -187,7 +187,7 @@ class Losses:
     def _without_disks(self, gone: frozenset[str], lost: Sequence[int]) -> dict[str, _Down]:
         """Return the VMs with a volume on the arrays and datastores that are ``gone``."""
         sharing = {
-            vm: _without_storage(f"the shared volume of {each.name} is on {place}", place)
+            vm: _without_storage(f"{each.name}'s shared volume is on {place}", place)
             for each in self._datacenter.guest_clusters
             if (place := _lost_place([each.volume], gone))
             for vm in each.vms
@@ -213,9 +213,9 @@ class Losses:
             standbys = self._launch.standbys.row_of
             reset = {rows[vm] for rows in (row_of, standbys) for vm in armed if vm in rows}
             reset = reset.difference(lost)
-            resets = ", and the watchdog resets its hosts with HA VMs" if reset else ""
+            resets = ", and the watchdog resets the hosts that have HA VMs" if reset else ""
             advice = more_votes(self._datacenter, cluster, missing)
-            text, down = f"cluster {cluster} loses its quorum{resets}; {advice}", reset.union(lost)
+            text, down = f"cluster {cluster} loses quorum{resets}; {advice}", reset.union(lost)
             cause = _Down(text, reason_for(Cause.NO_QUORUM, f"cluster {cluster}"), Lack.QUORUM)
             why |= {vm.name: cause for vm in vms if row_of[vm.name] in down}
         return why
@@ -228,7 +228,7 @@ class Losses:
         if not named or not not_running.issuperset(own):
             return {}
         without = " and ".join(own or named)
-        text = f"management is down without {without}; add a VM elsewhere to vrm.vms"
+        text = f"management is down without {without}; add a VM that runs elsewhere to vrm.vms"
         return {vm.name: _Down(text, reason_for(Cause.MANAGEMENT), Lack.MANAGEMENT) for vm in vms}
 
     def _is_protected(self, vm: VmSpec) -> bool:

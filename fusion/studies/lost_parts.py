@@ -41,13 +41,15 @@ def lost_parts(written: str, datacenter: Datacenter) -> list[LostPart]:
     number = comb(len(several[0]), len(words)) if alike else prod(map(len, several))
     if number > MOST_LOSSES:
         raise InvalidInput(
-            f"{written} stands for {number:,} failures, but at most {MOST_LOSSES:,} are possible; "
-            "name one of the parts"
+            f"{written} expands to {number:,} failures, but the limit is {MOST_LOSSES:,}; specify "
+            "one of the parts by name"
         )
     chosen = combinations(several[0], len(words)) if alike else product(*several)
     found = [_joined(each) for each in chosen if len(set(each)) == len(each)]
     if not found:
-        raise InvalidInput(f"{written}: there are not so many; leave one of the parts out")
+        raise InvalidInput(
+            f"{written}: the datacenter doesn't have that many; remove one of the parts"
+        )
     return found
 
 
@@ -67,25 +69,27 @@ def _parts_of(written: str, datacenter: Datacenter) -> list[LostPart]:
         raise InvalidInput(f"{written}: {SINGLE_DISKS}, host:any")
     if not colon or not name or kind not in known:
         raise InvalidInput(
-            f"{written!r} does not name a part; write "
-            f"{', '.join(f'{each}:NAME' for each in known)}, or any in place of the name"
+            f"{written!r} is not a valid part; use "
+            f"{', '.join(f'{each}:NAME' for each in known)}, or any instead of the name"
         )
     parts = known[kind]
     on_hosts = [each.name for each in datacenter.arrays if each.on_hosts]
     if kind == "array" and on_hosts and (name in on_hosts or not parts):
         raise InvalidInput(
-            f"{written}: pools and local datastores are no arrays, and fail with their hosts; "
-            "write host:any, or datastore:NAME for the VMs that depend on one"
+            f"{written}: pools and local datastores aren't arrays, and go down with their hosts; "
+            "use host:any, or datastore:NAME for the VMs that depend on one"
         )
     if not parts:
-        raise InvalidInput(f"{written}: the datacenter has no {kind}s{_REMEDY.get(kind, '')}")
+        raise InvalidInput(
+            f"{written}: the datacenter doesn't have any {kind}s{_REMEDY.get(kind, '')}"
+        )
     if name == ANY and ANY not in parts:
         return list(parts.values())
     hosts = [host.name for host in datacenter.hosts] if kind in _WITH_DOMAINS else []
     matching = [parts[each] for each in HostNames(hosts).among(parts).select(name)]
     if not matching:
         first = ", ".join(list(parts)[:3])
-        raise InvalidInput(f"{written}: there is no such {kind}; there is for example {first}")
+        raise InvalidInput(f"{written}: no such {kind}; try {first}, for example")
     return [replace(_joined(matching), name=written)] if WILDCARD.search(name) else matching
 
 

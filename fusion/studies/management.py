@@ -11,7 +11,7 @@ from fusion.spec import Datacenter, Manager
 MANAGEMENT = "management"
 
 #: Reason and remedy for a cluster in which one host has all VMs of the VRM.
-ONE_HOST = "management is down, and HA restarts nothing; vrm.vms needs a VM on another host"
+ONE_HOST = "management is down, so HA doesn't restart anything; vrm.vms needs a VM on another host"
 
 
 def needed_vms(manager: Manager) -> tuple[str, ...]:

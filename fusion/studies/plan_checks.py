@@ -31,7 +31,7 @@ def checked(plan: object, estate: Estate) -> Plan:
     rows or times that are not possible.
     """
     if not isinstance(plan, Plan):
-        raise InvalidInput(f"the policy returned {plan!r:.60}; a Plan is needed")
+        raise InvalidInput(f"the policy returned {plan!r:.60}; expected a Plan")
     vms = _rows(plan.vms, "VM", estate.vms)
     return Plan(
         vms=vms,
@@ -49,13 +49,12 @@ def _rows(values: Any, noun: str, count: int) -> Ints:
         return np.zeros(0, dtype=np.int64)
     if rows.ndim != 1 or rows.dtype.kind not in "iu":
         raise InvalidInput(
-            f"the plan of the policy has {rows.dtype} of shape {rows.shape} in place of rows of "
-            f"{noun}s"
+            f"the policy's plan has {rows.dtype} of shape {rows.shape} instead of {noun} rows"
         )
     if rows.min() < 0 or rows.max() >= count:
         wrong = rows[(rows < 0) | (rows >= count)][0]
         raise InvalidInput(
-            f"the plan of the policy has {noun} {wrong}; there are {noun}s 0 to {count - 1}"
+            f"the policy's plan refers to {noun} {wrong}; valid {noun}s are 0 to {count - 1}"
         )
     return rows
 
@@ -66,9 +65,8 @@ def _times(values: Any, name: str, count: int) -> Floats | None:
     times_s = np.asarray(values)
     if times_s.shape != (count,) or times_s.dtype.kind not in "iuf":
         raise InvalidInput(
-            f"the plan of the policy has {name} of shape {times_s.shape} for "
-            f"{format_count(count, 'VM')}"
+            f"the policy's plan has {name} of shape {times_s.shape} for {format_count(count, 'VM')}"
         )
     if not (np.isfinite(times_s) & (times_s >= 0)).all():
-        raise InvalidInput(f"the plan of the policy has {name} that are not times")
+        raise InvalidInput(f"the policy's plan has {name} that aren't valid times")
     return times_s

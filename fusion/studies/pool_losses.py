@@ -67,14 +67,14 @@ class PoolLoss:
             parts.append(f"blocks {format_count(self.blocked_vms, 'VM')} {_until(self.blocked_s)}")
         if self.stalled_vms:
             vms = format_count(self.stalled_vms, "VM")
-            parts.append(f"stalls the disks of {vms} for {format_duration(self.stall_s)}")
+            parts.append(f"stalls disk I/O on {vms} for {format_duration(self.stall_s)}")
         if self.rebuilt_s is not None:
             parts.append(
-                f"the rebuild fits ({format_percent(self.filling or 0.0)} full), and ends after "
-                f"{format_duration(round(self.rebuilt_s))}"
+                f"the rebuild fits ({format_percent(self.filling or 0.0)} full) and finishes "
+                f"after {format_duration(round(self.rebuilt_s))}"
             )
         else:
-            stays = "" if self.blocked_s is None else ", so it stays degraded until a repair"
+            stays = "" if self.blocked_s is None else ", so it stays degraded until it is repaired"
             parts.append(self.why_no_rebuild + stays)
         return f"pool {self.pool}: {'; '.join(parts)}"
 
@@ -187,7 +187,8 @@ class _Trials:
     def _why(self, cause: str, lasts_s: float) -> str:
         if self.is_local:
             why = Reason(
-                f"the disks are on the local datastore {self._name}, until its host returns"
+                f"the disks are on local datastore {self._name}, which is unavailable until its "
+                "host comes back"
             )
             why.brief = "local disks"
             return why
@@ -196,5 +197,5 @@ class _Trials:
 
 def _until(lasts_s: float | None) -> str:
     if lasts_s is None or lasts_s == inf:
-        return "until a repair"
-    return f"for {format_duration(round(lasts_s))}, until a rebuild"
+        return "until it is repaired"
+    return f"for {format_duration(round(lasts_s))}, until it is rebuilt"

@@ -35,7 +35,7 @@ def resized(estate: Estate, values: Mapping[str, float]) -> Estate:
 def count_of(name: str, value: float) -> int:
     """Return a number of hosts or VMs. Raises ``InvalidInput``."""
     if not (1 <= value <= _MOST and value == int(value)):
-        raise InvalidInput(f"{name}: {value:g} is not possible; write a whole number from 1")
+        raise InvalidInput(f"{name}: {value:g} is not valid; it must be a whole number, 1 or more")
     return int(value)
 
 
@@ -76,7 +76,7 @@ def _with_pools(estate: Estate, originals: Sequence[str]) -> Estate:
         pool = old.on({host: domain_of[its] for host, its in pairs if its in domain_of})
         if len(pool.spec.hosts) < len(domain_of) and not pool.suffices(0):
             why = pool.trouble(pool.worst())
-            raise InvalidInput(f"hosts: with {estate.hosts:,}, {why}; write more")
+            raise InvalidInput(f"hosts: with {estate.hosts:,}, {why}; use more hosts")
         pools.append(pool)
         disk_hosts |= dict.fromkeys(pool.spec.hosts, pool.title)
     return estate.changed(pools=pools, disk_hosts=disk_hosts)
@@ -86,8 +86,7 @@ def _with_vms(estate: Estate, count: int) -> Estate:
     """Return ``estate`` with so many VMs. Copies come last, and the policy chooses their hosts."""
     if not estate.vms:
         raise InvalidInput(
-            "vms: the datacenter has no VMs that start, of which there could be more; write some "
-            "into the file"
+            "vms: the datacenter doesn't have any running VMs to scale; add some to the file"
         )
     sizes, group, load = estate.vm_sizes, estate.vm_group, estate.load.expected_mhz()
     entry = estate.vm_entry

@@ -52,7 +52,9 @@ def parse_vary(written: str) -> tuple[str, tuple[float, ...]]:
     """
     name, equals, values = (part.strip() for part in written.partition("="))
     if not (name and equals and values):
-        raise InvalidInput(f"{written!r} has no values; write for example threshold=0.6..0.9")
+        raise InvalidInput(
+            f"{written!r} doesn't specify any values; for example, threshold=0.6..0.9"
+        )
     found = [value for part in values.split(",") for value in _values(part.strip(), written)]
     return name.replace("-", "_"), tuple(dict.fromkeys(found))
 
@@ -65,12 +67,12 @@ def _values(part: str, written: str) -> list[float]:
     digits = min(first.as_tuple().exponent, last.as_tuple().exponent, 0)
     step = _number(ranged["step"], written) if ranged["step"] else Decimal(1).scaleb(int(digits))
     if step <= 0 or last < first:
-        raise InvalidInput(f"{written}: {part} has no values; write the lower one first")
+        raise InvalidInput(f"{written}: {part} is an empty range; put the lower value first")
     count = int((last - first) / step) + 1
     if count > MOST_VARIANTS:
         raise InvalidInput(
-            f"{written}: {part} has {count:,} values, but at most {MOST_VARIANTS} are possible; "
-            f"write a step, such as {first}..{last}:{(last - first) / 10}"
+            f"{written}: {part} has {count:,} values, but the limit is {MOST_VARIANTS}; add a "
+            f"step, such as {first}..{last}:{(last - first) / 10}"
         )
     return [float(first + step * number) for number in range(count)]
 
@@ -81,7 +83,7 @@ def _number(text: str, written: str) -> Decimal:
     except InvalidOperation:
         number = Decimal("nan")
     if not number.is_finite():
-        raise InvalidInput(f"{written}: {text!r} is not a number; write for example 0.6..0.9")
+        raise InvalidInput(f"{written}: {text!r} is not a number; for example, 0.6..0.9")
     return number
 
 
@@ -99,7 +101,7 @@ def variants(
         if name not in SIZES and not any(name in parameters[policy] for policy in policies):
             known = {each for policy in policies for each in parameters[policy]}
             raise InvalidInput(
-                f"{name} is not a parameter of {', '.join(policies)}; there are "
+                f"{name} is not a parameter of {', '.join(policies)}; available: "
                 f"{', '.join([*sorted(known), *SIZES])}"
             )
     found = []
@@ -112,5 +114,7 @@ def variants(
             for values in product(*own.values())
         ]
     if len(found) > MOST_VARIANTS:
-        raise InvalidInput(f"{len(found):,} variants are too many; compare at most {MOST_VARIANTS}")
+        raise InvalidInput(
+            f"too many variants: {len(found):,}; you can compare at most {MOST_VARIANTS}"
+        )
     return found

@@ -44,7 +44,7 @@ def answers_page(name: str, found: Answers, command: str, versions: Mapping[str,
         section("Fewest hosts", _fewest(found.fewest), _conditions(found))
         if found.fewest is not None
         else None,
-        section("Power of new hosts", _replaced(found.fewest, found.replaced), "on average")
+        section("Power draw with new hosts", _replaced(found.fewest, found.replaced), "on average")
         if found.fewest is not None and found.replaced
         else None,
         section("Room for more VMs", _headroom(found.headroom), f"{found.limits}")
@@ -55,13 +55,13 @@ def answers_page(name: str, found: Answers, command: str, versions: Mapping[str,
         else None,
         _too_large(found.too_large) if found.too_large is not None else None,
         basis_section(found.basis),
-        section("To repeat it", provenance(command, versions)),
+        section("To reproduce", provenance(command, versions)),
         more_style=style(),
     )
 
 
 def _conditions(found: Answers) -> str:
-    new = "new hosts in place of the present ones" if found.new_hosts else ""
+    new = "new hosts replace the existing ones" if found.new_hosts else ""
     return "; ".join(filter(None, (new, f"{found.limits}")))
 
 
@@ -97,7 +97,7 @@ def _fewest(found: Sequence[FewestHosts]) -> Markup:
             each.cluster,
             f"{each.hosts:,}",
             *(
-                "more than there are" if count is None else f"{count:,}"
+                "more than available" if count is None else f"{count:,}"
                 for count in (each.enough, each.with_a_spare)
             ),
             "; ".join([resource_name(each.limit), *each.disks, *each.disks_with_spares]),
@@ -121,8 +121,8 @@ def _replaced(found: Sequence[FewestHosts], replaced: Mapping[str, Replacement])
         for each in found
         if (power := replaced.get(each.cluster))
     ]
-    headings = ("Cluster", "#Enough new hosts", "#With N+1 reserve", "#Present hosts")
-    return grid("Power of new hosts", headings, rows)
+    headings = ("Cluster", "#New hosts needed", "#With N+1 reserve", "#Current hosts")
+    return grid("Power draw with new hosts", headings, rows)
 
 
 def _headroom(found: Sequence[Headroom]) -> Markup:
@@ -138,7 +138,7 @@ def _headroom(found: Sequence[Headroom]) -> Markup:
         for each in found
         for request in (each.size.example.request,)
     ]
-    headings = ("Size", "Like", "Cluster", "#More fit", "#With N+1 reserve", "Then")
+    headings = ("Size", "Based on", "Cluster", "#Additional VMs", "#With N+1 reserve", "Limited by")
     return grid("Room for more VMs", headings, rows)
 
 
@@ -173,7 +173,7 @@ def _too_large(answer: TooLarge) -> Markup:
     if answer.found.constant:
         note += "; but all loads are constant, so peaks are unknown"
     if answer.found.assumed:
-        note += f"; {answer.found.assumed:,} VMs have no load that was measured over time"
+        note += f"; {answer.found.assumed:,} VMs don't have a load measured over time"
     return section("Oversized VMs", content, note)
 
 

@@ -42,9 +42,9 @@ def key(course: TimeSeries) -> Markup:
     each = format_count(course.hosts_per_row, "host")
     return element(
         "span",
-        f"a row is {each}; 0 %",
+        f"{each} per row; 0 %",
         element("i", class_="ramp"),
-        "100 % busy; no colour: off",
+        "100 % busy; blank: powered off",
         class_="keyed",
     )
 

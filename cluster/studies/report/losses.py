@@ -31,9 +31,11 @@ def loss_verdict(written: str, losses: Sequence[Loss]) -> Markup:
         answer, details = f"Without {fate}", harms
     elif fatal:
         answer = f"{fatal:,} of {len(losses):,} failures ({written}) would leave VMs down"
-        details = [f"the worst is {fate}", *harms]
+        details = [f"worst case: {fate}", *harms]
     else:
-        answer = f"After each of {len(losses):,} failures ({written}), all VMs find another host"
+        answer = (
+            f"In all {len(losses):,} failures ({written}), every VM can restart on another host"
+        )
         details = harms
     sentences = [element("span", f"{capitalised(each)}.") for each in details]
     hue = "fail" if fatal else "inconclusive" if harms else "pass"
@@ -72,8 +74,8 @@ def _harmless_table(losses: Sequence[Loss]) -> Markup | None:
         (loss.what, f"{loss.vms:,}", *_loads(loss), "; ".join(_details(loss)))
         for loss in losses[:_MOST_ROWS]
     ]
-    headings = ("Lost", "#VMs", *_LOADS, "Remarks")
-    title = "Failures that leave no VM down"
+    headings = ("Lost", "#VMs", *_LOADS, "Notes")
+    title = "Failures that don't leave any VMs down"
     return folded_table(title, _count(losses), headings, rows, least=_MOST_UNFOLDED)
 
 
@@ -85,13 +87,13 @@ def _cluster_table(clusters: Sequence[ClusterLosses]) -> Markup | None:
         (each.cluster, *cells, each.worst[0], worst_case(each))
         for each, *cells in zip(clusters, *columns.values(), strict=True)
     ]
-    headings = ("Cluster", *(f"#{title}" for title in columns), "Worst loss", "Remarks")
-    note = "the highest figures of each"
+    headings = ("Cluster", *(f"#{title}" for title in columns), "Worst failure", "Notes")
+    note = "worst values per cluster"
     return folded_table("Clusters", note, headings, rows, least=len(rows))
 
 
 def _count(losses: Sequence[Loss]) -> str:
-    more = f"; the first {_MOST_ROWS}, losses.csv has all" if len(losses) > _MOST_ROWS else ""
+    more = f"; first {_MOST_ROWS} shown, see losses.csv for all" if len(losses) > _MOST_ROWS else ""
     return f"{format_count(len(losses), 'case')}{more}"
 
 
@@ -102,7 +104,7 @@ def _loads(loss: Loss) -> Iterator[str]:
 def _details(loss: Loss) -> Iterator[str]:
     yield from (each.why for each in loss.left_out[:1])
     if loss.by_hand:
-        yield f"the loads include {format_count(loss.by_hand, 'VM')} that an operator has to start"
+        yield f"the loads include {format_count(loss.by_hand, 'VM')} that must be started manually"
     if loss.overfilled:
         yield overfilling(loss.overfilled)
     yield from map(str, loss.pools)

@@ -51,7 +51,7 @@ def overview_section(found: Overview, *, leads: bool = True) -> Markup:
             ),
             class_="estate",
         ),
-        "at the beginning, the fullest first",
+        "at the start, fullest first",
     )
 
 
@@ -63,14 +63,14 @@ def write_overview(found: Overview, folder: Path) -> None:
 
 # A heading that begins with # is that of a numeric column.
 _CLUSTERS = (
-    *("Cluster", "Fullest resource", "Without one host", "#CPU", "#Memory"),
+    *("Cluster", "Fullest resource", "After a host failure", "#CPU", "#Memory"),
     *("#vCPUs per core", "#Hosts", "#VMs", "#Without HA", "Fullest host"),
 )
-DATASTORE_HEADINGS = "Datastore", "If all volumes are full", "#In use", "#Size", "#Volumes"
+DATASTORE_HEADINGS = "Datastore", "If all volumes fill up", "#In use", "#Size", "#Volumes"
 
 _EXPLAINED = (
-    "CPU: the demand of the VMs in their busiest half hour, or their reservation. Without one "
-    "host: the utilisation of the remaining hosts after the worst host failure."
+    "CPU: the VMs' demand in their busiest half hour, or their reservation. After a host failure: "
+    "the utilisation of the remaining hosts in the worst case."
 )
 
 
@@ -86,7 +86,7 @@ def _filled(share: float, text: str, *, over: bool = False) -> Markup:
 
 
 def _table(title: str, noun: str, headings: tuple[str, ...], rows: list[Cells]) -> Markup | None:
-    more = f"; the first {_MOST_ROWS}, {noun}s.csv has all" if len(rows) > _MOST_ROWS else ""
+    more = f"; first {_MOST_ROWS} shown, see {noun}s.csv for all" if len(rows) > _MOST_ROWS else ""
     note = f"{format_count(len(rows), noun)}{more}"
     return folded_table(title, note, headings, rows[:_MOST_ROWS], least=_MOST_ROWS)
 

@@ -96,7 +96,7 @@ def page(
         None if verdict is None else about,
         section("In detail", details) if any(details) else None,
         basis_section(basis, request.notes),
-        section("To repeat it", provenance(command, versions)),
+        section("To reproduce", provenance(command, versions)),
         more_style=style(),
     )
 
@@ -129,7 +129,7 @@ def _as_configured(result: Compared, clusters: Sequence[str], currency: str) -> 
             for cluster, measures in zip(clusters, result.clusters, strict=True)
         ]
     headings = ("Cluster", *(f"#{title}" for title in titles.values()))
-    note = "VMs are placed and moved by the settings of their clusters."
+    note = "VMs are placed and moved according to their cluster's settings."
     return [grid("Results", headings, rows), element("p", note, class_="note")]
 
 
@@ -221,7 +221,7 @@ def _signed(name: str, difference: Estimate) -> str:
 
 def _left_out(results: Sequence[Compared]) -> str:
     more = len(results) - _MOST_DRAWN
-    return f"the first {_MOST_DRAWN}; course.csv has all" if more > 0 else ""
+    return f"first {_MOST_DRAWN} shown; see course.csv for all" if more > 0 else ""
 
 
 def _courses(results: Sequence[Compared], tariff: Tariff) -> Markup:
@@ -236,9 +236,9 @@ def _courses(results: Sequence[Compared], tariff: Tariff) -> Markup:
     return element(
         "div",
         background(axis, [], None),
-        lane("Time since the start", scale(axis), "scale"),
+        lane("Time since start", scale(axis), "scale"),
         group(
-            "Utilisation of each host",
+            "Utilisation per host",
             [
                 lane(
                     _AS_CONFIGURED if is_alone else _label(each),
@@ -254,13 +254,13 @@ def _courses(results: Sequence[Compared], tariff: Tariff) -> Markup:
         group(
             "Migrations",
             lanes([_rate(each, periods) for each in drawn], "migrations"),
-            f"in each {format_duration(axis.end_s / periods)}",
+            f"per {format_duration(axis.end_s / periods)}",
         )
         if any(each.course.migrations.any() for each in drawn)
         else None,
         group(
             "Unmet CPU demand",
-            lanes([_unmet(each) for each in drawn], "% of the demand", "%"),
+            lanes([_unmet(each) for each in drawn], "% of demand", "%"),
         )
         if any(_unmet(each).max() > 0.05 for each in drawn)
         else None,
@@ -308,7 +308,7 @@ def _failures(results: Sequence[Compared]) -> Markup | None:
         for failure in result.policy_failures
     ]
     note = format_count(len(rows), "reason")
-    return folded_table("Failures of trained agents", note, ("Policy", "#Times", "Reason"), rows)
+    return folded_table("Trained agent failures", note, ("Policy", "#Times", "Reason"), rows)
 
 
 def _published(results: Sequence[Compared]) -> Markup | None:
@@ -327,7 +327,7 @@ def _published(results: Sequence[Compared]) -> Markup | None:
     ]
     headings = ("Policy", *(f"#{FIGURES[name].title} ({name.upper()})" for name in PUBLISHED))
     note = "for comparison with their results"
-    return folded_table("Measures of published studies", note, headings, rows)
+    return folded_table("Metrics from published studies", note, headings, rows)
 
 
 def _clusters(results: Sequence[Compared], clusters: Sequence[str]) -> Markup | None:

@@ -71,7 +71,7 @@ def relocation_page(
         section(
             "Waves",
             _waves(found),
-            "clusters after each wave; moved-vms.csv has the VMs",
+            "clusters after each wave; see moved-vms.csv for the VMs",
         )
         if len(found.steps) > 1
         else None,
@@ -83,7 +83,7 @@ def relocation_page(
         else None,
         dropped_section(dropped),
         basis_section(basis),
-        section("To repeat it", provenance(command, versions)),
+        section("To reproduce", provenance(command, versions)),
         more_style=style(),
     )
 
@@ -138,7 +138,7 @@ def _waves(found: Relocation) -> Markup:
         )
         for each in wave_rows(found)[:_MOST_ROWS]
     ]
-    headings = "Wave", "#VMs", "#Their memory", "From", "To", *_LOADS, "#Old hosts free"
+    headings = "Wave", "#VMs", "#VM memory", "From", "To", *_LOADS, "#Old hosts freed"
     return grid("Waves", headings, rows)
 
 

@@ -23,8 +23,8 @@ def energy_over_time(
 ) -> list[Markup | None]:
     """Return the charts of a study whose ``tariff`` changes with time; else there are none."""
     rates = (
-        ("Price of a kWh", tariff.price, f"in {tariff.currency}" if tariff.currency else ""),
-        ("CO2 of a kWh", tariff.carbon, "in grams"),
+        ("Price per kWh", tariff.price, f"in {tariff.currency}" if tariff.currency else ""),
+        ("CO2 per kWh", tariff.carbon, "in grams"),
     )
     found = [
         group(title, [_rate(axis, title, rate)], note)

@@ -60,7 +60,7 @@ def tradeoff(results: Sequence[Compared], *, published: bool) -> tuple[str, Mark
         for each in drawn
     ]
     ticks = scale_labels([(_y(vertical, value), text) for value, text in vertical.ticks()])
-    title = f"{FIGURES[across].title} against {_lower(FIGURES[up].title)}"
+    title = f"{FIGURES[across].title} vs. {_lower(FIGURES[up].title)}"
     keys = [
         element("span", element("i", class_=f"key {colour[policy]}"), policy, class_="keyed")
         for policy in policies

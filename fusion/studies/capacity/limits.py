@@ -77,8 +77,8 @@ class HostLimits:
         with_room = format_count(hosts, "host")
         reached = [name for name in self.resources if name in short]
         if reached:
-            return f"the limit of {' and '.join(reached)} is reached on the {with_room} with room"
-        return f"the CPUs of the {with_room} with room would be overloaded"
+            return f"the {with_room} with room would exceed the limit on {' and '.join(reached)}"
+        return f"the {with_room} with room would run out of CPU"
 
 
 NO_LIMITS = HostLimits()

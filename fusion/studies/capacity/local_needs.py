@@ -17,7 +17,7 @@ def hosts_to_keep(datacenter: Datacenter, copies: PlannedCopies) -> DiskNeed:
     """Return the hosts of local volumes that have no copy from which their VM could restart."""
     workloads = (vm.spec for vm in datacenter.vms if not vm.spec.belongs_to_host)
     hosts = {vm.local_host for vm in workloads if vm.name not in copies.restart_requests} - {""}
-    return DiskNeed(LOCAL_VOLUMES, frozenset(hosts), "hosts with local volumes of VMs are kept")
+    return DiskNeed(LOCAL_VOLUMES, frozenset(hosts), "hosts that hold local VM volumes are kept")
 
 
 def unmet_needs(datacenter: Datacenter, tolerance: Tolerance) -> Iterator[DiskNeed]:
@@ -36,5 +36,5 @@ def why_stranded(obstacle: Obstacle) -> str:
         why = obstacle.clause or "no other host has room for the swap files"
         return f"{vms} cannot restart from a copy: {why}"
     if obstacle.lack is Lack.HA_FOR_COPY:
-        return f"{vms} without HA cannot restart elsewhere, since only HA uses copies"
+        return f"{vms} without HA cannot restart elsewhere, because only HA uses copies"
     return "VMs with local volumes cannot restart on another host"

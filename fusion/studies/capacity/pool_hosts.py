@@ -154,4 +154,4 @@ def _remedy(pool: SizedPool, losses: int) -> str:
         needs.append(f"{copies} copies")
     if spec.striped and len(spec.monitors) < (monitors := 2 * losses + 1):
         needs.append(f"{monitors} monitors")
-    return f"more hosts alone do not help: it needs {' and '.join(needs) or 'larger disks'}"
+    return f"more hosts alone won't help: it needs {' and '.join(needs) or 'larger disks'}"

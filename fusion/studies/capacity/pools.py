@@ -178,17 +178,20 @@ class SizedPool:
         domain = "rack" if self.present.racks else "host"
         if len(set(self.spec.domain_of.values())) < self._least_domains:
             votes = "" if self._least_domains == self.spec.copies else " and votes"
-            return f"{self.title} lacks the {self._least_domains} {domain}s for its copies{votes}"
-        off = f", with {format_names(self.off, 3)} missing already" if self.off else ""
+            return (
+                f"{self.title} doesn't have the {self._least_domains} {domain}s needed for its "
+                f"copies{votes}"
+            )
+        off = f", with {format_names(self.off, 3)} already missing" if self.off else ""
         if not outcome.room_bytes:
-            return f"{self.title} blocks VMs for lack of copies or a quorum{off}"
+            return f"{self.title} blocks VMs because it has too few copies or no quorum{off}"
         if not self.bears(outcome):
             used, most = distinct_sizes(self.used_bytes, int(outcome.room_bytes * self.limit))
-            lack = "has no room to rebuild" if outcome.lost else "is too full"
-            share = f"{100 * self.limit:g} % of its disks"
-            return f"{self.title} {lack}: it has {used} of data, and {share} hold {most}{off}"
+            lack = "doesn't have room to rebuild" if outcome.lost else "is too full"
+            share = f"{100 * self.limit:g} % of its disk space"
+            return f"{self.title} {lack}: it has {used} of data, but {share} holds only {most}{off}"
         if outcome.degraded:
-            return f"{self.title} stays degraded, without a spare {domain} for a rebuild{off}"
+            return f"{self.title} stays degraded, with no spare {domain} to rebuild on{off}"
         return ""
 
     @property

@@ -146,9 +146,9 @@ class Reserves:
         }
         stores = [f"{format_size(bytes_)} on {name}" for name, bytes_ in lacking.items()]
         if self._with_data & lacking.keys():
-            return f"the data in use lacks {', '.join(stores)}"
+            return f"the data in use needs another {', '.join(stores)}"
         swap = " and swap files" if self._swapping & lacking.keys() else ""
-        return f"thick volumes{swap} lack {', '.join(stores)}" if stores else ""
+        return f"thick volumes{swap} need another {', '.join(stores)}" if stores else ""
 
     def stored(
         self, vm: VmSpec, most: int, in_pools: Mapping[str, int] | None = None, host: str = ""
@@ -176,7 +176,7 @@ class Reserves:
                 needs = "thick volumes and swap file need" if thick[name] else "swap file needs"
                 needs = needs if swap[name] else "thick volumes need"
                 needs = "share of the data in use needs" if data[name] else needs
-                why = f"datastore {place} has {left} free, and its {needs} {wanted}"
+                why = f"datastore {place} has {left} free, but the VM's {needs} {wanted}"
         return most, why
 
     def _data(self, vm: VmSpec) -> Counter[str]:

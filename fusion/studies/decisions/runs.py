@@ -36,8 +36,8 @@ def study(
     if rules and estate.disk_hosts:
         host, what = next(iter(estate.disk_hosts.items()))
         raise InvalidInput(
-            f"the rules {rules!r} know no disks on hosts, and {host} has to stay on for {what}; "
-            "leave the rules out"
+            f"the {rules!r} rules don't support host disks, and {host} has to stay on for {what}; "
+            "use the default rules"
         )
     if rules:
         from fusion.studies.decisions.cloudsim.run import run as run_by_rules

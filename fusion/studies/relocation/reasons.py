@@ -52,7 +52,7 @@ class Reasons:
             if not some(possible(vm.request, self._filled)):
                 return why_none(vm.request, self._filled)
         if len(vms) > 1:
-            return f"no host has room for all {len(vms)} VMs that have to share it"
+            return f"no host has room for all {len(vms)} VMs that must run together"
         roomy = possible(vms[0].request, self._filled)[self._known.rows]
         short = (self._left[roomy] < self._known.units.needs[unit]).any(axis=0)
         names = {self._known.resources[column] for column in np.flatnonzero(short).tolist()}

@@ -165,7 +165,7 @@ vms:
     volumes: [{size: 100GiB, thin: false}]
 """,
             1,
-            "datastore gold has 0 B free, and its thick volumes need 100 GiB",
+            "datastore gold has 0 B free, but the VM's thick volumes need 100 GiB",
         ),
         (
             """

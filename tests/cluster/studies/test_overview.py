@@ -55,21 +55,21 @@ def test_sentences_name_the_fullest_cluster_and_why(tmp_path):
     first, second, *_ = sentences(found)
     assert first.startswith("default is 75 % full: its VMs need 75 % of the memory")
     assert second == (
-        "default could not tolerate a host failure: without h-1, its VMs need 150 % of the memory"
+        "default can't tolerate a host failure: without h-1, its VMs need 150 % of the memory"
     )
 
 
 def test_pins_are_the_reason_where_there_is_room(tmp_path):
     _, found = overview_in(tmp_path, ESTATE.replace("count: 3,", "count: 3, pinned_to: h-1,"))
     assert sentences(found)[1].endswith(
-        "tolerate a host failure: 3 of its VMs can run on one host only"
+        "tolerate a host failure: 3 of its VMs can run on only one host"
     )
 
 
 def test_thin_volumes_can_outgrow_their_datastore(tmp_path):
     _, found = overview_in(tmp_path, ESTATE.replace("size: 100GiB", "size: 512GiB"))
     (told,) = [each for each in sentences(found) if "could fill up" in each]
-    assert told == "Datastore a could fill up: its volumes may grow to 150 % of its size"
+    assert told == "Datastore a could fill up: its volumes can grow to 150 % of its size"
 
 
 def test_clusters_with_many_vcpus_are_named(tmp_path):
@@ -78,8 +78,7 @@ def test_clusters_with_many_vcpus_are_named(tmp_path):
     _, found = overview_in(tmp_path, ESTATE.replace("count: 3, vcpus: 1", "count: 9, vcpus: 8"))
     (told,) = [each for each in sentences(found) if "vCPUs per core" in each]
     assert told == (
-        "default may have CPU contention: it has 4.5 vCPUs per core, while up to 4 are usual for "
-        "servers"
+        "default may have CPU contention: it has 4.5 vCPUs per core; up to 4 is typical for servers"
     )
 
 
@@ -109,7 +108,7 @@ def test_a_page_has_the_fullest_clusters_and_a_table_all(tmp_path):
     markup = overview_section(replace(found, clusters=many))
     assert "<strong>&lt;b&gt;0&lt;/b&gt; fills up first</strong>: its VMs need" in markup
     assert "<b>" not in markup
-    assert "200 clusters; the first 50, clusters.csv has all" in markup
+    assert "200 clusters; first 50 shown, see clusters.csv for all" in markup
     assert markup.count("<tr>") == 1 + 50 + 1 + 2
     write_overview(replace(found, clusters=many), tmp_path)
     with (tmp_path / "clusters.csv").open(encoding="utf-8", newline="") as file:

@@ -135,7 +135,7 @@ def test_headroom_beside_the_data(tmp_path: Path, keys: Any, more: Any) -> None:
         ({"used": "870GiB"}, "tank 85 %", []),
         ({"used": "871GiB"}, "tank 85 %", ["above the warning level"]),
         ({"used": "921GiB"}, "tank 90 %", ["above the warning level"]),
-        ({"used": "922GiB"}, "tank too full", ["has no room to rebuild"]),
+        ({"used": "922GiB"}, "tank too full", ["doesn't have room to rebuild"]),
         ({"monitors": "h4"}, "tank blocked", ["blocks VMs"]),
     ],
 )
@@ -199,7 +199,7 @@ def test_the_overview_knows_all_local_volumes(tmp_path: Path, volume: Any) -> No
     vms = [{"name": "vm", **VM, "volumes": [{"size": "9GiB", **volume}]}]
     file = pooled(tmp_path, vms=vms, storage={"local": local()["storage"]["local"]})
     found = overview_of(file, estate_of_file(file), 600.0)
-    assert any("local volumes fail" in it.reason for it in findings(found))
+    assert any("local volumes go down" in it.reason for it in findings(found))
     assert after_loss(found.clusters[0]) == "local disks"
 
 
@@ -276,11 +276,11 @@ def test_new_vms_use_the_local_datastores_of_all_hosts(
 
 def test_a_vsan_with_a_witness_needs_two_hosts(tmp_path: Path) -> None:
     [found] = fewest(pooled(tmp_path, 2, {"like": "vsan"}))
-    assert found.disks[0].endswith("with 1, it lacks the 2 hosts for its copies")
+    assert found.disks[0].endswith("with 1, it doesn't have the 2 hosts needed for its copies")
 
 
 def test_local_volumes_are_named_as_the_cause_after_a_move(tmp_path: Path) -> None:
     there = pooled(tmp_path, name="new", vms=[], storage={"local": local()["storage"]["local"]})
     found = moved(pooled(tmp_path), there)
     assert after_loss(found.destinations[0].filled) == "local disks"
-    assert "local volumes fail with their host" in next(details(found, 1))
+    assert "local volumes go down with their host" in next(details(found, 1))

@@ -75,7 +75,7 @@ def test_any_finds_the_only_monitor(tmp_path: Path, capsys: pytest.CaptureFixtur
     assert "host h4: 5 VMs would stay down" in text
     assert "(pool tank blocked)" in text
     for answer in (text, (tmp_path / "out/report.html").read_text()):
-        assert "blocked by pool tank (no quorum) until a repair" in answer
+        assert "blocked by pool tank (no quorum) until it is repaired" in answer
         assert "erasure coding" in answer
     assert "host h4,tank,5," in (tmp_path / "out/pool-losses.csv").read_text()
     study(file, lose=["host:any"], json=True)
@@ -127,7 +127,7 @@ def test_a_shared_volume_on_a_vsan_has_the_holders_of_the_run(tmp_path: Path, na
 
 def test_disks_on_hosts_are_no_arrays(tmp_path: Path) -> None:
     assert loss_of(pooled(tmp_path, **local()), "array:any").what == "array san"
-    with pytest.raises(InvalidInput, match="no arrays"):
+    with pytest.raises(InvalidInput, match="aren't arrays"):
         loss_of(pooled(tmp_path), "array:tank")
 
 

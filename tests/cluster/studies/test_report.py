@@ -92,13 +92,13 @@ def test_periods_of_migrations_are_those_of_the_variant_with_most_steps():
     steps = len(comparison.results()[1].course.migrations)
     assert steps > len(comparison.results()[0].course.migrations) == 1
     markup = page(request, comparison.results(), "fusion study x", {})
-    assert f"in each {format_duration(HOUR_S / steps)}" in markup
+    assert f"per {format_duration(HOUR_S / steps)}" in markup
 
 
 def test_planners_see_waiting_and_researchers_the_published_measures(compared):
     request, results = compared
     first, _, detail = page(request, results, "x", {}).rpartition("In detail")
-    assert "Energy against CPU ready" in first
+    assert "Energy vs. CPU ready" in first
     assert "SLA violation" not in first
     assert "SLA violation (SLAV)" in detail
 

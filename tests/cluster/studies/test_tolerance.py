@@ -136,7 +136,7 @@ def test_a_room_that_must_not_fail_is_named(fusion, tmp_path, has_witness):
     file, new = written(tmp_path, keys), written(tmp_path, without_vms(keys), "new.yaml")
     for options in (("--for", "1h"), ("--into", new)):
         text = " ".join(fusion("study", file, *options).out.split())
-        is_named = "racks a, b must not fail: without a, the cluster loses its quorum" in text
+        is_named = "racks a, b are critical: without a, the cluster loses quorum" in text
         assert is_named != has_witness, text
 
 
@@ -156,5 +156,5 @@ def test_a_rack_fails_with_the_hosts_of_all_clusters(fusion, tmp_path, domain, i
     }
     file = tmp_path / "racks.yaml"
     file.write_text(json.dumps(keys), encoding="utf-8")
-    assert ("must not fail" in fusion("study", str(file), "--for", "1h").out) is is_fatal
+    assert ("critical" in fusion("study", str(file), "--for", "1h").out) is is_fatal
     assert fusion("study", str(file), "--lose", "rack:any", "--must-fit").code == int(is_fatal)

@@ -48,8 +48,8 @@ def result(policy: str, left_out: int = 0, vms: int = 0, **measures: float) -> C
         ),
         (
             [result("a", vms=10, energy_kwh=1), result("a", 3, vms=20, energy_kwh=2)],
-            "VMs find no host in 1 of 2 variants, the fewest (3) with a, vms 20; the CPU demand "
-            "of all running VMs is met",
+            "some VMs don't fit in 1 of 2 variants; the closest of these is a, vms 20, with 3 VMs "
+            "left over; all running VMs get the CPU they demand",
         ),
     ],
 )

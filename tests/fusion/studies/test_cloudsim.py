@@ -91,20 +91,20 @@ def test_refused_inputs(estate):
         return str(refusal.value)
 
     assert "at least 15m" in refused(estate, 300.0)
-    assert "leave out created_at" in refused(replace(estate, vm_starts_s=np.ones(VMS)))
+    assert "remove created_at" in refused(replace(estate, vm_starts_s=np.ones(VMS)))
     dark = [replace(kind, power_watts=()) for kind in estate.host_kinds]
-    assert "host h has no power curve" in refused(replace(estate, host_kinds=dark))
+    assert "host h doesn't have a power curve" in refused(replace(estate, host_kinds=dark))
     large = [replace(vm, memory_bytes=64 << 30) for vm in estate.vm_groups]
-    assert "VM vm would migrate for longer" in refused(replace(estate, vm_groups=large))
+    assert "VM vm would take longer" in refused(replace(estate, vm_groups=large))
 
 
 def test_parameters_are_checked(estate):
     for policy, parameters, said in [
         ("thr-mmt", {"threshold": math.nan}, "threshold: nan"),
-        ("thr-mmt", {"threshold": 8.0}, "write a number from 0.1 to 1"),
-        ("thr-mmt", {"safety": 1.0}, "policy thr-mmt has threshold, and not 'safety'"),
-        ("mmt", {}, "there is no policy 'mmt'"),
-        ("vrm", {}, "the rules 'cloudsim' do not have the policy 'vrm'"),
+        ("thr-mmt", {"threshold": 8.0}, "it must be between 0.1 and 1"),
+        ("thr-mmt", {"safety": 1.0}, "policy thr-mmt doesn't accept 'safety'; it has threshold"),
+        ("mmt", {}, "unknown policy 'mmt'"),
+        ("vrm", {}, "the 'cloudsim' rules don't support the 'vrm' policy"),
     ]:
         with pytest.raises(InvalidInput, match=said):
             study(estate, DAY_S, policy, parameters, rules="cloudsim")

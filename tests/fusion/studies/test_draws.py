@@ -37,8 +37,8 @@ def test_imported_vms_of_one_size_exchange_their_loads():
 @pytest.mark.parametrize(
     ("vcpus", "percents", "why"),
     [
-        ([1, 2, 4], [10, 20, 30], "no two VMs of a cluster have the same number of vCPUs"),
-        ([1, 1, 4], [10, 10, 30], "VMs of one size have the same load"),
+        ([1, 2, 4], [10, 20, 30], "no two VMs in a cluster have the same number of vCPUs"),
+        ([1, 1, 4], [10, 10, 30], "VMs of the same size have the same load"),
     ],
 )
 def test_vms_that_could_not_differ(vcpus, percents, why):

@@ -124,9 +124,9 @@ def test_a_host_sends_eight_vms_at_once():
     ("vms", "targets", "problem"),
     [
         ([0, 0], [1, 1], "moves a VM twice"),
-        ([0], [0], "moves VM vm-1, which is on that host already"),
+        ([0], [0], "moves VM vm-1, which is already on that host"),
         ([0], [5], "chose host 5"),
-        ([1], [1], "moves VM vm-2, which has no host"),
+        ([1], [1], "moves VM vm-2, which isn't on a host"),
     ],
 )
 def test_an_impossible_move_is_refused(vms, targets, problem):
@@ -140,7 +140,7 @@ def test_an_impossible_move_is_refused(vms, targets, problem):
     [
         ([0.5], "returned float64 of shape"),
         ([0, 0], "of shape"),
-        ([7], "chose host 7; there are hosts 0 to 0"),
+        ([7], "chose host 7; valid hosts are 0 to 0"),
         ([-2], "chose host -2"),
     ],
 )
@@ -156,11 +156,11 @@ def test_an_invalid_decision_is_refused(hosts, problem):
 @pytest.mark.parametrize(
     ("plan", "problem"),
     [
-        (None, "returned None; a Plan is needed"),
-        (Plan(vms=[-1], targets=[0]), "has VM -1; there are VMs 0 to 1"),
-        (Plan(vms=[0], targets=[-1]), "which has no target"),
-        (Plan(off=np.array([2])), "has host 2; there are hosts 0 to 1"),
-        (Plan(vms=[0], targets=[1], duration_s=[np.nan]), "has duration_s that are not times"),
+        (None, "returned None; expected a Plan"),
+        (Plan(vms=[-1], targets=[0]), "refers to VM -1; valid VMs are 0 to 1"),
+        (Plan(vms=[0], targets=[-1]), "which doesn't have a target"),
+        (Plan(off=np.array([2])), "refers to host 2; valid hosts are 0 to 1"),
+        (Plan(vms=[0], targets=[1], duration_s=[np.nan]), "has duration_s that aren't valid times"),
         (Plan(vms=[0], targets=[1], duration_s=[]), "of shape"),
     ],
 )

@@ -160,11 +160,11 @@ def test_copies_have_the_prices_of_their_originals():
 
 
 def test_an_estate_without_vms_cannot_have_more():
-    with pytest.raises(InvalidInput, match="no VMs that start"):
+    with pytest.raises(InvalidInput, match="doesn't have any running VMs"):
         resized(imported([[]], [[8192]]), {"vms": 5})
 
 
 @pytest.mark.parametrize("count", [0, 2.5, 1e9])
 def test_impossible_numbers(count):
-    with pytest.raises(InvalidInput, match="write a whole number"):
+    with pytest.raises(InvalidInput, match="it must be a whole number"):
         resized(mixed(), {"hosts": count})

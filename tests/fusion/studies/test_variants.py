@@ -27,12 +27,12 @@ def test_values(written: str, values: tuple[float, ...]) -> None:
 @pytest.mark.parametrize(
     ("written", "why"),
     [
-        ("threshold", "has no values"),
-        ("threshold=", "has no values"),
+        ("threshold", "doesn't specify any values"),
+        ("threshold=", "doesn't specify any values"),
         ("threshold=high", "'high' is not a number"),
         ("threshold=nan", "'nan' is not a number"),
-        ("threshold=0.9..0.6", "write the lower one first"),
-        ("threshold=0.6..0.9:0", "write the lower one first"),
+        ("threshold=0.9..0.6", "put the lower value first"),
+        ("threshold=0.6..0.9:0", "put the lower value first"),
         ("threshold=0.0001..1", "has 10,000 values"),
     ],
 )
@@ -47,7 +47,7 @@ def test_values_apply_to_the_policies_that_have_the_parameter() -> None:
 
 
 def test_a_parameter_that_no_policy_has_is_refused() -> None:
-    with pytest.raises(InvalidInput, match="there are safety, threshold, hosts, vms"):
+    with pytest.raises(InvalidInput, match="available: safety, threshold, hosts, vms"):
         variants(["thr", "lr"], {"treshold": (0.7,)}, PARAMETERS)
-    with pytest.raises(InvalidInput, match="there are hosts, vms"):
+    with pytest.raises(InvalidInput, match="available: hosts, vms"):
         variants(["static"], {"threshold": (0.7,)}, PARAMETERS)

@@ -233,7 +233,7 @@ def _created(checked: CheckedFile, headroom: Headroom) -> list[str]:
         for number in range(1, count + 1):
             if not _runs(site, replace(spec, name=f"more-{number}")):
                 return [f"headroom like {like}: {headroom.now} fit, {number - 1} started"]
-        processors = "processors" in headroom.why or "CPUs of" in headroom.why
+        processors = "processors" in headroom.why or "run out of CPU" in headroom.why
         if count == headroom.now and not processors and _runs(site, replace(spec, name="last")):
             return [f"headroom like {like}: {headroom.now} fit ({headroom.why}), one more started"]
     return []

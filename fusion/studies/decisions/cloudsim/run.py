@@ -71,26 +71,26 @@ def run(
 def _check(estate: Estate, until_s: float, moves: bool) -> None:
     if until_s < LAUNCH_S + 2 * STEP_S:
         raise InvalidInput(
-            f"by the rules of CloudSim, a study has steps of {STEP_S:g} s; write at least 15m"
+            f"under the CloudSim rules, a study runs in steps of {STEP_S:g} s; use at least 15m"
         )
     sizes = estate.host_sizes
     if not sizes.metered.all():
         name = estate.host_kinds[int(sizes.metered.argmin())].name
         raise InvalidInput(
-            f"host {name} has no power curve, which the rules of CloudSim need; "
-            "write its watts under power"
+            f"host {name} doesn't have a power curve, which the CloudSim rules need; list its "
+            "watts under power"
         )
     if (estate.vm_starts_s > 0).any() or np.isfinite(estate.vm_ends_s).any():
         raise InvalidInput(
-            "by the rules of CloudSim, all VMs exist for the whole study; leave out created_at and "
-            "deleted_at, or study this file by the usual rules"
+            "under the CloudSim rules, all VMs exist for the whole study; remove created_at and "
+            "deleted_at, or use the default rules"
         )
     lasting_s = estate.vm_sizes.memory_bytes * _BITS / sizes.link_bps.min(initial=math.inf)
     if moves and (lasting_s >= STEP_S).any():
         name = estate.vm_groups[int(lasting_s.argmax())].name
         raise InvalidInput(
-            f"VM {name} would migrate for longer than a step of {STEP_S:g} s, which the rules of "
-            "CloudSim do not allow; study this file by the usual rules"
+            f"VM {name} would take longer than one {STEP_S:g} s step to migrate, which the "
+            "CloudSim rules don't allow; use the default rules for this file"
         )
 
 
