@@ -86,7 +86,7 @@ def parse_size(value: object) -> int:
     """
     size = round(_quantity(value, SIZES, default="B", kind="not a size", example="128GiB"))
     if size > MAX_SIZE_BYTES:
-        raise InvalidInput(f"{_shown(value)} is too large for a size; at most 8191PiB will do")
+        raise InvalidInput(f"{_shown(value)} is too large; the maximum size is 8191PiB")
     return size
 
 
@@ -159,7 +159,7 @@ def parse_share(value: object) -> float:
         raise InvalidInput(comma)
     if isinstance(number, bool) or not isinstance(number, int | float) or not 0 <= number <= 1:
         raise InvalidInput(
-            f"{_shown(value)} is not a share; write 0% to 100%, or a number from 0 to 1"
+            f"{_shown(value)} is not a valid fraction; use 0% to 100%, or a number from 0 to 1"
         )
     return float(number)
 
@@ -172,8 +172,8 @@ def decimal_comma(value: object, cause: str = "") -> str:
     meant = with_point(value)
     if not meant:
         return ""
-    or_else = f", or {meant[1]} if it is a decimal comma" if len(meant) > 1 else ""
-    return f"{_shown(value)} has a comma{cause}; write {meant[0]}{or_else}"
+    or_else = f", or {meant[1]} if you meant a decimal comma" if len(meant) > 1 else ""
+    return f"{_shown(value)} contains a comma{cause}; use {meant[0]}{or_else}"
 
 
 def with_point(value: object) -> tuple[str, ...]:
@@ -201,7 +201,7 @@ def _quantity(
         amount = _amount(value.strip(), units, default.lower())
     # Larger values are certainly mistakes, and would overflow floats later.
     if amount is None or amount > Decimal("1e30"):
-        why = _why(value, units) or f"; write for example {example}"
+        why = _why(value, units) or f"; use a value such as {example}"
         raise InvalidInput(decimal_comma(value) or f"{_shown(value)} is {kind}{why}")
     return amount
 
@@ -218,15 +218,15 @@ def _why(value: object, units: Mapping[str, int | Decimal]) -> str:
         letter = letter.upper()
         decimal, binary = f"{letter}B{a_second}", f"{letter}iB{a_second}"
         return (
-            f": {unit} could be {decimal} (10^{3 * power} bytes) or {binary} (2^{10 * power}); "
-            f"write {number}{binary} or {number}{decimal}"
+            f": {unit} could mean {decimal} (10^{3 * power} bytes) or {binary} (2^{10 * power}); "
+            f"use {number}{binary} or {number}{decimal}"
         )
     if units is BYTE_RATES and _IN_BITS.fullmatch(unit):
         in_bytes = f"{(Decimal(number) / 8).normalize():f}"
-        return f": {unit} is in bits; write {in_bytes}{unit[0].upper()}B/s"
+        return f": {unit} is in bits; use {in_bytes}{unit[0].upper()}B/s"
     if units is RATES and _IN_BYTES.fullmatch(unit):
         in_bits = f"{(Decimal(number) * 8).normalize():f}"
-        return f": {unit} is in bytes, and links carry bits; write {in_bits}{unit[0]}bit/s"
+        return f": {unit} is in bytes, but link rates are in bits; use {in_bits}{unit[0]}bit/s"
     return ""
 
 

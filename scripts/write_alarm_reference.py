@@ -19,15 +19,15 @@ _HEAD = """\
 
 # List of alarms
 
-These are all [alarms](../guides/alarms.md) of the VRM, by the first part of their names.
+These are all of the VRM's [alarms](../guides/alarms.md), grouped by the first part of the name.
 
-- An event of severity warning or error raises the alarm of the same name. Alarms about usage are
-  raised by [thresholds](../guides/alarms.md#thresholds), which also decide their level.
-- An event under "cleared by" clears the alarm if the event has the severity info. An alarm without
-  such an event reports a single incident, and is cleared at once.
-- While an alarm lasts, Prometheus fires its [alert](../guides/alerts.md).
-- Numbers have the form of FusionCompute's, of which no full list is public. Those that begin with
-  15.19 are the emulator's own, and stay the same in all versions.
+- A warning or error event raises the alarm with the same name. Usage alarms are raised by
+  [thresholds](../guides/alarms.md#thresholds), which also set their level.
+- An event listed under "cleared by" clears the alarm if its severity is info. An alarm with no such
+  event reports a single incident and is cleared immediately.
+- While an alarm is active, Prometheus fires its [alert](../guides/alerts.md).
+- Alarm numbers follow FusionCompute's format, but no full list of its numbers is public. Numbers
+  starting with 15.19 are the emulator's own, and stay the same across versions.
 """
 
 #: The text of the page on alerts is generated from this line on.

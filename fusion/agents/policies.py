@@ -32,11 +32,11 @@ class PlacementAgent:
         mask = placement_mask(request, hosts)
         (action,) = numbers(self.choose(observed(request, hosts), mask), 1)
         if not 0 <= action < len(mask):
-            raise ValueError(f"action {action}, but there are 0 to {len(mask) - 1}")
+            raise ValueError(f"action {action} is out of range (0 to {len(mask) - 1})")
         if action < len(hosts.names):
             return Decision(hosts.names[action])
         if not mask[action]:
-            raise ValueError(f"no host for VM {request.vm}, though some have room")
+            raise ValueError(f"no host was chosen for VM {request.vm}, although some have room")
         return Decision(None)
 
 
@@ -61,8 +61,8 @@ class ConsolidationAgent:
             what, host = numbers(self.choose(draft.view(), draft.masks()), 2)
             if not (0 <= what <= draft.switch_off and 0 <= host < len(state.hosts.names)):
                 raise ValueError(
-                    f"action {what, host}, but there are 0 to {draft.switch_off} "
-                    f"and 0 to {len(state.hosts.names) - 1}"
+                    f"action {(what, host)} is out of range (0 to {draft.switch_off}, and 0 to "
+                    f"{len(state.hosts.names) - 1})"
                 )
             if what == draft.wait:
                 break
@@ -90,7 +90,7 @@ class PowerManagementAgent:
             seen, mask = power_view(draft, state.day_s), power_mask(draft)
             (host,) = numbers(self.choose(seen, mask), 1)
             if not 0 <= host <= hosts:
-                raise ValueError(f"action {host}, but there are 0 to {hosts}")
+                raise ValueError(f"action {host} is out of range (0 to {hosts})")
             if host == hosts:
                 break
             switch(draft, host, partial(request_of, state), packaged)
@@ -103,5 +103,5 @@ def numbers(action: object, count: int) -> list[int]:
     is_numeric = found.dtype.kind in "iuf" and bool(np.isfinite(found).all())
     if len(found) != count or not is_numeric or (found != np.floor(found)).any():
         text = "a whole number" if count == 1 else f"{count} whole numbers"
-        raise TypeError(f"{action!r:.60} is no action, which is {text}")
+        raise TypeError(f"{action!r:.60} is not a valid action; expected {text}")
     return [int(each) for each in found.tolist()]

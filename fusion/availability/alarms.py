@@ -105,9 +105,9 @@ class AlarmRegistry(Mapping[str, Alarm]):
         Raises ``ValueError`` if the name is taken, or if info is given as the severity.
         """
         if name in self._alarms:
-            raise ValueError(f"there is an alarm {name!r} already; choose another name")
+            raise ValueError(f"alarm {name!r} already exists; choose another name")
         if severity not in (WARNING, ERROR):
-            raise ValueError(f"alarm {name!r} is a warning or an error, not {severity!r}")
+            raise ValueError(f"alarm {name!r} must be a warning or an error, not {severity!r}")
         alarm = Alarm(
             name,
             severity,
@@ -170,12 +170,15 @@ _NEW_STATE = (
 
 # Hosts
 ALARMS.register(
-    "host.disconnected", ERROR, "the VRM receives no heartbeats from a host", cleared_by=_HOST_BACK
+    "host.disconnected",
+    ERROR,
+    "the VRM is not receiving heartbeats from a host",
+    cleared_by=_HOST_BACK,
 )
 ALARMS.register(
     "host.isolated",
     ERROR,
-    "a host is cut off from the VRM, but still renews its storage leases",
+    "a host is cut off from the VRM, but is still renewing its storage leases",
     source=f"{VRM}, {AGENT}",
     level=Level.CRITICAL,
     cleared_by=("host.rejoined", *_HOST_BACK),
@@ -183,55 +186,55 @@ ALARMS.register(
 ALARMS.register(
     "host.dead",
     ERROR,
-    "neither the VRM nor any array receives anything from a host",
+    "neither the VRM nor any array is hearing from a host",
     level=Level.CRITICAL,
     cleared_by=_HOST_BACK,
 )
 ALARMS.register(
     "host.no-quorum",
     ERROR,
-    "a host reaches at most half of the votes of its cluster, so it takes no VMs",
+    "a host can't reach a majority of its cluster's votes, so it doesn't accept VMs",
     level=Level.CRITICAL,
     cleared_by=("host.no-quorum", *_HOST_BACK),
 )
 ALARMS.register(
     "host.watchdog-reset",
     ERROR,
-    "the watchdog has reset a host with HA VMs, which had no quorum or hung",
+    "the watchdog reset a host with HA VMs because the host had lost quorum or hung",
     level=Level.CRITICAL,
     cleared_by=_NEW_HOST,
 )
 ALARMS.register(
     "host.storage-less",
     ERROR,
-    "a host does not reach an array",
+    "a host can't reach an array",
     level=Level.CRITICAL,
     cleared_by=("host.storage-back", *_NEW_HOST),
 )
 ALARMS.register(
     "host.faulty",
     ERROR,
-    "a host did not come on when it was switched on",
+    "a host didn't come up after being powered on",
     cleared_by=_NEW_HOST,
 )
 ALARMS.register(
     "host.clock",
     ERROR,
-    "the clock of a host is wrong",
+    "a host's clock is wrong",
     source=AGENT,
     cleared_by=("host.clock", *_NEW_HOST),
 )
 ALARMS.register(
     "host.error",
     ERROR,
-    "an unexpected error occurred on a host: the event names it, and the host continues",
+    "an unexpected error occurred on a host, which keeps running; see the event for details",
     source=AGENT,
 )
 
 ALARMS.register(
     "host.swapping",
     ERROR,
-    "the VMs of a host need more memory than the host has, so it swaps",
+    "a host is swapping because its VMs need more memory than it has",
     source=AGENT,
     cleared_by=("host.swapping", *_NEW_HOST),
 )
@@ -240,49 +243,53 @@ ALARMS.register(
 ALARMS.register(
     "vm.held",
     ERROR,
-    "a host froze a VM that lacks its lease, space on its datastore, or its swapped pages",
+    "a host froze a VM because its lease expired, its datastore is full, or its swapped pages are "
+    "unavailable",
     source=AGENT,
     cleared_by=("vm.resumed", "vm.start", "vm.stop", "vm.hibernate", "vm.failover.running"),
 )
 ALARMS.register(
     "vm.guest-fault",
     ERROR,
-    "the guest of a VM hangs, has crashed or has given up, and its host does not boot it again",
+    "a guest has hung, crashed or given up, and its host isn't rebooting it",
     source=AGENT,
     cleared_by=("vm.guest-fault", "vm.reboot", "vm.stop", "vm.start", "vm.failover.running"),
 )
 ALARMS.register(
     "program.ended",
     ERROR,
-    "the real program of a VM has failed, or cannot start",
+    "a VM's real program has failed or can't start",
     source=AGENT,
     cleared_by=("program.started", "vm.stop"),
 )
 ALARMS.register(
-    "vm.discarded", ERROR, "a host dropped a copy of a VM that is elsewhere now", source=AGENT
+    "vm.discarded",
+    ERROR,
+    "a host discarded its copy of a VM that is now on another host",
+    source=AGENT,
 )
-ALARMS.register("vm.void", WARNING, "a host has a stale copy of a VM, which it did not freeze")
+ALARMS.register("vm.void", WARNING, "a host has a stale copy of a VM and didn't freeze it")
 ALARMS.register(
     "vm.halted",
     WARNING,
-    "a VM ended without a request",
+    "a VM stopped unexpectedly",
     cleared_by=("vm.start", "vm.create", "vm.failover.running"),
 )
-ALARMS.register("vm.found", WARNING, "a VM that counted as stopped is on a host")
-ALARMS.register("vm.elsewhere", ERROR, "a second host holds a VM", level=Level.CRITICAL)
-ALARMS.register("vm.stray", ERROR, "a host holds a VM that is not in the inventory")
+ALARMS.register("vm.found", WARNING, "a VM recorded as stopped was found on a host")
+ALARMS.register("vm.elsewhere", ERROR, "a VM was found on a second host", level=Level.CRITICAL)
+ALARMS.register("vm.stray", ERROR, "a host has a VM that is not in the inventory")
 
 # Failovers
 ALARMS.register(
     "vm.failover.waits",
     WARNING,
-    "a failed VM cannot be fenced yet, no host has room for it, or its pool does not serve it",
+    "a failed VM can't be fenced yet, no host has room for it, or its pool isn't serving it",
     cleared_by=("vm.failover.placed", "vm.failover.running", "vm.start"),
 )
 ALARMS.register(
     "vm.failover.gave-up",
     WARNING,
-    "a failed VM is not restarted",
+    "a failed VM won't be restarted",
     cleared_by=("vm.start", "vm.create", "vm.failover.running"),
 )
 
@@ -304,7 +311,7 @@ ALARMS.register(
 ALARMS.register(
     "service.degraded",
     WARNING,
-    "a service lacks an optional dependency",
+    "an optional dependency of a service is unavailable",
     cleared_by=("service.degraded",),
 )
 
@@ -312,14 +319,14 @@ ALARMS.register(
 ALARMS.register(
     "guest-cluster.no-active",
     ERROR,
-    "a guest cluster has no active member, for longer than a takeover takes",
+    "a guest cluster has been without an active member for longer than a takeover takes",
     level=Level.CRITICAL,
     cleared_by=("guest-cluster.no-active",),
 )
 ALARMS.register(
     "guest-cluster.no-writes",
     ERROR,
-    "a guest cluster accepts no writes, since its volume has no room or does not answer",
+    "a guest cluster is not accepting writes because its volume is full or not responding",
     level=Level.CRITICAL,
     cleared_by=("guest-cluster.no-writes",),
 )
@@ -332,18 +339,18 @@ ALARMS.register(
 
 # Requests that failed: a later one that succeeds clears the alarm.
 for _kind, _meaning, _cleared_by in (
-    ("host.add", "a host that was added did not come on", ("host.registered",)),
+    ("host.add", "a newly added host didn't come up", ("host.registered",)),
     ("host.remove", "a host could not be removed", ("host.exit-maintenance",)),
-    ("host.power-on", "a request to switch a host on failed", ("host.registered",)),
-    ("host.power-off", "a request to switch a host off failed", ("host.power-on",)),
-    ("host.reboot", "a request to reboot a host failed", ("host.registered",)),
+    ("host.power-on", "a host could not be powered on", ("host.registered",)),
+    ("host.power-off", "a host could not be powered off", ("host.power-on",)),
+    ("host.reboot", "a host could not be rebooted", ("host.registered",)),
     ("host.enter-maintenance", "a host could not be evacuated", ("host.exit-maintenance",)),
     (
         "host.exit-maintenance",
-        "a host could not leave maintenance mode, or VMs did not return to it",
+        "a host could not leave maintenance mode, or its VMs didn't move back",
         ("host.enter-maintenance",),
     ),
-    ("host.roll-maintenance", "a rolling maintenance failed, or ended with a warning", ()),
+    ("host.roll-maintenance", "rolling maintenance failed or finished with a warning", ()),
 ):
     ALARMS.register(_kind, ERROR, _meaning, cleared_by=(_kind, *_cleared_by))
 for _kind, _meaning in (
@@ -360,27 +367,27 @@ for _kind, _meaning in (
 # exist and do not start have an alarm of their own, ``vm.start``.
 for _kind, _meaning in (
     ("vm.create", "a VM could not be created"),
-    ("vm.deploy", "VMs of a group of the datacenter file could not be created"),
-    ("vm.clone", "clones of a VM could not be made"),
+    ("vm.deploy", "VMs in a group from the datacenter file could not be created"),
+    ("vm.clone", "a VM could not be cloned"),
     ("vm.import", "a VM could not be imported"),
     ("vm.export", "a VM could not be exported"),
     ("template.create", "a template could not be created"),
-    ("template.deploy", "VMs of a template could not be made"),
+    ("template.deploy", "VMs could not be deployed from a template"),
     ("volume.create", "a volume could not be created"),
     ("datastore.create", "a datastore could not be created"),
 ):
     ALARMS.register(_kind, ERROR, _meaning)
 for _kind, _meaning, *_others in (
     ("vm.delete", "a VM could not be deleted"),
-    ("vm.set-cpu", "CPU settings of a VM did not reach its host"),
-    ("vm.reconfigure", "other settings of a VM did not reach its host"),
+    ("vm.set-cpu", "a VM's CPU settings didn't reach its host"),
+    ("vm.reconfigure", "a VM's other settings didn't reach its host"),
     ("vm.protect", "a VM could not be protected by a standby", "vm.protected", "vm.unprotect"),
-    ("vm.unprotect", "the protection of a VM could not be ended", "vm.protect"),
-    ("vm.switch", "the standby of a VM could not take over as requested", "vm.unprotect"),
-    ("vm.snapshot-create", "a snapshot of a VM could not be taken"),
-    ("vm.snapshot-restore", "a VM could not be returned to a snapshot"),
-    ("vm.snapshot-delete", "a snapshot of a VM could not be deleted"),
-    ("template.update", "a template did not get a new image", "template.delete"),
+    ("vm.unprotect", "a VM's protection could not be turned off", "vm.protect"),
+    ("vm.switch", "a VM's standby could not take over as requested", "vm.unprotect"),
+    ("vm.snapshot-create", "a VM snapshot could not be taken"),
+    ("vm.snapshot-restore", "a VM could not be restored to a snapshot"),
+    ("vm.snapshot-delete", "a VM snapshot could not be deleted"),
+    ("template.update", "a template's image could not be updated", "template.delete"),
     ("template.delete", "a template could not be deleted"),
     ("volume.remove", "a volume could not be deleted"),
     ("volume.attach", "a volume could not be attached to a VM", "volume.remove"),
@@ -388,101 +395,103 @@ for _kind, _meaning, *_others in (
     ("volume.resize", "a volume could not be enlarged", "volume.remove"),
     (
         "volume.limit",
-        "the IOPS or throughput limits of a volume could not be changed",
+        "a volume's IOPS or throughput limits could not be changed",
         "volume.remove",
     ),
-    ("volume.load", "the disk load of a volume could not be changed", "volume.remove"),
+    ("volume.load", "a volume's disk load could not be changed", "volume.remove"),
     ("volume.copy", "a volume could not be copied to another volume", "volume.remove"),
     ("volume.migrate", "a volume could not be moved to another datastore", "volume.remove"),
     ("datastore.expand", "a datastore could not be expanded", "datastore.delete"),
     ("datastore.delete", "a datastore could not be deleted"),
-    ("datastore.evacuate", "a datastore could not be emptied"),
-    ("volume.snapshot-create", "a snapshot of a volume could not be taken", "volume.remove"),
-    ("volume.snapshot-delete", "a snapshot of a volume could not be deleted", "volume.remove"),
+    ("datastore.evacuate", "a datastore could not be evacuated"),
+    ("volume.snapshot-create", "a volume snapshot could not be taken", "volume.remove"),
+    ("volume.snapshot-delete", "a volume snapshot could not be deleted", "volume.remove"),
     ("site.fail-over", "a group could not be taken over from the other site", "site.unprotect"),
-    ("site.start", "VMs of a group that was taken over do not run", "site.unprotect"),
-    ("site.test", "a test of a recovery failed", "site.unprotect"),
-    ("site.unprotect", "the replication of a group could not be ended"),
+    ("site.start", "a group was taken over, but some of its VMs are not running", "site.unprotect"),
+    ("site.test", "a recovery test failed", "site.unprotect"),
+    ("site.unprotect", "replication of a group could not be stopped"),
 ):
     ALARMS.register(_kind, ERROR, _meaning, cleared_by=(_kind, *_others))
-ALARMS.register("vm.stop.forced", WARNING, "a guest did not shut down, and was stopped by force")
+ALARMS.register("vm.stop.forced", WARNING, "a guest didn't shut down and was force-stopped")
 ALARMS.register("vm.migrate", ERROR, "a live migration failed")
 ALARMS.register(
     "vm.unprotected",
     WARNING,
-    "a VM with fault tolerance currently has no standby",
+    "a fault-tolerant VM currently has no standby",
     cleared_by=("vm.protected", "vm.unprotect", "vm.stop"),
 )
-ALARMS.register("vrm.alone", WARNING, "the VRM has no standby for now", cleared_by=("vrm.standby",))
+ALARMS.register(
+    "vrm.alone", WARNING, "the VRM currently has no standby", cleared_by=("vrm.standby",)
+)
 ALARMS.register(
     "witness.away",
     WARNING,
-    "a node of the VRM or of an array does not reach the witness, so that roles cannot change",
+    "a VRM or array node can't reach the witness, so the nodes can't switch roles",
     level=Level.MAJOR,
     cleared_by=("witness.away",),
 )
 ALARMS.register(
     "site.copy-late",
     WARNING,
-    "the last complete copy of a group is older than its interval",
+    "a group's last complete copy is older than its replication interval",
     cleared_by=("site.copy-late", "site.unprotect"),
 )
 ALARMS.register(
     "site.overtaken",
     WARNING,
-    "the other site serves a group by force, and this one has changes that it lacks",
+    "the other site took over a group by force, and this site has changes that it doesn't have",
     cleared_by=("site.role", "site.unprotect"),
 )
-ALARMS.register("vm.failover.from-copy", WARNING, "a VM restarts from a copy, and has lost writes")
+ALARMS.register(
+    "vm.failover.from-copy", WARNING, "a VM was restarted from a copy and lost some writes"
+)
 ALARMS.register(
     "vm.copy-failed",
     WARNING,
-    "a replicated VM gets no new copy",
+    "a replicated VM is not getting new copies",
     cleared_by=("vm.copy-failed",),
 )
-ALARMS.register("vm.taken-over", WARNING, "a VM continues on its standby")
+ALARMS.register("vm.taken-over", WARNING, "a VM failed over to its standby")
 ALARMS.register(
     "vm.hibernation-plan",
     WARNING,
-    "VMs of a group cannot hibernate or wake as planned, for now",
+    "VMs in a group currently can't hibernate or wake on schedule",
     cleared_by=("vm.hibernation-plan",),
 )
 
 ALARMS.register(
     "vm.scaling",
     WARNING,
-    "a VM cannot have the number of vCPUs that its load needs",
+    "a VM can't get the number of vCPUs that its load requires",
     cleared_by=("vm.scaling",),
 )
 ALARMS.register(
     "vm.image",
     WARNING,
-    "a linked clone started with an earlier image of its template, since it has snapshots",
+    "a linked clone started with an older image of its template because it has snapshots",
     cleared_by=("vm.image",),
 )
 
 ALARMS.register(
     "cluster.policy",
     WARNING,
-    "a custom policy of a cluster fails",
+    "a cluster's custom policy is failing",
     cleared_by=("cluster.policy",),
 )
 
 # Balancing
-ALARMS.register("drs.failed", WARNING, "a recommendation could not be carried out")
+ALARMS.register("drs.failed", WARNING, "a recommendation could not be applied")
 ALARMS.register(
     "drs.unbalanced",
     WARNING,
-    "a cluster stays unbalanced, and no move helps",
+    "a cluster is still unbalanced, and no migration would help",
     cleared_by=("drs.balanced",),
 )
-ALARMS.register(
-    "vm.rule-yielded", WARNING, 'a VM started on a host that a "should" rule keeps it away from'
-)
+ALARMS.register("vm.rule-yielded", WARNING, 'a VM started on a host that violates a "should" rule')
 ALARMS.register(
     "vm.reunite",
     WARNING,
-    "failed migrations have separated VMs that have to share a host",
+    "failed migrations have separated VMs that must share a host",
     cleared_by=("vm.reunite",),
 )
 
@@ -490,15 +499,15 @@ ALARMS.register(
 ALARMS.register(
     "host.uplink",
     ERROR,
-    "an uplink of a host failed",
+    "a host uplink failed",
     source=AGENT,
     cleared_by=("host.uplink", *_NEW_HOST),
 )
-ALARMS.register("vm.no-address", ERROR, "the subnet of a network card has no free address")
+ALARMS.register("vm.no-address", ERROR, "a NIC's subnet has no free addresses")
 ALARMS.register(
     "mirror.incomplete",
     WARNING,
-    "a mirror does not copy all frames, since its VMs are on different hosts or gone",
+    "a mirror is not copying all frames because its VMs are on different hosts or no longer exist",
     cleared_by=("mirror.incomplete",),
 )
 
@@ -506,14 +515,14 @@ ALARMS.register(
 ALARMS.register(
     "array.load",
     WARNING,
-    "guests demand more IOPS than an array serves",
+    "guests are demanding more IOPS than an array can deliver",
     source=AGENT,
     cleared_by=("array.load",),
 )
 ALARMS.register(
-    "array.alone", WARNING, "an array has no standby for now", cleared_by=("array.alone",)
+    "array.alone", WARNING, "an array currently has no standby", cleared_by=("array.alone",)
 )
-ALARMS.register("array.takeover", WARNING, "the standby of an array has taken over")
+ALARMS.register("array.takeover", WARNING, "an array's standby has taken over")
 ALARMS.register(
     "datastore.space",
     WARNING,
@@ -522,9 +531,9 @@ ALARMS.register(
     cleared_by=("datastore.space",),
 )
 for _kind, _severity, _meaning in (
-    ("datastore.degraded", WARNING, "a pool lacks the copies of a host"),
-    ("datastore.blocked", ERROR, "volumes wait, since too many of their hosts are missing"),
-    ("datastore.lost", ERROR, "volumes have no current copy left"),
+    ("datastore.degraded", WARNING, "a pool is missing a host's copies"),
+    ("datastore.blocked", ERROR, "volumes are waiting because too many of their hosts are missing"),
+    ("datastore.lost", ERROR, "volumes have no up-to-date copy left"),
 ):
     ALARMS.register(
         _kind,
@@ -535,13 +544,13 @@ for _kind, _severity, _meaning in (
     )
 
 # The platform
-ALARMS.register("volume.delete", WARNING, "volumes of deleted VMs remain for now")
-ALARMS.register("datacenter.resume", ERROR, "VMs did not start again at a resume")
+ALARMS.register("volume.delete", WARNING, "volumes of deleted VMs haven't been removed yet")
+ALARMS.register("datacenter.resume", ERROR, "VMs failed to restart when the datacenter resumed")
 ALARMS.register("datacenter.resumed", WARNING, "the last writes before a resume may be missing")
 ALARMS.register(
     "vrm.management-down",
     ERROR,
-    "management is down: operators cannot change anything, and DRS and schedules stop",
+    "management is down: operators can't make changes, and DRS and schedules are paused",
     level=Level.CRITICAL,
     cleared_by=("vrm.management-down",),
 )
@@ -552,10 +561,10 @@ ALARMS.register(
 
 # Measured: thresholds raise and clear them, and decide on their level.
 for _kind, _meaning, _number in (
-    ("cluster.cpu-usage", "the CPU usage of a cluster is high", "15.1000025"),
-    ("cluster.memory-usage", "the memory usage of a cluster is high", ""),
-    ("host.cpu-usage", "the CPU usage of a host is high", ""),
-    ("host.memory-usage", "the memory usage of a host is high", ""),
-    ("vm.cpu-usage", "the CPU usage of a VM is high", ""),
+    ("cluster.cpu-usage", "a cluster's CPU usage is high", "15.1000025"),
+    ("cluster.memory-usage", "a cluster's memory usage is high", ""),
+    ("host.cpu-usage", "a host's CPU usage is high", ""),
+    ("host.memory-usage", "a host's memory usage is high", ""),
+    ("vm.cpu-usage", "a VM's CPU usage is high", ""),
 ):
     ALARMS.register(_kind, WARNING, _meaning, cleared_by=(_kind,), number=_number, measured=True)

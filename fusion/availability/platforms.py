@@ -21,9 +21,9 @@ _AVAILABILITY = "vSphere Availability guide"
 _EXPORT = "a real RVTools export"
 _MANUAL = "Proxmox VE manual"
 _API = "Proxmox VE API reference"
-_SIMULATOR = "test simulator of pve-ha-manager 5.2.0"
-_MANAGER = "source of pve-manager"
-_TASK_LOGS = f"{ASSUMED} from published logs of migrations"
+_SIMULATOR = "pve-ha-manager 5.2.0 test simulator"
+_MANAGER = "pve-manager source code"
+_TASK_LOGS = f"{ASSUMED} from published migration logs"
 _SDK = "Java SDK for FusionCompute R6"
 
 
@@ -114,8 +114,8 @@ def platform_named(written: str) -> str:
     """Return the value of the key ``platform`` for a name in any case. Raises ``InvalidInput``."""
     name = written.lower()
     if name not in (*PLATFORMS, NO_PLATFORM):
-        hint = not_modelled(name) or f"write {', '.join(PLATFORMS)} or {NO_PLATFORM}"
-        raise InvalidInput(f"{written!r} is no platform; {hint}")
+        hint = not_modelled(name) or f"use {', '.join(PLATFORMS)} or {NO_PLATFORM}"
+        raise InvalidInput(f"unknown platform {written!r}; {hint}")
     return name
 
 

@@ -69,9 +69,9 @@ def _has_timers(platform: str) -> bool:
 def _whose(name: str, changed: Sequence[str]) -> str:
     whose = "the emulator's own"
     if _has_timers(name):
-        whose = f"those of {PLATFORMS[name].title} (without the election of a new master)"
+        whose = f"{PLATFORMS[name].title}'s (not counting the election of a new master)"
     elif name in PLATFORMS:
-        whose += f" (no source for those of {PLATFORMS[name].title} was found)"
+        whose += f" (no source was found for {PLATFORMS[name].title}'s)"
     if changed:
         whose += f", except for {', '.join(key.removeprefix('clusters.') for key in changed)}"
     return f"timers are {whose}"

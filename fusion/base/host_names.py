@@ -32,7 +32,7 @@ class AmbiguousHostError(InvalidInput):
         super().__init__(name, self.hosts)
 
     def __str__(self) -> str:
-        return f"{self.name} fits several hosts: {some_of(self.hosts, 7)}; write the full name"
+        return f"{self.name} matches several hosts: {some_of(self.hosts, 7)}; use the full name"
 
 
 def without_domain(name: str) -> str:

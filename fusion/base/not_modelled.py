@@ -9,23 +9,24 @@ from __future__ import annotations
 import re
 
 BACKUPS = (
-    "backups are not modelled, nor restores from them; the nearest are 'vm snapshot restore', a "
-    "failover to a second site (site_groups), and guest_hang with lasts for a backup's stun"
+    "backups and restores from them are not modelled; the closest options are 'vm snapshot "
+    "restore', a failover to a second site (site_groups), and guest_hang with lasts for a backup "
+    "stun"
 )
 REPLICATION = (
-    "replication between VMs is not modelled, so lost commits can't be measured; the nearest is "
-    "rpo_s with replicated disks (storage.local.replication)"
+    "replication between VMs is not modelled, so lost commits can't be measured; the closest "
+    "option is rpo_s with replicated disks (storage.local.replication)"
 )
 HYPER_V = (
-    "Hyper-V is not modelled; the nearest is platform: proxmox, with quorum: {arbiter: true} in a "
-    "cluster for its witness"
+    "Hyper-V is not modelled; the closest option is platform: proxmox, with quorum: {arbiter: "
+    "true} on the cluster as its witness"
 )
 STRETCHED_POOL = (
-    "a stretched Ceph or vSAN cluster is not modelled; the nearest are domain: rack with one rack "
-    "for each copy, and a mirrored array (standby: true)"
+    "a stretched Ceph or vSAN cluster is not modelled; the closest options are domain: rack with "
+    "one rack per copy, and a mirrored array (standby: true)"
 )
 SINGLE_DISKS = (
-    "single disks are not modelled; the nearest is the loss of a host with all of its disks"
+    "individual disks are not modelled; the closest option is losing a host with all of its disks"
 )
 
 #: Patterns of words in lower case, with single spaces between them.

@@ -60,12 +60,12 @@ class Plausible:
         if written is None and _FORGOTTEN <= amount < self.least:
             written = self.shown(amount)  # a number as large as this had a unit
         number = _number(amount if written is None else written)
-        wrong = "little" if amount < self.least else "much"
+        wrong = "small" if amount < self.least else "large"
         bound = f"at least {self.shown(self.least)}"
         if amount > self.most:
             bound = f"at most {self.shown(self.most)}"
         meant = next((unit for unit in self.units if self._usual(number, unit)), None)
-        hint = f"did you mean {number}{meant}?" if meant else f"write {bound}"
+        hint = f"did you mean {number}{meant}?" if meant else f"must be {bound}"
         raise InvalidInput(f"{self.shown(amount)} is too {wrong} for {self.what}; {hint}")
 
     def _usual(self, number: str, unit: str) -> bool:
@@ -84,23 +84,21 @@ def _number(written: object) -> str:
 _SIZES = ("KiB", "MiB", "GiB", "TiB")
 
 GUEST_MEMORY = Plausible(
-    "the memory of a guest", 16 * MIB, (128 * MIB, 16 * TIB), _SIZES, parse_size, format_size
+    "guest memory", 16 * MIB, (128 * MIB, 16 * TIB), _SIZES, parse_size, format_size
 )
 USED_MEMORY = Plausible(
-    "the used memory of a guest", MIB, (128 * MIB, 16 * TIB), _SIZES, parse_size, format_size
+    "used guest memory", MIB, (128 * MIB, 16 * TIB), _SIZES, parse_size, format_size
 )
-HOST_MEMORY = Plausible(
-    "the memory of a host", 256 * MIB, (GIB, 64 * TIB), _SIZES, parse_size, format_size
-)
+HOST_MEMORY = Plausible("host memory", 256 * MIB, (GIB, 64 * TIB), _SIZES, parse_size, format_size)
 VOLUME = Plausible("a volume", MIB, (GIB, 1024 * TIB), _SIZES, parse_size, format_size)
 DATASTORE = Plausible(
     "a datastore", MIB, (100 * GIB, 1024 * 1024 * TIB), _SIZES, parse_size, format_size
 )
 DATA = replace(VOLUME, what="the data in use")
 #: One page: no smaller amount can be written, or be a part of a memory.
-PAGES = Plausible("pages of 4 KiB", 4 * KIB, (MIB, TIB), _SIZES, parse_size, format_size)
+PAGES = Plausible("4 KiB pages", 4 * KIB, (MIB, TIB), _SIZES, parse_size, format_size)
 WRITES = Plausible(
-    "writes to memory",
+    "memory writes",
     1000,
     (MIB, TIB),
     [f"{unit}/s" for unit in _SIZES],
@@ -120,7 +118,7 @@ CORE = Plausible(
 )
 #: Of a whole VM; some hosts have hundreds of cores.
 CPU_LIMIT = Plausible(
-    "the processors of a VM", 10, (100, 1_000_000), ("MHz", "GHz"), parse_frequency, format_mhz
+    "a VM's CPUs", 10, (100, 1_000_000), ("MHz", "GHz"), parse_frequency, format_mhz
 )
 LINK = Plausible(
     "a link", 64e3, (100e6, 1e12), ("kbit/s", "Mbit/s", "Gbit/s"), parse_rate, format_rate

@@ -49,12 +49,12 @@ class SkippedTime:
         causes = format_obstacles(self.not_skipped[:NAMED])
         text = f"{skipped} was skipped" + (f"; not skipped: {causes}" if causes else "")
         if self.skipped_s:
-            text += "; loads in skipped time are sampled, and raise no alarms"
+            text += "; during skipped time, loads are sampled and don't raise alarms"
         return text
 
 
 def format_obstacles(obstacles: Iterable[Obstacle]) -> str:
-    return "; ".join(f"{format_duration(round(it.lasted_s))} since {it.why}" for it in obstacles)
+    return "; ".join(f"{format_duration(round(it.lasted_s))} because {it.why}" for it in obstacles)
 
 
 class HostDemand(NamedTuple):

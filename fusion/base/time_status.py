@@ -20,7 +20,7 @@ def check_new_speed(speed: float) -> None:
     """Raise ``InvalidInput`` unless operators can set ``speed``."""
     if not LEAST_SPEED <= speed <= MOST_SPEED:
         raise InvalidInput(
-            f"speed: {speed:g} is not possible; write {LEAST_SPEED:g} to {MOST_SPEED:g}"
+            f"speed: {speed:g} is out of range; must be from {LEAST_SPEED:g} to {MOST_SPEED:g}"
         )
 
 
@@ -68,21 +68,24 @@ class TimeStatus:
     def hindrance(self) -> str:
         """Why time does not pass at its speed; empty if it does."""
         if self.waits_for_disk:
-            return f"time stands still: the disk of {self.folder} is full"
+            return f"time is paused: the disk holding {self.folder} is full"
         if self.paused:
             return "paused"
         if self.waits_for_start and not self.is_behind:
-            return f"time waits for the start of {self.waits_for or 'a process'}"
+            return f"time is paused while {self.waits_for or 'a process'} starts"
         if self.is_behind:
             reached = float(f"{self.reached_speed:.2g}")
-            return f"speed {reached:g} of {self.speed:g}: this machine is behind"
+            return (
+                f"running at speed {reached:g} instead of {self.speed:g}: this machine can't keep "
+                "up"
+            )
         return ""
 
 
 def format_waits(waited_s: Mapping[str, float]) -> str:
     """Return for how long time has stood still and why; empty if that was less than a second."""
     reasons = {
-        "in pauses": ("paused",),
+        "while paused": ("paused",),
         "for this machine": ("behind", "stalled"),
         "for processes to start": ("starting",),
         "for free space": ("disk",),

@@ -46,11 +46,11 @@ def similar_name(written: str) -> str:
 def name_remedy(written: str) -> str:
     """Return the end of a sentence that refuses ``written`` as a name."""
     remedy = (
-        f"write for example {similar_name(written)} (up to {MAX_NAME_LENGTH} ASCII letters, digits "
-        "and - _ . with a letter or digit first)"
+        f"try {similar_name(written)} (up to {MAX_NAME_LENGTH} ASCII letters, digits and - _ . "
+        "starting with a letter or digit)"
     )
     if is_name_in_any_script(composed(written)):
-        return f"only services and VMs without programs can have other letters; {remedy}"
+        return f"only services and VMs without programs can use non-ASCII letters; {remedy}"
     return remedy
 
 
@@ -109,8 +109,8 @@ def similar_name_in_any_script(written: str) -> str:
 def remedy_in_any_script(written: str) -> str:
     """Return the end of a sentence that refuses ``written`` as the name of a service or a VM."""
     return (
-        f"write for example {similar_name_in_any_script(written)} (up to {MAX_NAME_LENGTH} bytes "
-        "of letters, digits and - _ . with a letter or digit first)"
+        f"try {similar_name_in_any_script(written)} (up to {MAX_NAME_LENGTH} bytes of letters, "
+        "digits and - _ . starting with a letter or digit)"
     )
 
 

@@ -22,7 +22,7 @@ class HibernationPause(Suspension):
 
     def refusal(self, vm: str, action: VmAction) -> Refused:
         if self.handed_over:
-            return Refused(f"VM {vm} is hibernating; wait for the end of that, or cancel its task")
+            return Refused(f"VM {vm} is hibernating; wait for that to finish, or cancel its task")
         return Suspension.refusal(self, vm, action)
 
 
@@ -44,7 +44,7 @@ class FleetHibernation:
             state=hibernating,
             guest=Guest.WORKING,
             remaining_s=math.inf,
-            why="it was to hibernate",
+            why="it was about to hibernate",
             handed_over=True,
         )
         return domains.begin_phase(row, hibernating, Guest.IDLE, math.inf)

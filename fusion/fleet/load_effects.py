@@ -57,11 +57,11 @@ class FleetLoadEffects:
         if self._paces and awaited.asked:
             delayed = (vm for vm in self._affected_vms().delayed if vm in awaited.asked)
             if vm := next(delayed, ""):
-                return f"changing CPU loads delay the responses of VM {vm}"
+                return f"changing CPU loads affect VM {vm}'s response times"
         if awaited.protected:
             busier = (vm for vm in self._affected_vms().busier if vm in awaited.protected)
             if vm := next(busier, ""):
-                return f"the checkpoints of VM {vm} change with CPU loads"
+                return f"VM {vm}'s checkpoints vary with CPU load"
         return ""
 
     def _all_vms(self) -> AwaitedVms:

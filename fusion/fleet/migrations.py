@@ -64,8 +64,12 @@ class FleetMigrations:
         domains = self._domains
         row, key = domains.vm_row(host, number), (domains.host_row(host), number)
         if not domains.migrates(row):
-            raise Refused(f"VM {vm_id(number)} is {domains.state_of(row)}; it no longer migrates")
-        suspension = domains.suspended.get(key) or domains.suspension_of(row, "it is handed over")
+            raise Refused(
+                f"VM {vm_id(number)} is {domains.state_of(row)}; it is no longer migrating"
+            )
+        suspension = domains.suspended.get(key) or domains.suspension_of(
+            row, "it is being handed over"
+        )
         suspension = domains.suspended[key] = replace(suspension, handed_over=True)
         return domains.begin_phase(row, suspension.shown, Guest.IDLE, math.inf)
 
@@ -78,9 +82,11 @@ class FleetMigrations:
         domains = self._domains
         row = domains.vm_row(host, number)
         if not 0 <= share < 1:
-            raise InvalidInput(f"VM {vm_id(number)}: a throttle of {share:g}; give 0 to below 1")
+            raise InvalidInput(
+                f"VM {vm_id(number)}: the throttle must be at least 0 and below 1, not {share:g}"
+            )
         if not domains.migrates(row):
-            raise Refused(f"VM {vm_id(number)} is {domains.state_of(row)}; it does not migrate")
+            raise Refused(f"VM {vm_id(number)} is {domains.state_of(row)}; it is not migrating")
         domains.vms.throttle[row] = share
         domains.processors.disturb(domains.host_row(host))
 
@@ -117,7 +123,9 @@ class FleetMigrations:
         host_row = domains.host_row(host)
         domains.refuse_if_present(host_row, number)
         if domains.room.expects(host_row, number):
-            raise Refused(f"host {host} expects VM {vm_id(number)} already; wait until that ends")
+            raise Refused(
+                f"host {host} is already expecting VM {vm_id(number)}; wait for that to finish"
+            )
         domains.admit(host_row, number, spec)
         domains.room.keep(host_row, number, spec)
         domains.mark_changed(host_row)

@@ -78,9 +78,9 @@ class Room:
         if memory_bytes > free:
             raise Refused(
                 LackOfRoom(
-                    f"host {self._names[host_row]} has {format_size(free)} of memory free and"
-                    f" VM {vm_id(number)} needs {format_size(memory_bytes)};"
-                    f" choose another host or stop VMs on this one"
+                    f"host {self._names[host_row]} has {format_size(free)} of memory free, but VM "
+                    f"{vm_id(number)} needs {format_size(memory_bytes)}; choose another host or "
+                    "stop VMs on this one"
                 )
             )
 
@@ -95,7 +95,7 @@ class Room:
             raise Refused(
                 LackOfRoom(
                     f"host {self._names[host_row]} has {format_size(max(free, 0))} of memory left "
-                    f"to reserve and VM {vm_id(number)} reserves "
+                    f"to reserve, but VM {vm_id(number)} reserves "
                     f"{format_size(spec.reserved_bytes)}; reserve less or choose another host",
                 )
             )
@@ -113,9 +113,9 @@ class Room:
         if reservation_mhz > free + EXACTNESS_MHZ:
             raise Refused(
                 LackOfRoom(
-                    f"host {self._names[host_row]} has {format_mhz(free)} left to reserve and"
-                    f" VM {vm_id(number)} reserves {format_mhz(reservation_mhz)};"
-                    f" reserve less or choose another host"
+                    f"host {self._names[host_row]} has {format_mhz(free)} left to reserve, but VM "
+                    f"{vm_id(number)} reserves {format_mhz(reservation_mhz)}; reserve less or "
+                    "choose another host"
                 )
             )
 

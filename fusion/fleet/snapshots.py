@@ -22,7 +22,7 @@ class SnapshotPause(Suspension):
 
     def refusal(self, vm: str, action: VmAction) -> Refused:
         if self.handed_over:
-            return Refused(f"a snapshot of VM {vm} is being taken at this moment; try again")
+            return Refused(f"a snapshot of VM {vm} is being taken; try again")
         return Suspension.refusal(self, vm, action)
 
 
@@ -40,7 +40,7 @@ class FleetSnapshots:
         if suspension is not None:
             raise suspension.refusal(vm_id(number), VmAction.PAUSE)
         if state is not VmState.RUNNING:
-            raise Refused(f"VM {vm_id(number)} is {state}, so its host takes no snapshot of it")
+            raise Refused(f"VM {vm_id(number)} is {state}, so its host can't take a snapshot of it")
         domains.suspended[key] = SnapshotPause(
             state=VmState.RUNNING,
             guest=Guest.WORKING,

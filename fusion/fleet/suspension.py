@@ -37,9 +37,9 @@ class Suspension:
         """Return the error for a request of ``action`` while the VM is frozen."""
         if self.handed_over:
             return Refused(
-                f"VM {vm} is being handed over to another host; wait until it runs there, or here"
+                f"VM {vm} is being handed over to another host; wait until it is running again"
             )
         return Refused(
-            f"VM {vm} is frozen by its host, because {self.why}, so {action} is not possible;"
-            f" force-stop it, or wait until it goes on"
+            f"VM {vm} is frozen by its host because {self.why}, so '{action}' isn't possible; "
+            "force-stop it, or wait until it resumes"
         )

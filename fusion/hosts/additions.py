@@ -57,8 +57,8 @@ def completed(datacenter: PresentDatacenter, change: HostChange) -> HostChange:
         same = HostChange(host.name, like=host.name, cluster=former.cluster, rack=former.rack)
         if new_host(datacenter, same) != host:
             raise Refused(
-                f"a process of several hosts keeps the place of {host.name}, with its former "
-                "cluster, rack and hardware; add it as it was, or choose another name"
+                f"a multi-host process still has a slot for {host.name} with its previous "
+                "cluster, rack and hardware; add it with the same settings, or choose another name"
             )
     return change
 
@@ -67,17 +67,17 @@ def _check_name(datacenter: PresentDatacenter, name: str) -> None:
     if not is_name(name):
         raise InvalidInput(_no_name("name", name))
     if any(host.name == name for host in datacenter.hosts):
-        raise Refused(f"there is a host {name} already; choose another name")
+        raise Refused(f"host {name} already exists; choose another name")
     arrays = (*(array.name for array in datacenter.arrays), *datacenter.array_nodes)
     is_node = datacenter.standby_vrm and _VRM_NODES.fullmatch(name)
     if RESERVED.fullmatch(name) or is_node or name in arrays:
         raise InvalidInput(
-            f"name: {name!r} is the name of another party of the datacenter; choose another name"
+            f"name: {name!r} is already used by another datacenter component; choose another name"
         )
 
 
 def _no_name(place: str, name: str) -> str:
-    return f"{place}: {name[:80]!r} is not a name; {name_remedy(name)}"
+    return f"{place}: {name[:80]!r} is not a valid name; {name_remedy(name)}"
 
 
 def _model(datacenter: PresentDatacenter, change: HostChange) -> HostSpec:
@@ -97,16 +97,18 @@ def _model(datacenter: PresentDatacenter, change: HostChange) -> HostSpec:
         if former.name == change.name and change.cluster in ("", former.cluster):
             return former
     if not change.cluster and len(clusters) > 1:
-        raise InvalidInput(f"cluster: name one of {', '.join(clusters)}")
+        raise InvalidInput(f"cluster: specify one of {', '.join(clusters)}")
     members = [host for host in datacenter.hosts if change.cluster in ("", host.cluster)]
     if not members:
-        raise InvalidInput(f"like: cluster {change.cluster} has no hosts; name one of another")
+        raise InvalidInput(
+            f"like: cluster {change.cluster} has no hosts; specify a host from another cluster"
+        )
     return next((host for host in members if host.rack == change.rack), members[0])
 
 
 def _no_such(noun: str, name: str, known: Iterable[str]) -> NotFound:
-    hint = suggestion(name, known, f"'fusion {noun} list' shows all")
-    return NotFound(f"there is no {noun} {name!r}; {hint}")
+    hint = suggestion(name, known, f"'fusion {noun} list' shows all {noun}s")
+    return NotFound(f"{noun} {name!r} not found; {hint}")
 
 
 def _mistakes_of_values(change: HostChange) -> Iterator[str]:
@@ -115,7 +117,7 @@ def _mistakes_of_values(change: HostChange) -> Iterator[str]:
     for field, (place, most) in _MOST.items():
         count = getattr(change, field)
         if count is not None and not 1 <= count <= most:
-            yield f"{place}: {count} is not a whole number from 1 to {most}"
+            yield f"{place}: must be a whole number from 1 to {most}, not {count}"
     for place, amount, bounds in (
         ("mhz", change.core_mhz, plausible.CORE),
         ("memory", change.memory_bytes, plausible.HOST_MEMORY),
@@ -123,15 +125,15 @@ def _mistakes_of_values(change: HostChange) -> Iterator[str]:
         if amount is None:
             continue
         if not 0 < amount < math.inf:
-            yield f"{place}: {amount} is not a number above 0"
+            yield f"{place}: must be a number above 0, not {amount}"
         try:
             bounds.check(amount)
         except InvalidInput as mistake:
             yield f"{place}: {mistake}"
     if (change.memory_bytes or 0) > (most_bytes := plausible.HOST_MEMORY.usual[1]):
-        yield f"memory: a host has at most {format_size(int(most_bytes))}"
+        yield f"memory: a host can have at most {format_size(int(most_bytes))}"
     if change.boot_s is not None and not 0 <= change.boot_s < math.inf:
-        yield f"boot: {change.boot_s} is not a time"
+        yield f"boot: {change.boot_s} is not a valid duration"
 
 
 def _mistakes_of_host(datacenter: PresentDatacenter, host: HostSpec) -> Iterator[str]:
@@ -141,14 +143,16 @@ def _mistakes_of_host(datacenter: PresentDatacenter, host: HostSpec) -> Iterator
         )
     if host.dom0.memory_bytes >= host.memory_bytes:
         yield (
-            f"memory: Dom0 has {format_size(host.dom0.memory_bytes)}, which leaves nothing of the "
+            f"memory: Dom0 has {format_size(host.dom0.memory_bytes)}, which leaves none of the "
             f"{format_size(host.memory_bytes)} for VMs"
         )
     if host.cores % host.numa.nodes:
-        yield f"numa_nodes: {host.cores} cores cannot be divided evenly among {host.numa.nodes}"
+        yield (
+            f"numa_nodes: {host.cores} cores can't be divided evenly among {host.numa.nodes} nodes"
+        )
     baseline = next(each for each in datacenter.clusters if each.name == host.cluster).cpu_baseline
     if baseline and host.cpu_generation and not has_all_of(host.cpu_generation, baseline):
         yield (
-            f"cpu_generation: {host.cpu_generation} lacks instructions of {baseline}, the baseline "
-            f"of cluster {host.cluster}"
+            f"cpu_generation: {host.cpu_generation} doesn't support all instructions in cluster "
+            f"{host.cluster}'s baseline, {baseline}"
         )

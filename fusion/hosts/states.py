@@ -91,7 +91,7 @@ def next_state(host: str, state: HostState, event: HostEvent) -> HostState:
     """Return the state that ``event`` leads to. Raises ``Refused`` if there is no such step."""
     step = TRANSITIONS[state].get(event)
     if step is None:
-        raise Refused(f"host {host} is {state}, where {event} is not possible")
+        raise Refused(f"host {host} is {state}, so {event} is not possible")
     return step
 
 

@@ -18,9 +18,9 @@ class Bottleneck(StrEnum):
 
 PHRASES = {
     Bottleneck.LINK: "the migration network",
-    Bottleneck.STREAM: "the limit of one connection (migration.stream)",
+    Bottleneck.STREAM: "the per-connection limit (migration.stream)",
     Bottleneck.RATE: "the adaptive rate (migration.rate)",
     Bottleneck.THREADS: "compression (migration.threads)",
-    Bottleneck.PROCESSORS: "the CPU of the source (with a distributed switch, that of Dom0)",
-    Bottleneck.ZERO_PAGES: "reading the unused memory",
+    Bottleneck.PROCESSORS: "the source host's CPU (Dom0's CPU with a distributed switch)",
+    Bottleneck.ZERO_PAGES: "reading unused memory",
 }

@@ -129,11 +129,11 @@ class Precopy:
     def _why(self, facts: RoundFacts) -> str:
         return blocked_by(
             ObstacleKind.SETTING,
-            f"after {format_count(self._rounds, 'round')}, in which "
-            f"{format_size(self._sent_bytes)} of used memory were sent, "
-            f"{format_size(facts.left_bytes)} are left and take {format_duration(facts.left_s)}; "
-            f"the downtime target is {format_duration(self._settings.downtime_s)}: allow for more "
-            "of either, or choose auto-converge or stop-and-copy",
+            f"{format_size(facts.left_bytes)} is still left after "
+            f"{format_count(self._rounds, 'round')} and {format_size(self._sent_bytes)} of used "
+            f"memory sent; it would take {format_duration(facts.left_s)}, but the downtime target "
+            f"is {format_duration(self._settings.downtime_s)}: raise the limits, or choose "
+            "auto-converge or stop-and-copy",
         )
 
 

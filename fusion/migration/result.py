@@ -50,7 +50,7 @@ def transfer_phrases(result: MigrationResult) -> list[str]:
     if result.disk_bytes:
         phrases.append(f"{format_size(result.disk_bytes)} of local volumes copied first")
     if result.throttle_share:
-        phrases.append(f"guest slowed down by up to {format_percent(result.throttle_share)}")
+        phrases.append(f"guest throttled by up to {format_percent(result.throttle_share)}")
     return phrases
 
 

@@ -23,10 +23,10 @@ class MigrationSlots:
         """Return the slot for which a migration between ``hosts`` has to wait; empty if none."""
         settings, count = cluster.migration, self._of_cluster[cluster.name]
         if settings.per_cluster and count >= settings.per_cluster:
-            return f"a slot of cluster {cluster.name} ({count} of {settings.per_cluster})"
+            return f"a slot in cluster {cluster.name} ({count} of {settings.per_cluster} in use)"
         for host in hosts:
             if self._of_host[host] >= settings.per_host:
-                return f"a slot of {host} ({self._of_host[host]} of {settings.per_host})"
+                return f"a slot on {host} ({self._of_host[host]} of {settings.per_host} in use)"
         return ""
 
     def full(self, cluster: ClusterSpec) -> tuple[str, ...]:

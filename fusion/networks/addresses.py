@@ -53,7 +53,7 @@ class AddressPool:
             self._next = (self._next + step + 1) % size
             self._taken.add(address)
             return text
-        why = f"subnet {self._subnet.name} has no free address; use a larger network"
+        why = f"subnet {self._subnet.name} has no free addresses; use a larger network"
         raise Refused(blocked_by(ObstacleKind.NETWORK, why))
 
     def take_named(self, address: str) -> None:
@@ -70,7 +70,7 @@ class AddressPool:
         if self._is_barred(number):
             return f"{address} is reserved in subnet {name}; choose another one"
         if number in self._taken:
-            return f"{address} is the address of another port; choose another one"
+            return f"{address} is already used by another port; choose another one"
         return ""
 
     def release(self, address: str) -> None:
@@ -98,5 +98,5 @@ def parse_range(text: str) -> range:
     first, _, last = text.partition("-")
     start, end = parse_address(first.strip()), parse_address((last or first).strip())
     if end < start:
-        raise InvalidInput(f"{text} ends before it begins; write {last}-{first}")
+        raise InvalidInput(f"{text} ends before it starts; use {last}-{first}")
     return range(start, end + 1)

@@ -52,8 +52,8 @@ def number_violations(cards: Iterable[Card]) -> Iterator[Violation]:
         if number <= last:
             yield Violation(
                 "nics",
-                f"the network card {number} comes after {last}",
-                "write the cards in the order of their numbers",
+                f"NIC {number} is listed after NIC {last}",
+                "list the NICs in numerical order",
             )
             return
         last = number

@@ -31,5 +31,5 @@ def port_group_warnings(datacenter: Datacenter) -> Iterator[str]:
     for group, names in vms_of.items():
         yield (
             f"vms.nics of {some_of([*names])}: 'network: {group}' doesn't select a port group, so "
-            f"the NIC is in the port group {DEFAULT_GROUP}; write 'port_group: {group}' instead"
+            f"the NIC is in port group {DEFAULT_GROUP}; use 'port_group: {group}' instead"
         )

@@ -40,9 +40,7 @@ def port_group_violations(group: PortGroup, config: NetworkConfig) -> Iterator[V
     for broken in violations(group.shaping):
         yield Violation(f"bandwidth.{broken.field}", broken.sentence)
     if group.name == GATEWAY:
-        yield Violation(
-            "name", f"{GATEWAY!r} is the port group of the gateway; choose another name"
-        )
+        yield Violation("name", f"{GATEWAY!r} is the gateway's port group; choose another name")
     switch = config.switches.get(group.switch)
     if switch is None:
         yield unknown("switch", "switch", group.switch, config.switches)
@@ -63,28 +61,28 @@ def port_group_violations(group: PortGroup, config: NetworkConfig) -> Iterator[V
 def name_violations(name: str) -> Iterator[Violation]:
     """Yield the mistake in the ``name`` of an object, if there is one."""
     if not is_name(name):
-        yield Violation("name", f"{name[:70]!r} is not a name; {name_remedy(name)}")
+        yield Violation("name", f"{name[:70]!r} is not a valid name; {name_remedy(name)}")
 
 
 def _access_violations(group: PortGroup) -> Iterator[Violation]:
     if group.native is not None:
-        yield Violation("native", "only trunk port groups have it; write vlan instead")
+        yield Violation("native", "only valid for trunk port groups; use vlan instead")
     if group.subnet and group.vlans:
         yield Violation(
-            "vlan", f"subnet {group.subnet} sets the VLAN already; leave out one of the two"
+            "vlan", f"subnet {group.subnet} already sets the VLAN; remove one of the two"
         )
     if not group.subnet and not group.vlans:
-        yield Violation("vlan", "missing; write for example vlan: 10, or a subnet")
+        yield Violation("vlan", "missing; specify a VLAN, such as vlan: 10, or a subnet")
     vlans = _parsed(group.vlans)
     if vlans is not None and len(vlans) > 1:
         yield Violation(
-            "vlan", f"{group.vlans!r} are several VLANs; write one, or a trunk with all of them"
+            "vlan", f"{group.vlans!r} is more than one VLAN; specify just one, or use a trunk"
         )
 
 
 def _trunk_violations(group: PortGroup) -> Iterator[Violation]:
     if group.subnet:
-        yield Violation("subnet", "ports of a trunk get no addresses; leave it out")
+        yield Violation("subnet", "trunk ports don't get addresses; remove it")
     if group.native is not None and not 0 <= group.native <= HIGHEST:
         yield Violation("native", f"VLAN {group.native} does not exist; use 1 to {HIGHEST}")
 
@@ -101,7 +99,7 @@ def _pool_violations(field: str, text: str, pool: Vlans, switch: str) -> Iterato
     outside = next((vlan for vlan in vlans if vlan != UNTAGGED and vlan not in pool), None)
     if outside is not None:
         yield Violation(
-            field, f"switch {switch} has the VLANs {pool}, and not {outside}; use one of them"
+            field, f"switch {switch} carries VLANs {pool}, not {outside}; use one of those"
         )
 
 
@@ -143,7 +141,7 @@ def _range_violations(field: str, text: str, network: range, written: str) -> It
         yield Violation(field, str(problem))
         return
     if part[0] not in network or part[-1] not in network:
-        yield Violation(field, f"{text} is not in {written}; choose addresses of the subnet")
+        yield Violation(field, f"{text} is not in {written}; choose addresses within the subnet")
 
 
 def security_group_violations(
@@ -159,7 +157,7 @@ def security_group_violations(
 def _rule_violations(rule: SecurityRule, groups: Iterable[str]) -> Iterator[tuple[str, str]]:
     if rule.ports:
         if rule.protocol not in (Protocol.TCP, Protocol.UDP):
-            yield "ports", "only TCP and UDP have ports; write protocol: tcp, or udp"
+            yield "ports", "only TCP and UDP have ports; set protocol to tcp or udp"
         if sentence := _wrong_ports(rule.ports):
             yield "ports", sentence
     if rule.peer_group and rule.peer_group not in groups:
@@ -176,12 +174,15 @@ def _wrong_ports(text: str) -> str:
     """Return a sentence if ``text`` is neither a port nor a range of them."""
     found = _PORTS.fullmatch(text)
     if found is None:
-        return f"{text[:40]!r} is not a port; write for example 80, or 8000-8080"
+        return (
+            f"{text[:40]!r} is not a valid port; use a number such as 80, or a range such as "
+            "8000-8080"
+        )
     first, last = int(found[1]), int(found[2] or found[1])
     if first > last:
-        return f"{text} ends before it begins; write {last}-{first}"
+        return f"{text} ends before it starts; use {last}-{first}"
     if first < 1 or last > _HIGHEST_PORT:
-        return f"{text} is not possible; ports are 1 to {_HIGHEST_PORT}"
+        return f"{text} is out of range; ports must be from 1 to {_HIGHEST_PORT}"
     return ""
 
 
@@ -189,5 +190,5 @@ def unknown(field: str, noun: str, written: str, names: Iterable[str]) -> Violat
     """Return the violation that there is no ``noun`` with the name ``written``."""
     names = [name for name in names if name != GATEWAY]
     close = closest(written, names)
-    hint = f"did you mean {close}?" if close else f"there is: {', '.join(names)}"
-    return Violation(field, f"{written!r} is not a {noun}; {hint if names else 'there is none'}")
+    hint = f"did you mean {close}?" if close else f"available: {', '.join(names)}"
+    return Violation(field, f"{written!r} is not a {noun}; {hint if names else 'none are defined'}")

@@ -45,7 +45,7 @@ def trace_packet(
         connections=_Everything() if changes else None,  # rules may depend on the changes
     )
     if protocol is Protocol.ARP and len(route.legs) > 1:
-        raise InvalidInput("protocol: ARP does not leave its VLAN; name a port of the same one")
+        raise InvalidInput("protocol: ARP doesn't leave its VLAN; specify a port in the same VLAN")
     if not route.legs:
         return route.sentence
     return _varied(network, route.legs, changes) if changes else route.legs

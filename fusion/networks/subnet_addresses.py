@@ -45,7 +45,7 @@ class SubnetAddresses:
         """Return the reason why a port of ``group`` cannot have ``address``; empty if it can."""
         subnet = self._subnet(group)
         if not subnet:
-            return f"port group {group} has no subnet; leave the address out"
+            return f"port group {group} has no subnet; remove the address"
         return self.of_subnet(subnet).why_not(address)
 
     def changed(self, subnet: Subnet, taken: Iterable[str]) -> AddressPool:
@@ -56,7 +56,7 @@ class SubnetAddresses:
         pool = AddressPool(subnet, self._named)
         for address in taken:
             if problem := pool.why_not(address):
-                raise InvalidInput(f"a port has the address {address}, and {problem}")
+                raise InvalidInput(f"a port is using {address}, and {problem}")
             pool.take_named(address)
         return pool
 

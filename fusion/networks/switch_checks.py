@@ -30,16 +30,16 @@ def switch_violations(
         yield Violation("vlans", str(problem))
     if several and not switch.uplinks:
         yield Violation(
-            "uplinks", "missing; with several switches, name the network cards of hosts for each"
+            "uplinks", "missing; with more than one switch, specify the host NICs for each"
         )
     taken = {nic: other.name for other in others for nic in other.uplinks}
     for nic in switch.uplinks:
         if nics and nic not in nics:
             close = closest(nic, nics)
-            hint = f"did you mean {close}?" if close else f"there is: {', '.join(nics)}"
-            yield Violation("uplinks", f"{nic!r} is not a network card of any host; {hint}")
+            hint = f"did you mean {close}?" if close else f"available: {', '.join(nics)}"
+            yield Violation("uplinks", f"{nic!r} is not a NIC on any host; {hint}")
         elif nic in taken:
             yield Violation(
                 "uplinks",
-                f"{nic} is an uplink of switch {taken[nic]} already; name another network card",
+                f"{nic} is already an uplink of switch {taken[nic]}; choose another NIC",
             )

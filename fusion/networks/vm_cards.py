@@ -49,7 +49,7 @@ def card_violations(
     """
     cards = cards_of(spec)
     if (count := max(cards) + 1) > MOST_CARDS:
-        yield Violation("nics", f"{count} network cards are too many; at most {MOST_CARDS} work")
+        yield Violation("nics", f"too many NICs ({count}); the maximum is {MOST_CARDS}")
     own = {port.vnic: port.addresses for port in ports}
     named: dict[str, int] = {}
     for index, card in cards.items():
@@ -59,14 +59,13 @@ def card_violations(
         if card.mac and not is_mac_address(card.mac):
             yield Violation(
                 f"{place}.mac",
-                f"{card.mac[:20]!r} is not the address of one card; write for example "
-                "fa:16:3e:00:00:01",
+                f"{card.mac[:20]!r} is not a unicast MAC address; use the form fa:16:3e:00:00:01",
             )
         if card.address and named.setdefault(card.address, index) != index:
             first = named[card.address]
             yield Violation(
                 f"{place}.address",
-                f"{card.address} is also that of vm.nics[{first}]; choose another",
+                f"{card.address} is already used by vm.nics[{first}]; choose another",
             )
 
 

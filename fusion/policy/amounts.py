@@ -54,7 +54,7 @@ class Amount(NamedTuple):
     def remedy_on(self, host: HostSpec, cluster: ClusterSpec) -> str:
         """Return the change of a setting with which more VMs fit on ``host``."""
         if self.name == "memory" and memory_limit_share(host, cluster) < 1:
-            return "raise limits.memory or the ratio of memory_overcommit"
+            return "raise limits.memory or the memory_overcommit ratio"
         return self.remedy
 
 
@@ -69,10 +69,10 @@ AMOUNTS = (
         attrgetter("memory_bytes"),
         attrgetter("memory_free_bytes"),
         "at most {} free, {} needed",
-        "has {} of memory left, and it needs {}",
+        "has {} of memory left, but the VM needs {}",
         distinct_sizes,
         lambda size: f"{format_size(size)} of memory",
-        "raise the ratio of memory_overcommit",
+        "raise the memory_overcommit ratio",
     ),
     Amount(
         "free SR-IOV functions",
@@ -80,10 +80,10 @@ AMOUNTS = (
         attrgetter("functions"),
         attrgetter("functions_free"),
         "at most {}, {} needed",
-        "has {} free SR-IOV functions, and it needs {}",
+        "has {} free SR-IOV functions, but the VM needs {}",
         _numbers,
         lambda count: format_count(round(count), "SR-IOV function"),
-        "give fewer network cards the kind sr-iov",
+        "use fewer sr-iov NICs",
     ),
     Amount(
         "a free GPU",
@@ -94,7 +94,7 @@ AMOUNTS = (
         "has no free GPU",
         _numbers,
         lambda count: format_count(round(count), "GPU"),
-        "give hosts more gpus",
+        "add gpus to the hosts",
     ),
     Amount(
         "unreserved memory",
@@ -102,18 +102,18 @@ AMOUNTS = (
         attrgetter("memory_reserved_bytes"),
         attrgetter("memory_unreserved_bytes"),
         "at most {}, {} needed",
-        "has {} of unreserved memory, and it reserves {}",
+        "has {} of unreserved memory, but the VM reserves {}",
         distinct_sizes,
         lambda size: f"{format_size(size)} of unreserved memory",
         "lower memory_reservation",
     ),
     Amount(
-        "room under the limit of vCPUs per core",
+        "room under the vCPUs-per-core limit",
         "vCPUs per core",
         attrgetter("vcpus_in_all"),
         attrgetter("vcpus_free"),
         "at most {}, {} needed",
-        "may have {} more vCPUs, and it has {}",
+        "can take {} more vCPUs, but the VM has {}",
         _numbers,
         lambda count: format_count(math.ceil(round(count, 6)), "vCPU"),
         "raise vcpus_per_core",
@@ -125,7 +125,7 @@ AMOUNTS = (
         attrgetter("reservation_mhz"),
         attrgetter("cpu_unreserved_mhz"),
         "at most {} MHz, {} MHz needed",
-        "has {} MHz unreserved, and it reserves {} MHz",
+        "has {} MHz unreserved, but the VM reserves {} MHz",
         _numbers,
         lambda mhz: f"{format_mhz(mhz)} of unreserved CPU",
         "lower cpu.reservation",

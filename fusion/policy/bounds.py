@@ -67,7 +67,7 @@ class Bounds:
         bound = [f"it {binding(spec)}"] if spec.only_host else []
         bound += [f"it needs {' and '.join(networks)}"] if networks else []
         bound += [f"the baseline is {baseline}"] if baseline else []
-        bound += [f"it needs a GPU {gpu}"] if gpu else []
+        bound += [f"it needs GPU model {gpu}"] if gpu else []
         return PlacementRequest.of(spec, self._allowed[key], ", ".join(bound), wanted)
 
     def _with_nodes(self, numa: VmNuma) -> Mask | None:

@@ -63,7 +63,8 @@ class DiskRoom:
             if (allowed := runs & self._fitting(vm, hosts.names, filled=filled)).any():
                 return policy.place(replace(request, allowed=allowed), hosts)
         return Decision(
-            None, LackOfRoom("no host that could run it has a local datastore with room for them")
+            None,
+            LackOfRoom("no host that could run it has a local datastore with enough free space"),
         )
 
     def _fitting(self, vm: VmSpec, hosts: Sequence[str], *, filled: bool) -> Bools:

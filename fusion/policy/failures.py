@@ -15,7 +15,7 @@ class PolicyFailure(NamedTuple):
 
     def __str__(self) -> str:
         count = "once" if self.times == 1 else f"{self.times:,} times"
-        return f"a built-in policy decided {count}: {self.why}"
+        return f"fell back to a built-in policy {count}: {self.why}"
 
 
 def most_frequent(times: Mapping[str, int]) -> tuple[PolicyFailure, ...]:

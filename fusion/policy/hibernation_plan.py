@@ -126,9 +126,7 @@ def _minutes(text: str) -> Iterator[int]:
             for day in range(begin, end + 1 if end >= begin else end + 1 + len(DAYS)):
                 yield day % len(DAYS) * DAY_MINUTES + int(hour) * 60 + int(minute)
             return
-    raise InvalidInput(
-        f"{text[:40]!r} is not a time of the week; write for example 20:00, or mon-fri 7:30"
-    )
+    raise InvalidInput(f"{text[:40]!r} is not a valid time; use the form 20:00 or mon-fri 7:30")
 
 
 def format_times(minutes: Sequence[int]) -> str:
@@ -166,7 +164,7 @@ def format_plan(plan: HibernationPlan) -> str:
         parts.append(f"wakes {format_times(plan.wake_at)}")
     if plan.wake_on_request is not WakeOnRequest.NO:
         always = plan.wake_on_request is WakeOnRequest.ALWAYS
-        parts.append("wakes at a request" + (", even if hibernated by command" if always else ""))
+        parts.append("wakes on request" + (", even if hibernated manually" if always else ""))
     return "; ".join(parts) or "none"
 
 
@@ -175,27 +173,29 @@ def plan_violations(plan: HibernationPlan, *, gpu: bool) -> Iterator[Violation]:
     if gpu and (plan.at or plan.idle_s):
         yield Violation(
             "hibernation",
-            "a VM with a GPU that is passed through cannot hibernate",
-            "leave one of the two out",
+            "a VM with a passthrough GPU can't hibernate",
+            "remove one of the two settings",
         )
     both = sorted({*plan.at} & {*plan.wake_at})
     if both:
         yield Violation(
             "hibernation.wake_at",
-            f"{format_times(both)} is also a time to hibernate",
-            "write another time",
+            f"{format_times(both)} is also a hibernation time",
+            "choose another time",
         )
     if not all(0 <= minute < WEEK_MINUTES for minute in (*plan.at, *plan.wake_at)):
-        yield Violation("hibernation.at", "a time is not in the week", "write minutes below 10080")
+        yield Violation(
+            "hibernation.at", "a time falls outside the week", "minutes must be below 10080"
+        )
     if plan.idle_s and not LEAST_IDLE_S <= plan.idle_s < math.inf:
         yield Violation(
             "hibernation.idle",
-            f"{plan.idle_s:g} s is too short as an idle time",
-            f"write at least {format_duration(LEAST_IDLE_S)}",
+            f"an idle time of {plan.idle_s:g} s is too short",
+            f"must be at least {format_duration(LEAST_IDLE_S)}",
         )
     if not 0 < plan.idle_percent <= 100:
         yield Violation(
             "hibernation.idle_load",
-            f"{plan.idle_percent:g} % is not a load",
-            "write for example 5%",
+            f"{plan.idle_percent:g} % is not a valid load",
+            "use a value such as 5%",
         )

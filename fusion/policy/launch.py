@@ -311,7 +311,7 @@ def _placed_together(
         if initial[place]:
             row = now.names.index(initial[place])
             fits = possible(requests[place], now)[row]
-            small = "has no room for all VMs that have to share its host"
+            small = "doesn't have room for all the VMs that must run with it"
             obstacle = small if fits else _obstacle(requests[place], now, row)
             why[place] = f"{initial[place]} {obstacle}"
     found = _placed(places, requests, [""] * len(requests), now, policy)
@@ -329,14 +329,14 @@ def _obstacle(request: PlacementRequest, hosts: HostsSnapshot, row: int) -> str:
         state = HOST_STATES[hosts.state[row]]
         return f"is {'in maintenance' if state is HostState.MAINTENANCE else state}"
     if not hosts.in_use[row]:
-        return "is kept back"
+        return "is held in reserve"
     if request.allowed is not None and not request.allowed[row]:
-        return f"may not run it ({request.bound})"
+        return f"isn't allowed to run it ({request.bound})"
     rule = broken_rule(request, hosts, row)
     if rule is not None:
-        return f"may not run it ({sentence(rule)})"
+        return f"isn't allowed to run it ({sentence(rule)})"
     if hosts.cores[row] < request.vcpus:
-        return LackOfRoom(f"has {hosts.cores[row]} CPUs, and it has {request.vcpus} vCPUs")
+        return LackOfRoom(f"has {hosts.cores[row]} CPUs, but the VM has {request.vcpus} vCPUs")
     for amount in AMOUNTS:
         need, left = amount.need(request), amount.left(hosts)
         if need and left is not None and left[row] < need - amount.rounding:

@@ -17,7 +17,9 @@ def memory_limit_share(host: HostSpec, cluster: ClusterSpec) -> float:
 
 def memory_setting(limit_share: float, *, counts_used: bool) -> str:
     """Return the clause with which a refusal for lack of memory names its settings."""
-    clause = f"{'used' if counts_used else 'configured'} memory counts (memory_overcommit)"
+    clause = (
+        f"this is based on {'used' if counts_used else 'configured'} memory (memory_overcommit)"
+    )
     if limit_share < 1:
-        clause += f", and hosts may be {100 * limit_share:g} % full (limits.memory)"
+        clause += f", and hosts can be filled to {100 * limit_share:g} % (limits.memory)"
     return clause

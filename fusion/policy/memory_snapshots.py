@@ -48,8 +48,8 @@ def check_size(vm: VmSpec, dom0: Dom0) -> None:
         raise Refused(
             blocked_by(
                 ObstacleKind.SETTING,
-                f"{size}; a snapshot can have the memory of VMs with up to "
-                f"{format_size(_MOST_BYTES)} and {_count(_MOST_CARDS)}, whatever the size of Dom0",
+                f"{size}; memory snapshots are limited to VMs with up to "
+                f"{format_size(_MOST_BYTES)} and {_count(_MOST_CARDS)}, regardless of Dom0's size",
             )
         )
     needed = next(
@@ -62,8 +62,8 @@ def check_size(vm: VmSpec, dom0: Dom0) -> None:
         raise Refused(
             blocked_by(
                 ObstacleKind.SETTING,
-                f"{size}; to store its memory, the Dom0 of its host needs {_described(needed)}, "
-                f"and has {_described(dom0)}",
+                f"{size}; to save its memory, its host's Dom0 needs {_described(needed)}, but has "
+                f"{_described(dom0)}",
             )
         )
 
@@ -90,7 +90,7 @@ def _hardware(spec: VmSpec) -> dict[str, object]:
 
 
 def _count(cards: int) -> str:
-    return f"{cards} network card{'' if cards == 1 else 's'}"
+    return f"{cards} NIC{'' if cards == 1 else 's'}"
 
 
 def _described(dom0: Dom0) -> str:

@@ -32,7 +32,7 @@ def why_none(request: PlacementRequest, hosts: HostsSnapshot) -> str:
     if request.allowed is not None:
         others = int((left & ~request.allowed).sum())
         if others:
-            reasons.append(f"{others} may not run it ({request.bound})")
+            reasons.append(f"{others} can't run it ({request.bound})")
             constraints.append(request.bound)
             obstacle = ObstacleKind.SETTING
         left = left & request.allowed
@@ -41,7 +41,7 @@ def why_none(request: PlacementRequest, hosts: HostsSnapshot) -> str:
             forbidden = left & hosts.tenancy.forbidden((rule,), request.host_row)
             if some(forbidden):
                 named = sentence(hosts.tenancy.rules[rule])
-                reasons.append(f"{int(forbidden.sum())} may not run it ({named})")
+                reasons.append(f"{int(forbidden.sum())} can't run it ({named})")
                 constraints.append(named)
                 obstacle = ObstacleKind.RULE
                 left = left & ~forbidden
@@ -53,10 +53,10 @@ def why_none(request: PlacementRequest, hosts: HostsSnapshot) -> str:
             reasons.append(f"{away} {'is' if away == 1 else 'are'} {where}")
     back = count[NORMAL] - int(in_use.sum())
     if back:
-        reasons.append(f"{back} {'is' if back == 1 else 'are'} kept back")
+        reasons.append(f"{back} {'is' if back == 1 else 'are'} held in reserve")
     shortages = list(_shortages(request, hosts, in_use))
     reasons += (_lacking(*each) for each in shortages)
-    text = f"no host of cluster {request.cluster} fits: {', '.join(reversed(reasons))}"
+    text = f"no suitable host in cluster {request.cluster}: {', '.join(reversed(reasons))}"
     if not shortages or some(possible(request, hosts)):
         may_get_host = any(count[HOST_STATES.index(state)] for state in UNSETTLED)
         reason = Reason(text) if may_get_host else blocked_by(obstacle, text)

@@ -79,7 +79,7 @@ def _lack_of_room(host: str, crowded: Mapping[str, Sequence[Shortage]]) -> Obsta
         amounts.append(f"{worded(lacking)} for {format_count(len(alike), 'VM')}")
         remedies.append(alike[0].remedy)
     vms = tuple(crowded)
-    summary = f"lacks {' and '.join(amounts)}"
+    summary = f"needs another {' and '.join(amounts)}"
     remedies.append("stop VMs, or add a host")
     text = f"{host} {summary} ({some_of(vms)}) on the other hosts; {', '.join(remedies)}"
     return Obstacle(vms, LackOfRoom(text), summary, tuple(remedies))

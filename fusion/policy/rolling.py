@@ -28,13 +28,13 @@ from fusion.spec import ClusterSpec
 from fusion.storage.local_volumes import choose_datastores, local_space
 
 _GIVES_UP = with_brief(
-    "it writes memory faster than that can be sent, and its migration would give up; "
-    "choose another no_convergence",
+    "it writes to memory faster than the pages can be sent, so its migration would give up; "
+    "choose another no_convergence setting",
     "whose migration would give up",
-    "choose another no_convergence",
+    "choose another no_convergence setting",
 )
-_HAS_MOVED = "; it gets there in an earlier turn, so another order of the hosts may help"
-_REORDER = "try another order of the hosts"
+_HAS_MOVED = "; it moves there in an earlier turn, so a different host order may help"
+_REORDER = "try a different host order"
 
 
 @dataclass(slots=True, eq=False)

@@ -42,15 +42,17 @@ class Members:
         if is_pattern(written):
             if any(matches((written,), name) for name in names):
                 return ""
-            return f"{written!r} matches no {noun} of cluster {self.name}; change the pattern"
+            return (
+                f"{written!r} doesn't match any {noun} in cluster {self.name}; change the pattern"
+            )
         if written in self.elsewhere:
             return (
-                f"{noun} {written} is in cluster {self.elsewhere[written]}, not in {self.name}; "
-                f"name a {noun} of {self.name}"
+                f"{noun} {written} is in cluster {self.elsewhere[written]}, not {self.name}; "
+                f"specify a {noun} in {self.name}"
             )
         close = closest(written, names)
-        hint = f"did you mean {close}?" if close else f"name one of its {noun}s"
-        return f"{written!r} is not a {noun} of cluster {self.name}; {hint}"
+        hint = f"did you mean {close}?" if close else f"specify one of its {noun}s"
+        return f"{written!r} is not a {noun} in cluster {self.name}; {hint}"
 
 
 def rule_violations(rule: Rule, members: Members) -> Iterator[Violation]:
@@ -66,8 +68,8 @@ def rule_violations(rule: Rule, members: Members) -> Iterator[Violation]:
     if rule.spreads and len(racks := set(members.racks.values())) == 1:
         yield Violation(
             "across",
-            f"all hosts of cluster {members.name} are in {min(racks)}; give them their racks, or "
-            f"write {Across.HOSTS}",
+            f"all hosts in cluster {members.name} are in {min(racks)}; assign them to racks, or "
+            f"use {Across.HOSTS}",
         )
     if rule.kind is not RuleKind.HOSTS:
         return
@@ -80,7 +82,8 @@ def rule_violations(rule: Rule, members: Members) -> Iterator[Violation]:
     barred = rule.hosts if rule.strength is Strength.MUST_NOT and not unknown else ()
     if barred and all(matches(barred, host) for host in members.hosts):
         yield Violation(
-            "hosts", f"these are all hosts of cluster {members.name}; leave some to the VMs"
+            "hosts",
+            f"this excludes every host in cluster {members.name}; leave at least one for the VMs",
         )
 
 
@@ -89,34 +92,37 @@ def _name_violations(name: str) -> Iterator[Violation]:
         shown = f"{name[:40]!r}{'…' if len(name) > 40 else ''}"
         yield Violation(
             "name",
-            f"{shown} is not possible; use 1 to {MOST_CHARACTERS} printable characters without a "
-            "colon",
+            f"{shown} is not a valid name; use 1 to {MOST_CHARACTERS} printable characters "
+            "without a colon",
         )
 
 
 def _form_violations(rule: Rule) -> Iterator[Violation]:
     """Yield what does not suit the kind of ``rule``."""
     if rule.spreads and rule.kind is not RuleKind.APART:
-        yield Violation("across", f"{rule.across} is for {RuleKind.APART} only; leave it out")
+        yield Violation(
+            "across", f"{rule.across} only applies to {RuleKind.APART} rules; remove it"
+        )
     if not rule.vms:
-        yield Violation("vms", "missing; name VMs, or write a pattern such as db-*")
+        yield Violation("vms", "missing; specify VM names, or a pattern such as db-*")
     if rule.kind is RuleKind.HOSTS:
         if not rule.hosts:
-            yield Violation("hosts", "missing; name hosts, or write a pattern such as cna-0*")
+            yield Violation("hosts", "missing; specify host names, or a pattern such as cna-0*")
         return
     if rule.hosts:
         yield Violation(
-            "hosts", f"a {rule.kind} rule names no hosts; leave them out, or use {RuleKind.HOSTS}"
+            "hosts",
+            f"a {rule.kind} rule doesn't accept hosts; remove them, or use {RuleKind.HOSTS}",
         )
     if rule.strength in (Strength.MUST_NOT, Strength.SHOULD_NOT):
         opposite = {RuleKind.TOGETHER: RuleKind.APART, RuleKind.APART: RuleKind.TOGETHER}
         plain = rule.strength.removesuffix("-not")
         yield Violation(
             "strength",
-            f"{rule.strength} is for {RuleKind.HOSTS} only; write {plain}, or use "
-            f"{opposite[rule.kind]}",
+            f"{rule.strength} only applies to {RuleKind.HOSTS} rules; use {plain}, or change the "
+            f"kind to {opposite[rule.kind]}",
         )
     if len(set(rule.vms)) == 1 and not is_pattern(rule.vms[0]):
         yield Violation(
-            "vms", f"{rule.vms[0]} alone can break no {rule.kind} rule; name another VM as well"
+            "vms", f"a {rule.kind} rule needs more VMs than just {rule.vms[0]}; add another VM"
         )

@@ -220,7 +220,8 @@ def _crowded(
         of_hosts, count = [], len(places)
     noun = rule.across.removesuffix("s")
     yield _contradiction(
-        [rule, *of_hosts], f"{len(vms)} VMs need a {noun} each, and {count} are possible"
+        [rule, *of_hosts],
+        f"{len(vms)} VMs each need their own {noun}, but the rules allow only {count}",
     )
 
 
@@ -261,7 +262,9 @@ def _contradiction(rules: Sequence[Rule], sentence: str) -> Contradiction:
     if len(named) > 1:
         text = f"rules {clauses} contradict each other: {sentence}; change or disable one of them"
     else:
-        text = f"rule {clauses} cannot be satisfied: {sentence}; change it, or use should"
+        text = (
+            f"rule {clauses} can't be satisfied: {sentence}; change it, or make it a 'should' rule"
+        )
     return Contradiction(named, text)
 
 

@@ -278,7 +278,7 @@ def sentence(rule: Rule) -> str:
 def demand(rule: Rule) -> str:
     """Return the demand of ``rule``: ``db-* must be on different hosts``."""
     place = {
-        RuleKind.TOGETHER: "one host",
+        RuleKind.TOGETHER: "the same host",
         RuleKind.APART: f"different {rule.across}",
         RuleKind.HOSTS: ", ".join(rule.hosts),
     }[rule.kind]

@@ -29,8 +29,8 @@ def members(patterns: Sequence[str], names: Collection[str], key: str = "vms") -
     """
     for pattern in patterns:
         if not any(fnmatchcase(name, pattern) for name in names):
-            hint = suggestion(pattern.strip("*"), names, "'fusion vm list' shows all")
-            among = "" if key == "vms" else "of the group "
+            hint = suggestion(pattern.strip("*"), names, "'fusion vm list' shows all VMs")
+            among = "" if key == "vms" else "in the group "
             raise InvalidInput(f"{key}: no VM {among}matches {pattern!r}; {hint}")
     return [name for name in names if any(fnmatchcase(name, each) for each in patterns)]
 
@@ -51,7 +51,7 @@ def check_interval(interval_s: float) -> None:
     """Raise ``InvalidInput`` for an interval at which no group can be copied."""
     if not SHORTEST_S <= interval_s <= LONGEST_S:  # also for what is no number
         raise InvalidInput(
-            f"every: copies are possible every {SHORTEST_S:.0f} s to {LONGEST_S / 86_400:.0f} days"
+            f"every: must be from {SHORTEST_S:.0f} s to {LONGEST_S / 86400:.0f} days"
         )
 
 

@@ -42,6 +42,6 @@ def describe_load(change_bps: float, line_bps: float) -> str:
     """Return a clause on the rate of changes against the speed of the line."""
     relation = "more than" if change_bps > line_bps else "within"
     return (
-        f"the copied VMs write {format_rate(change_bps)}, which is {relation} the "
-        f"{format_rate(line_bps)} of the line"
+        f"the replicated VMs write {format_rate(change_bps)}, which is {relation} the site link's "
+        f"{format_rate(line_bps)}"
     )

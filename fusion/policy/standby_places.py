@@ -153,14 +153,14 @@ class StandbyPlaces:
         full = self._protected.full(cluster, request.vcpus)
         if full[primary]:
             return -1, (
-                f"{hosts.names[primary]} may have at most {most_vms} protected VMs with "
-                f"{most_vcpus} vCPUs"
+                f"{hosts.names[primary]} is limited to {most_vms} protected VMs with {most_vcpus} "
+                "vCPUs"
             )
         others = self._compatible(primary, cluster)
         others[primary] = False
         if request.allowed is not None:
             others &= request.allowed
-        bound = f"{request.bound}, " * bool(request.bound) + "it has to be on another host"
+        bound = f"{request.bound}, " * bool(request.bound) + "it must be on a different host"
         wanted = replace(request, allowed=others, bound=bound, host_row=primary)
         fits = possible(wanted, hosts)
         if not some(fits):
@@ -168,8 +168,8 @@ class StandbyPlaces:
         fits = fits & ~full
         if not some(fits):
             return -1, (
-                f"the other hosts with room may have at most {most_vms} protected VMs with "
-                f"{most_vcpus} vCPUs each"
+                f"the other hosts with room are each limited to {most_vms} protected VMs with "
+                f"{most_vcpus} vCPUs"
             )
         vm = _protected_vm(request)
         choice = StandbyChoice(

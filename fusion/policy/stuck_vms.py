@@ -21,24 +21,25 @@ _STOP = "stop VMs that cannot migrate"
 #: Words after "has 3 VMs", and a remedy, by the check that the VMs fail.
 _UNMOVABLE = {
     "state": ("not running", "resume paused VMs, and wait for the others"),
-    "pinned": ("pinned to it", "take pinned_to out, or stop pinned VMs"),
+    "pinned": ("pinned to it", "remove pinned_to, or stop the pinned VMs"),
     "volumes": ("without volumes", _STOP),
     "disks": ("with local volumes that cannot move", _STOP),
-    "gpu": ("with a GPU passed through", _STOP),
+    "gpu": ("with a passthrough GPU", _STOP),
 }
 _LEAVES_DISKS = (
     "with local volumes",
-    "take local disks along ('fusion host maintenance enter HOST --with-disks', or in a roll)",
+    "move local disks too ('fusion host maintenance enter HOST --with-disks', or in rolling "
+    "maintenance)",
 )
 
 #: The same, by the check that the other hosts fail.
 _UNSUITABLE = {
-    "host": ("hosts out of use", "put another host in use"),
-    "storage": ("storage that other hosts do not reach", "repair the storage network"),
-    "disk-space": ("no local datastore to go to", "add hosts to storage.local"),
+    "host": ("hosts out of service", "put another host in service"),
+    "storage": ("storage that other hosts can't reach", "repair the storage network"),
+    "disk-space": ("no local datastore to move to", "add hosts to storage.local"),
     "cpu-model": ("a CPU model that other hosts lack", "choose a cpu_baseline for the cluster"),
     "network": ("networks that other hosts lack", "attach hosts to the networks"),
-    "rules": ("a rule against other hosts", "disable the rule"),
+    "rules": ("a rule that excludes other hosts", "disable the rule"),
     "cores": ("more vCPUs than other hosts have CPUs", "lower vcpus, or add a larger host"),
     "shared-gpu": ("a GPU that other hosts lack", _STOP),
 }
@@ -75,12 +76,12 @@ def why_unplaced(
             lacking.append(list(_shortages(vm, host, now, row, cluster)))
     if not all(lacking):
         return blocked_by(
-            ObstacleKind.SETTING, "the placement policy chose none of the hosts with room"
+            ObstacleKind.SETTING, "the placement policy didn't choose any of the hosts with room"
         )
     if lacking:
         shortages = min(lacking, key=_distance)
         amounts = " and ".join(each.worded(each.need - each.left) for each in shortages)
-        reason = NoRoomToLeave(f"the other hosts lack {amounts} for VM {vm.spec.name}")
+        reason = NoRoomToLeave(f"the other hosts need another {amounts} for VM {vm.spec.name}")
         reason.shortages = shortages
         return reason
     text = why_nowhere(vm, source, hosts, cluster)

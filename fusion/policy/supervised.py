@@ -67,7 +67,7 @@ class Supervised:
         except FAILURES as error:
             return self._broken(f"failed: {self.explained(error)}", request, hosts)
         if not isinstance(answer, Decision):
-            what = f"returned {in_one_line(answer, repr, 60)}; a Decision is needed"
+            what = f"returned {in_one_line(answer, repr, 60)}; expected a Decision"
             return self._broken(what, request, hosts)
         if answer.host is None:
             self.report("")
@@ -79,7 +79,11 @@ class Supervised:
         row = hosts.names.index(answer.host)
         if not possible(request, hosts)[row]:
             rule = broken_rule(request, hosts, row)
-            why = f"may not run VM {request.vm} ({sentence(rule)})" if rule is not None else ""
+            why = (
+                f"isn't allowed to run VM {request.vm} ({sentence(rule)})"
+                if rule is not None
+                else ""
+            )
             why = why or f"cannot take VM {request.vm} now"
             return self._rejected(f"chose host {answer.host}, which {why}", request, hosts)
         self.report("")

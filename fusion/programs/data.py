@@ -38,16 +38,16 @@ class NotWithProgram(StrEnum):
     """Refused operations. Most would separate ``DATA`` from its volume."""
 
     SHARE = "it cannot have a shared volume: programs do not see volumes"
-    SITE = "it cannot be copied to another site: its DATA would stay here"
-    EXPORT = "it cannot be exported: the export would lack its DATA"
-    DETACH = "its first volume cannot be detached: its DATA belongs to that"
+    SITE = "it can't be copied to another site: its DATA would be left behind"
+    EXPORT = "it can't be exported: the export wouldn't include its DATA"
+    DETACH = "its first volume can't be detached: its DATA belongs to that volume"
     COPY = (
-        "its first volume cannot be copied or have snapshots of its own, which would lack its "
-        "DATA; take a snapshot of the VM, or clone it"
+        "its first volume can't be copied or snapshotted on its own, because that wouldn't "
+        "include its DATA; take a snapshot of the VM, or clone it"
     )
-    UPDATE = "linked clones cannot change their image from it or to it; make a new template"
-    DISK_TIMEOUT = "it cannot have a disk timeout: the program's own time limits decide"
-    BOOT_NEEDS = "it cannot have boot_needs: the program itself waits for what it needs"
+    UPDATE = "linked clones can't switch to or from its image; create a new template"
+    DISK_TIMEOUT = "it can't have a disk timeout: the program's own timeouts apply"
+    BOOT_NEEDS = "it can't have boot_needs: the program waits for its own dependencies"
 
     def about(self, vm: str) -> str:
         return f"VM {vm} has a real program, so {self}"
@@ -56,6 +56,6 @@ class NotWithProgram(StrEnum):
 def format_invalid_guest_name(vm: str) -> str:
     """Return the sentence that refuses a name beyond ASCII for a VM with a real program."""
     return (
-        f"{vm!r} cannot be the name of a VM with a real program, since that is also its host name; "
-        f"use ASCII letters, for example {similar_name(vm)}"
+        f"{vm!r} is not a valid name for a VM with a real program, because it is also used as the "
+        f"hostname; use ASCII letters, for example {similar_name(vm)}"
     )

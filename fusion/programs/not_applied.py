@@ -14,11 +14,11 @@ _NAMED = 5
 #: Clauses for all kinds that are ``model_only``, and for the memory hog: programs do not get its
 #: load, but notice the longer pauses of migrations.
 EFFECTS_OF_FAULTS = {
-    FaultKind.SLOW_HOST: "the processor time that slow_host takes",
-    FaultKind.LOAD_BURST: "the processor load of load_burst",
-    FaultKind.GUEST_MEMORY_HOG: "the memory load of guest_memory_hog",
-    FaultKind.GUEST_NETWORK_HOG: "the traffic of guest_network_hog",
-    FaultKind.CLOCK_OFFSET: "the wrong time of clock_offset",
+    FaultKind.SLOW_HOST: "the CPU time taken by slow_host",
+    FaultKind.LOAD_BURST: "the CPU load from load_burst",
+    FaultKind.GUEST_MEMORY_HOG: "the memory load from guest_memory_hog",
+    FaultKind.GUEST_NETWORK_HOG: "the traffic from guest_network_hog",
+    FaultKind.CLOCK_OFFSET: "the clock skew from clock_offset",
 }
 
 
@@ -28,15 +28,15 @@ def not_applied(datacenter: Datacenter, faults: Iterable[str], delays_syncs: boo
     ours = [vm.spec for vm in datacenter.vms if programs and programs.of(vm.spec.name)]
     if programs is None or not ours:
         return
-    yield "the speed of vCPUs and their steal time"
+    yield "vCPU speed and steal time"
     if limited := [spec.name for spec in ours if spec.cpu.limit_mhz < math.inf]:
-        yield f"the processor limit of {format_names(limited, _NAMED)}"
-    yield "the sizes of memory and disks, and the speed of memory"
+        yield f"the CPU limit on {format_names(limited, _NAMED)}"
+    yield "memory and disk sizes, and memory speed"
     if delays_syncs:
-        yield "delays of reads, and of writes without a call to sync (O_DSYNC, O_SYNC, io_uring)"
+        yield "delays on reads, and on writes without a sync call (O_DSYNC, O_SYNC, io_uring)"
         if direct := [each.vm for each in programs.vms if not each.intercept_syncs]:
-            yield f"all delays of disks for {format_names(direct, _NAMED)} (intercept_syncs: false)"
+            yield f"all disk delays for {format_names(direct, _NAMED)} (intercept_syncs: false)"
     else:
-        yield "all delays of disks, since this kernel cannot hold syncs"
-    yield "the loss of unsynced writes, which survive a power cut"
+        yield "all disk delays, because this kernel can't intercept syncs"
+    yield "the loss of unsynced writes (they survive a power cut)"
     yield from (clause for kind, clause in EFFECTS_OF_FAULTS.items() if kind in kinds)

@@ -12,15 +12,15 @@ if TYPE_CHECKING:  # commands import this module at their start
     from fusion.spec import Datacenter
 
 #: For all that read a file with programs, and do not run them.
-AS_MODELS = "programs and probes: left out; their VMs are treated as models"
+AS_MODELS = "programs and probes: skipped; their VMs are treated as models"
 
-ONLY_SPEED_1 = "real programs need real time, so the speed stays 1"
-NO_ADVANCE = "real programs need real time, so it cannot be advanced; wait instead"
+ONLY_SPEED_1 = "real programs need real time, so the speed stays at 1"
+NO_ADVANCE = "real programs need real time, so the clock can't be advanced; wait instead"
 
 #: Among the notes of the datacenter in a record.
 NOT_REPEATABLE = (
-    "real programs ran in the VMs, so this run does not repeat exactly; a repetition treats the "
-    "VMs as models"
+    "real programs ran in the VMs, so this run can't be repeated exactly; a rerun treats the VMs "
+    "as models"
 )
 
 
@@ -35,7 +35,7 @@ def notes_on_limits(datacenter: Datacenter) -> list[str]:
     limited = [spec.name for spec in specs if spec.cpu.limit_mhz < math.inf]
     if not limited:
         return []
-    return [f"processor limits do not apply to the programs of {some_of(limited)}"]
+    return [f"CPU limits don't apply to the programs in {some_of(limited)}"]
 
 
 def as_recorded(datacenter: Datacenter) -> Datacenter:

@@ -38,13 +38,13 @@ def parse_published(
         found = _FORM.fullmatch(text)
         if found is None or int(found[1]) > 65535 or not 0 < int(found[3]) <= 65535:
             raise InvalidInput(
-                f"{place}: {text[:80]!r} is not PORT=VM:PORT; write for example 5432=db-1:5432"
+                f"{place}: {text[:80]!r} is not in the form PORT=VM:PORT, such as 5432=db-1:5432"
             )
         new = Published(int(found[1]), found[2], int(found[3]))
         if new.vm not in vms:
-            hint = suggestion(new.vm, vms, f"these have one: {', '.join(vms) or 'none'}")
-            raise InvalidInput(f"{place}: no VM {new.vm!r} has a program; {hint}")
+            hint = suggestion(new.vm, vms, f"VMs with programs: {', '.join(vms) or 'none'}")
+            raise InvalidInput(f"{place}: there is no VM {new.vm!r} with a program; {hint}")
         if new.port and any(new.port == other.port for other in ports):
-            raise InvalidInput(f"{place}: port {new.port} is given twice; choose another")
+            raise InvalidInput(f"{place}: port {new.port} is specified twice; choose another")
         ports.append(new)
     return tuple(ports)

@@ -11,17 +11,17 @@ from fusion.programs.disk_faults import StoragePath
 from fusion.programs.not_applied import EFFECTS_OF_FAULTS
 from fusion.programs.spec import RunningProgram
 
-_KEEP_WRITING = "real programs keep writing while their VMs run"
+_KEEP_WRITING = "real programs keep writing as long as their VMs are running"
 
 
 def why_spared(kind: FaultKind, program: RunningProgram) -> str:
     """Return why a storage or ``model_only`` fault misses a program; "" if it does not."""
     if kind.spec.model_only:
-        return f"real programs do not get {EFFECTS_OF_FAULTS[kind]}"
+        return f"real programs aren't affected by {EFFECTS_OF_FAULTS[kind]}"
     if kind.spec.mode is FailureMode.NO_SPACE:
-        return f"{_KEEP_WRITING}: DATA takes no space on a datastore"
+        return f"{_KEEP_WRITING}: DATA doesn't use any datastore space"
     if not program.kernel_holds_syncs:
-        return f"this kernel cannot hold syncs, so {_KEEP_WRITING}"
+        return f"this kernel can't intercept syncs, so {_KEEP_WRITING}"
     if not program.intercept_syncs:
         return f"with intercept_syncs: false, {_KEEP_WRITING}"
     return ""

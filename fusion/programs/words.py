@@ -22,15 +22,15 @@ _WORD = re.compile(r"\$\$\{|\$\{(?:([^{}]*)\})?")
 def check(text: str, possible: Collection[str]) -> str:
     """Return ``text``. Raises ``InvalidInput`` if it has other words than the ``possible`` ones."""
     if "\0" in text:
-        raise InvalidInput("it has a null character, which no program can receive")
+        raise InvalidInput("it contains a null character, which can't be passed to a program")
     for found in _WORD.finditer(text):
         if found[0] == "$${" or found[1] in possible:
             continue
         if found[1] is None:
-            raise InvalidInput("a ${ is not closed; write $${ for a plain ${")
+            raise InvalidInput("unclosed ${; use $${ for a literal ${")
         words = [f"${{{word}}}" for word in possible]
-        hint = suggestion(found[0].upper(), words, f"possible here: {', '.join(words)}")
-        raise InvalidInput(f"{found[0][:40]!r} has no value; {hint} ($${{ is a plain ${{)")
+        hint = suggestion(found[0].upper(), words, f"available here: {', '.join(words)}")
+        raise InvalidInput(f"{found[0][:40]!r} is not defined; {hint} (use $${{ for a literal ${{)")
     return text
 
 

@@ -33,7 +33,7 @@ def free_index(spec: VmSpec, leaving: Iterable[int] = (), wanted: int | None = N
     if wanted is None:
         return next(index for index in count(least) if index not in taken)
     if not least <= wanted < MAX_VOLUMES or wanted in taken:
-        raise InvalidInput(f"index: {wanted} is not free on VM {spec.name}; leave it out")
+        raise InvalidInput(f"index: {wanted} is not available on VM {spec.name}; omit it")
     return wanted
 
 

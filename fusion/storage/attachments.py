@@ -34,7 +34,7 @@ class Attachments:
         """Return a volume by its identity. Raises ``NotFound``."""
         volume = self._volumes.known(volume_id)
         if volume is None:
-            raise NotFound(f"there is no volume {volume_id} here")
+            raise NotFound(f"volume {volume_id} not found on this array")
         return volume
 
     def create(self, volume_id: VolumeId, disk: Disk) -> Volume | None:
@@ -56,17 +56,18 @@ class Attachments:
         volume_id, vm_number, index, number = wanted
         volume = self.find(volume_id)
         if not vm_number or not 0 < number <= MAX_SIZE_BYTES:
-            raise InvalidInput("give the VM, and a number of the attachment from 1 to 2^63 - 1")
+            raise InvalidInput("specify the VM, and an attachment number from 1 to 2^63 - 1")
         if (volume.owner, volume.index, volume.attachment) == wanted[1:]:
             return None
         if number <= volume.attachment:
             raise Refused(
-                f"volume {volume_id} has had attachment {volume.attachment}, so {number} is void"
+                f"volume {volume_id} has already reached attachment {volume.attachment}, so "
+                f"{number} is no longer valid"
             )
         if volume.owner:
             raise Refused(f"volume {volume_id} is attached to VM {vm_id(volume.owner)}")
         if self._volumes.get(vm_number, index) is not None:
-            raise Refused(f"VM {vm_id(vm_number)} has a volume {index} already")
+            raise Refused(f"VM {vm_id(vm_number)} already has a volume {index}")
         self._volumes.place(volume, vm_number, index, number)
         return volume
 

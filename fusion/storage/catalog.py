@@ -47,9 +47,9 @@ class Catalog:
     def find(self, datastore: str) -> str:
         """Return the array of a datastore. Raises ``NotFound``."""
         if datastore not in self.array_of:
-            known = f"there are: {', '.join(self.array_of) or 'none'}"
+            known = f"available: {', '.join(self.array_of) or 'none'}"
             hint = suggestion(datastore, self.array_of, known)
-            raise NotFound(f"there is no datastore {datastore!r}; {hint}")
+            raise NotFound(f"datastore {datastore!r} not found; {hint}")
         return self.array_of[datastore]
 
     def admitting(self) -> list[str]:
@@ -93,7 +93,7 @@ class Catalog:
         """
         admitting = [it for it in self.admitting() if self.host_of.get(it) in (None, volume.host)]
         if not admitting:
-            raise Refused("no datastore admits new volumes; reopen one, or create another")
+            raise Refused("no datastore is accepting new volumes; reopen one, or create another")
         name = volume.datastore
         if name not in admitting:
             beside = (each for each in admitting if self.array_of[each] == volume.array)
@@ -108,4 +108,6 @@ class Catalog:
             others = ", ".join(self.admitting())
             advice = f"choose one of {others}" if others else "reopen it, or create another"
             reason = self.closed[datastore]
-            raise Refused(f"datastore {datastore} admits no new volumes, as {reason}; {advice}")
+            raise Refused(
+                f"datastore {datastore} is not accepting new volumes because {reason}; {advice}"
+            )

@@ -118,7 +118,7 @@ class Datastore:
                 self._refused_bytes = min(self._refused_bytes, size_bytes)
             raise DatastoreFull(
                 f"datastore {self.name} is full: {format_size(max(0, self.free_bytes))} of "
-                f"{format_size(self.capacity_bytes)} are free and {format_size(size_bytes)} are "
+                f"{format_size(self.capacity_bytes)} is free, but {format_size(size_bytes)} is "
                 "needed; expand it, or delete VMs that use it"
             )
         self.allocated_bytes += size_bytes

@@ -44,15 +44,15 @@ def changed(array: ArraySpec, change: LayoutChange) -> ArraySpec:
         raise Refused(
             blocked_by(
                 ObstacleKind.POOL,
-                f"{array.name} consists of the disks of hosts, so no datastore is created, "
-                "expanded or deleted there; change storage in the datacenter file",
+                f"{array.name} is made up of host disks, so you can't create, expand or delete "
+                "datastores on it; change storage in the datacenter file",
             )
         )
     if change.kind is ChangeKind.DELETE:
         gone = datastore_of(array, change.datastore)
         return replace(array, datastores=tuple(e for e in array.datastores if e is not gone))
     if bool(change.devices) == bool(change.size_bytes):
-        raise InvalidInput(f"give datastore {change.datastore} either devices or a size above 0")
+        raise InvalidInput(f"datastore {change.datastore} needs either devices or a size above 0")
     return (_created if change.kind is ChangeKind.CREATE else _expanded)(array, change)
 
 
@@ -77,9 +77,9 @@ def capacity_at(datastore: DatastoreSpec, at_s: float) -> int:
 
 def _created(array: ArraySpec, change: LayoutChange) -> ArraySpec:
     if any(each.name == change.datastore for each in array.datastores):
-        raise Refused(f"there is a datastore {change.datastore} already; choose another name")
+        raise Refused(f"datastore {change.datastore} already exists; choose another name")
     if len(array.datastores) >= MAX_DATASTORES:
-        raise Refused(f"array {array.name} has {MAX_DATASTORES} datastores, and takes no more")
+        raise Refused(f"array {array.name} already has the maximum of {MAX_DATASTORES} datastores")
     size_bytes = _plausible(change.size_bytes or _free_bytes(array, change.devices))
     datastore = DatastoreSpec(change.datastore, size_bytes, change.devices)
     return replace(array, datastores=(*array.datastores, datastore))
@@ -88,13 +88,16 @@ def _created(array: ArraySpec, change: LayoutChange) -> ArraySpec:
 def _expanded(array: ArraySpec, change: LayoutChange) -> ArraySpec:
     before = datastore_of(array, change.datastore)
     if len(before.expansions) >= MAX_EXPANSIONS:
-        raise Refused(f"datastore {before.name} has grown {MAX_EXPANSIONS} times, the most it can")
+        raise Refused(
+            f"datastore {before.name} has already been expanded the maximum of {MAX_EXPANSIONS} "
+            "times"
+        )
     size_bytes = change.size_bytes or before.capacity_bytes + _free_bytes(array, change.devices)
     added_bytes = size_bytes - before.capacity_bytes
     if added_bytes <= 0:
         has, _ = distinct_sizes(before.capacity_bytes, size_bytes)
         raise Refused(
-            f"datastore {before.name} has {has}, and datastores only grow; give it more than that"
+            f"datastore {before.name} is {has}, and datastores can only grow; specify a larger size"
         )
     after = replace(
         before,
@@ -118,25 +121,25 @@ def _free_bytes(array: ArraySpec, devices: tuple[str, ...]) -> int:
     users = users_of(array)
     sizes = {each.name: each.size_bytes for each in array.devices}
     free = ", ".join(name for name in sizes if name not in users)
-    hint = f"free there: {free}" if free else "none is free there, so give a size"
+    hint = f"free devices: {free}" if free else "it has no free devices, so specify a size"
     for place, name in enumerate(devices):
         if name not in sizes:
             raise InvalidInput(
-                f"device: array {array.name} has no device {name[:64]!r}, and the devices of a "
-                f"datastore are on one array; {hint}"
+                f"device: array {array.name} has no device {name[:64]!r}, and a datastore's "
+                f"devices must all be on one array; {hint}"
             )
         if name in users:
             raise Refused(
-                f"device {name} of array {array.name} belongs to datastore {users[name]}; {hint}"
+                f"device {name} on array {array.name} belongs to datastore {users[name]}; {hint}"
             )
         if name in devices[:place]:
-            raise InvalidInput(f"device: {name} is given twice")
+            raise InvalidInput(f"device: {name} is specified twice")
     return sum(sizes[name] for name in devices)
 
 
 def _plausible(size_bytes: int) -> int:
     if size_bytes > MAX_SIZE_BYTES:
-        raise InvalidInput("size: this is too much for any array; write for example 3TiB")
+        raise InvalidInput("size: too large for any array; use a size such as 3TiB")
     try:
         plausible.DATASTORE.check(size_bytes)
     except InvalidInput as problem:

@@ -189,7 +189,7 @@ def written_since(node: Node, since: Layer) -> list[Node]:
     """
     nodes = list(chain(node))
     if since not in nodes:
-        raise Refused("the volume has returned to a snapshot that is older than the copy")
+        raise Refused("the volume was restored to a snapshot that is older than the copy")
     return nodes[: nodes.index(since)]
 
 

@@ -116,8 +116,8 @@ class DiskProfile:
 _PROFILES = (
     DiskProfile(
         name="desktop",
-        source="boot of a pooled desktop: 150 IOPS, 60 to 70 % reads (Citrix CTX135986); at work: "
-        "nominal",
+        source="pooled desktop at boot: 150 IOPS, 60 to 70 % reads (Citrix CTX135986); steady "
+        "state: nominal",
         load=DiskLoad(
             works=DiskRate.of(10.0, 0.3),
             boots=DiskRate.of(150.0, BOOT_READ_SHARE),
@@ -125,8 +125,8 @@ _PROFILES = (
     ),
     DiskProfile(
         name="personal-desktop",
-        source="boot of a personal desktop: 400 to 450 IOPS, 60 to 70 % reads (Citrix CTX135986); "
-        "at work: nominal",
+        source="personal desktop at boot: 400 to 450 IOPS, 60 to 70 % reads (Citrix CTX135986); "
+        "steady state: nominal",
         load=DiskLoad(
             works=DiskRate.of(10.0, 0.3),
             boots=DiskRate.of(425.0, BOOT_READ_SHARE),

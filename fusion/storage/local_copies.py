@@ -83,8 +83,8 @@ def last_turn_s(at_s: float, every_s: float) -> float:
 
 def event_of_copy(title: str, host: str, lost_s: float | None) -> str:
     """Return the message on the restart of the VM ``title`` from a copy, if known with its age."""
-    lost = "writes" if lost_s is None else format_duration(round(lost_s))
-    return f"VM {title} restarts from its copy on {host}, without its last {lost}"
+    lost = "its latest" if lost_s is None else f"the last {format_duration(round(lost_s))} of"
+    return f"VM {title} is restarting from its copy on {host}, and has lost {lost} writes"
 
 
 def datastores_on(vm: VmSpec, host: str) -> list[str]:

@@ -28,15 +28,15 @@ def binding(vm: VmSpec) -> str:
         return f"belongs to host {vm.pinned_to}"
     for volume in vm.volumes:
         if volume.host:
-            return f"has a volume on {volume.datastore}, a local datastore of {volume.host}"
+            return f"has a volume on {volume.host}'s local datastore {volume.datastore}"
     return vm.pinned_to and f"is pinned to {vm.pinned_to}"
 
 
 def why_linked(vm: VmSpec) -> str:
     """Return why a linked clone, or the VM with its image, keeps its local volumes on its host."""
     return (
-        f"VM {vm.name} shares an image on the disks of {vm.local_host} with other VMs; replace the "
-        "linked clones by full ones"
+        f"VM {vm.name} shares an image on {vm.local_host}'s disks with other VMs; replace the "
+        "linked clones with full clones"
     )
 
 
@@ -54,13 +54,13 @@ def local_violations(vm: VmSpec) -> Iterator[Violation]:
     if vm.pinned_to not in ("", host):
         yield Violation(
             "pinned_to",
-            f"a VM that {binding(vm)}, cannot be pinned to {vm.pinned_to}",
-            "choose another datastore, or name no host",
+            f"a VM that {binding(vm)} can't be pinned to {vm.pinned_to}",
+            "choose another datastore, or don't specify a host",
         )
     if other := next((each for each in vm.volumes if each.host not in ("", host)), None):
         yield Violation(
             "volumes",
-            f"a VM that {binding(vm)}, does not reach {other.datastore} on {other.host}",
+            f"a VM that {binding(vm)} can't access {other.datastore} on {other.host}",
             "keep its local volumes on one host",
         )
 

@@ -141,8 +141,8 @@ class Locks:
         """
         if to_epoch <= from_epoch:
             raise InvalidInput(
-                f"VM {vm_id(vm_number)} cannot be handed over from epoch {from_epoch} to "
-                f"{to_epoch}; epochs only rise"
+                f"VM {vm_id(vm_number)} can't be handed over from epoch {from_epoch} to "
+                f"{to_epoch}; epochs must increase"
             )
         rows, known = self._find(np.array([vm_number]))
         current = int(self._epoch[rows[0]]) if known[0] else 0
@@ -171,12 +171,12 @@ class Locks:
         current = self._epoch_of.get(vm_number, 0)
         if epoch < current:
             raise Refused(
-                f"VM {vm_id(vm_number)} has epoch {current} here and {epoch} is barred: its "
-                "volumes belong to another instance of it, so this copy is void"
+                f"VM {vm_id(vm_number)} is at epoch {current} here, so epoch {epoch} is fenced: "
+                "its volumes belong to another instance, and this copy is stale"
             )
         if epoch > current:
             raise Refused(
-                f"VM {vm_id(vm_number)} has epoch {current} here, not yet {epoch}; open its "
+                f"VM {vm_id(vm_number)} is still at epoch {current} here, not {epoch}; open its "
                 "volumes first"
             )
 

@@ -20,8 +20,8 @@ class MemoryImageKey(NamedTuple):
     snapshot: int = 0
 
     def __str__(self) -> str:
-        of = f"of epoch {self.epoch}" if self.epoch else f"in snapshot {self.snapshot}"
-        return f"memory image {of} of VM {vm_id(self.vm_number)}"
+        of = f"at epoch {self.epoch}" if self.epoch else f"in snapshot {self.snapshot}"
+        return f"memory image of VM {vm_id(self.vm_number)} {of}"
 
 
 @dataclass(slots=True, eq=False)
@@ -102,13 +102,15 @@ class MemoryImages:
                 f"the {key} is on datastore {image.datastore.name}, not on {datastore.name}"
             )
         if image.names > 1:
-            raise Refused(f"the {key} is in use, and does not change any more")
+            raise Refused(f"the {key} is in use and can no longer be changed")
         total_parts = _agreed(image, total_parts)
         last = max((*sizes, *image.sizes), default=-1)
         if total_parts and last >= total_parts:
-            raise InvalidInput(f"part {last} is not one of the {total_parts} parts from 0")
+            raise InvalidInput(
+                f"part {last} is out of range for {total_parts} parts numbered from 0"
+            )
         if any(size_bytes > MAX_SIZE_BYTES for size_bytes in sizes.values()):
-            raise InvalidInput("stored_bytes: a part of a memory image cannot be that large")
+            raise InvalidInput("stored_bytes: too large for one part of a memory image")
         growth_bytes = sum(sizes.values()) - sum(image.sizes.get(part, 0) for part in sizes)
         datastore.take(growth_bytes, waits=False)
         image.total_parts = total_parts

@@ -15,7 +15,9 @@ _MOST_NAMED = 5
 #: Pools that an answer describes one by one.
 _MOST_DESCRIBED = 2
 
-_WITHOUT_DATA = "; thin volumes are taken as empty, unless the pool has data, such as used: 3TiB"
+_WITHOUT_DATA = (
+    "; thin volumes are treated as empty unless you specify the pool's data, such as used: 3TiB"
+)
 
 
 def pool_notes(arrays: Iterable[ArraySpec]) -> list[str]:
@@ -40,9 +42,9 @@ def pool_details(datastores: Iterable[DatastoreSpec]) -> list[str]:
 def _summary(stores: Sequence[DatastoreSpec]) -> str:
     pools = [store.pool for store in stores if store.pool]
     kinds = " or ".join(dict.fromkeys(pool.kind for pool in pools))
-    text = f"{len(pools):,} pools: calculated like {kinds}"
+    text = f"{len(pools):,} pools: modelled on {kinds}"
     if without_data := sum(not store.other_bytes for store in stores):
-        text += f"; thin volumes are taken as empty in {without_data:,}"
+        text += f"; thin volumes are treated as empty in {without_data:,} of them"
     if any(any(_assumed(pool)) for pool in pools):
         text += "; 'fusion validate' lists assumed values"
     return text
@@ -50,7 +52,7 @@ def _summary(stores: Sequence[DatastoreSpec]) -> str:
 
 def _described(pool: PoolSpec) -> str:
     copies = "1 copy" if pool.copies == 1 else f"{pool.copies} copies"
-    text, assumed = f"calculated like {pool.kind}, with {copies}", ", ".join(_assumed(pool))
+    text, assumed = f"modelled on {pool.kind}, with {copies}", ", ".join(_assumed(pool))
     return f"{text}; assumed: {assumed}" if assumed else text
 
 
@@ -67,6 +69,9 @@ def _assumed(pool: PoolSpec) -> Iterator[str]:
         if pool.rebuild_after_s == usual.rebuild_after_s:
             yield f"rebuild_after {format_duration(pool.rebuild_after_s)}"
     if pool.has_witness:
-        yield f"a survivor needs the witness for {format_duration(VOTES_MOVE_S)} (really up to 5m)"
+        yield (
+            f"a surviving host needs the witness for {format_duration(VOTES_MOVE_S)} (up to 5m in "
+            "reality)"
+        )
     if pool.has_assumed_rate:
         yield f"rebuild_rate {format_size(int(REBUILD_RATE))}/s per host"

@@ -19,7 +19,7 @@ def why_not_healthy(pool: Pool) -> str:
         return f"{named} and {witness} are missing" if named else f"{witness} is missing"
     if rebuild is None:
         absent = pool.absent_monitors
-        return f"its {len(pool.monitors)} monitors lack {some_of(absent)}" if absent else ""
+        return f"its {len(pool.monitors)} monitors are missing {some_of(absent)}" if absent else ""
     if pool.spec.kind is PoolKind.LOCAL:
         return f"host {_described(pool, rebuild.host)} is missing"
     # Those without a remark come last, so that none seems to apply to them too.
@@ -39,17 +39,20 @@ def witness_state(pool: Pool) -> str:
 def rebuild_clause(pool: Pool, rebuild: Rebuild) -> str:
     match rebuild.step:
         case RebuildStep.RUNNING:
-            return f"the data of {rebuild.host} is being rebuilt"
+            return f"{rebuild.host}'s data is being rebuilt"
         case RebuildStep.WAITING:
-            return f"a rebuild begins after {format_duration(pool.spec.rebuild_after_s)} of absence"
+            return (
+                "a rebuild starts once a host has been missing for "
+                f"{format_duration(pool.spec.rebuild_after_s)}"
+            )
         case RebuildStep.NO_SPACE:
-            return f"the rebuild does not fit in {REBUILD_LIMIT * 100:g} % of the remaining disks"
+            return f"the rebuild would fill the remaining disks beyond {REBUILD_LIMIT * 100:g} %"
         case RebuildStep.NO_SPARE:
             return f"there is no spare {'rack' if pool.spec.racks else 'host'} for a rebuild"
     if not pool.spec.striped:
-        return "volumes without a quorum or a current copy cannot be rebuilt"
+        return "volumes without a quorum or an up-to-date copy can't be rebuilt"
     if pool.has_quorum():
-        return "no current copy is up"
+        return "no up-to-date copy is available"
     return f"the monitors ({some_of(pool.monitors)}) have no quorum"
 
 
@@ -59,4 +62,4 @@ def _described(pool: Pool, host: str) -> str:
         return f"{host} (stale)"
     if absence.disks is not Disks.INTACT:
         return f"{host} (disks {absence.disks})"
-    return f"{host} (out of use)" if absence.departure is Departure.ANNOUNCED else host
+    return f"{host} (out of service)" if absence.departure is Departure.ANNOUNCED else host

@@ -62,9 +62,9 @@ class ReservationCommand(NamedTuple):
     def check(self) -> None:
         """Raise ``InvalidInput`` if the command lacks what its action needs."""
         if not 0 <= self.key <= MAX_KEY or (self.action is Action.REGISTER and not self.key):
-            raise InvalidInput("key: give a number from 1 to 2^64 - 1")
+            raise InvalidInput("key: must be from 1 to 2^64 - 1")
         if self.action is Action.RESERVE and self.type is None:
-            raise InvalidInput(f"type: give one of {', '.join(ReservationType)}")
+            raise InvalidInput(f"type: must be one of {', '.join(ReservationType)}")
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,7 +101,7 @@ class Reservation:
         """Return the error for a VM that the reservation does not allow to do ``verb``."""
         holders = f"VM {vm_id(self.holder)} has" if self.holder else "the registered VMs have"
         return ReservationConflict(
-            f"VM {vm_id(vm)} cannot {verb}, because {holders} a reservation of type {self.type}"
+            f"VM {vm_id(vm)} cannot {verb} because {holders} a reservation of type {self.type}"
         )
 
     def after(self, vm: int, command: ReservationCommand) -> Reservation:
@@ -118,7 +118,9 @@ class Reservation:
             rest = self.without(vm)
             return Reservation(rest.keys) if self.depends_on(vm) else rest
         if vm not in self.keys:
-            raise ReservationConflict(f"VM {vm_id(vm)} cannot {action}, since it is not registered")
+            raise ReservationConflict(
+                f"VM {vm_id(vm)} cannot {action} because it is not registered"
+            )
         if action is Action.RESERVE:
             return self._reserved(vm, wanted)
         if action is Action.PREEMPT:
@@ -152,8 +154,8 @@ class Reservation:
         if key == ALL_OTHERS:
             if self.type is None or not self.type.for_registered:
                 raise ReservationConflict(
-                    f"VM {vm_id(vm)} cannot preempt the key 0, which needs a reservation that all "
-                    "registered VMs hold"
+                    f"VM {vm_id(vm)} cannot preempt key 0: that requires a reservation held by "
+                    "all registered VMs"
                 )
             return Reservation({vm: self.keys[vm]})._held_by(vm, wanted or self.type)
         keys = {each: its for each, its in self.keys.items() if each == vm or its != key}
@@ -162,7 +164,7 @@ class Reservation:
             return rest._held_by(vm, wanted or self.type)
         if len(keys) == len(self.keys):
             raise ReservationConflict(
-                f"VM {vm_id(vm)} cannot preempt, since no other VM has the key {key:#x}"
+                f"VM {vm_id(vm)} cannot preempt because no other VM has key {key:#x}"
             )
         return rest
 

@@ -44,8 +44,8 @@ def check_may_leave(reservation: Reservation, vm_number: int, members: int) -> N
     """Raise ``Refused`` if a reservation would end with a VM, while others have the volume."""
     if members > 1 and reservation.depends_on(vm_number):
         raise Refused(
-            f"VM {vm_id(vm_number)} holds its reservation, without which late writes of other VMs "
-            "would pass; let another VM preempt it, or detach the volume from the others first"
+            f"VM {vm_id(vm_number)} holds the reservation, which blocks late writes from other "
+            "VMs; let another VM preempt it, or detach the volume from the others first"
         )
 
 
@@ -86,9 +86,9 @@ class SharedVolumes:
         volume_id, vm_number, index, number = wanted
         volume = Attachments(self._volumes).find(volume_id)
         if not vm_number or not 0 < number <= MAX_SIZE_BYTES:
-            raise InvalidInput("give the VM, and a number of the attachment from 1 to 2^63 - 1")
+            raise InvalidInput("specify the VM, and an attachment number from 1 to 2^63 - 1")
         if volume.owner:
-            raise Refused(f"volume {volume_id} is attached to VM {vm_id(volume.owner)} alone")
+            raise Refused(f"volume {volume_id} is attached exclusively to VM {vm_id(volume.owner)}")
         shared = self.of(volume_id)
         before = shared.members.get(vm_number)
         if before == wanted:
@@ -96,9 +96,9 @@ class SharedVolumes:
         if number <= shared.ended.get(vm_number, 0):
             raise Refused(f"attachment {number} of volume {volume_id} has ended")
         if before is not None and (before.number > number or before.place != index):
-            raise Refused(f"VM {vm_id(vm_number)} has volume {volume_id} already")
+            raise Refused(f"VM {vm_id(vm_number)} already has volume {volume_id}")
         if before is None and self._volumes.get(vm_number, index) is not None:
-            raise Refused(f"VM {vm_id(vm_number)} has a volume {index} already")
+            raise Refused(f"VM {vm_id(vm_number)} already has a volume {index}")
         self.add(wanted)
         # Late writes of a copy into the volume carry a lower number.
         volume.attachment = max(volume.attachment, number)

@@ -40,8 +40,8 @@ def why_no_room(file: SwapFile, free_bytes: int) -> str:
     """Return the reason for which a VM does not get a swap file."""
     free, size = distinct_sizes(max(free_bytes, 0), file.size_bytes)
     return LackOfRoom(
-        f"datastore {file.datastore} has {free} free, too little for its swap file of {size}; "
-        "enlarge the datastore, or reserve more of the VM's memory"
+        f"datastore {file.datastore} has {free} free, not enough for the VM's {size} swap file; "
+        "expand the datastore, or reserve more of the VM's memory"
     )
 
 

@@ -36,7 +36,8 @@ class VolumeSnapshots:
         """Begin a request by its number. Raises ``Refused`` unless that is a new one."""
         if number <= self.last(volume_id):
             raise Refused(
-                f"volume {volume_id} has had number {self.last(volume_id)}, so {number} is void"
+                f"volume {volume_id} has already reached number {self.last(volume_id)}, so "
+                f"{number} is no longer valid"
             )
         self._last[volume_id] = number
 
@@ -54,7 +55,7 @@ class VolumeSnapshots:
     def take(self, volume: Volume, snapshot: int) -> Changes:
         """Freeze a volume. Raises ``InvalidInput``, or ``Refused`` for an earlier number."""
         if not 0 < snapshot <= MAX_SIZE_BYTES:
-            raise InvalidInput("snapshot: give a number from 1 to 2^63 - 1")
+            raise InvalidInput("snapshot: must be from 1 to 2^63 - 1")
         changes = Changes()
         if any(layer.snapshot == snapshot for layer in self._snapshots.of_volume(volume.id)):
             return changes
@@ -65,7 +66,7 @@ class VolumeSnapshots:
     def drop(self, volume: Volume, snapshot: int) -> Changes:
         """Delete a snapshot, whether it exists or not; its blocks go to all that read them."""
         if not 0 < snapshot <= MAX_SIZE_BYTES:
-            raise InvalidInput("snapshot: give a number from 1 to 2^63 - 1")
+            raise InvalidInput("snapshot: must be from 1 to 2^63 - 1")
         self._last[volume.id] = max(snapshot, self.last(volume.id))
         found = self._snapshots.of_volume(volume.id)
         changes = Changes()
@@ -96,8 +97,8 @@ def fill(volume: Volume, attachment: int, sizes: Mapping[int, int]) -> None:
     _check_changeable(volume)
     if volume.attachment != attachment:
         raise Refused(
-            f"volume {volume.id} has had number {volume.attachment}, so content of {attachment} is "
-            "void"
+            f"volume {volume.id} has already reached attachment {volume.attachment}, so content "
+            f"for {attachment} is no longer valid"
         )
     volume.write(sizes)
 

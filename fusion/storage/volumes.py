@@ -70,8 +70,8 @@ class Volume:
         for offset, size_bytes in sizes.items():
             if offset + size_bytes > end:
                 raise InvalidInput(
-                    f"volume {self.index} of VM {vm_id(self.owner)} has {end} bytes; "
-                    f"a block of {size_bytes} bytes at {offset} ends past them"
+                    f"volume {self.index} of VM {vm_id(self.owner)} is {end} bytes; a block of "
+                    f"{size_bytes} bytes at {offset} runs past the end"
                 )
             growth_bytes += size_bytes - self.blocks.size_at(offset)
         if self.parent is not None:
@@ -233,14 +233,15 @@ class Volumes:
     def _check(self, disk: Disk) -> None:
         self.datastore(disk.datastore)
         if not 0 < disk.size_bytes <= MAX_SIZE_BYTES:
-            raise InvalidInput(f"a volume of {disk.size_bytes} bytes cannot be made")
+            raise InvalidInput(f"can't create a volume of {disk.size_bytes} bytes")
 
     def _check_room(self, datastore: Datastore, thick_bytes: int) -> None:
         if thick_bytes > datastore.free_bytes:
             raise DatastoreFull(
                 f"datastore {datastore.name} has {format_size(max(0, datastore.free_bytes))} of "
-                f"{format_size(datastore.capacity_bytes)} free, too little for thick volumes of "
-                f"{format_size(thick_bytes)}; make them thin or smaller, or delete VMs that use it"
+                f"{format_size(datastore.capacity_bytes)} free, not enough for "
+                f"{format_size(thick_bytes)} of thick volumes; make them thin or smaller, or "
+                "delete VMs that use it"
             )
 
     def restore(self, vm_number: int, disk: Disk, blocks: Blocks | None = None) -> Volume:

@@ -108,7 +108,7 @@ def format_cycle(cycle: BootCycle) -> str:
     names = f"{', '.join(others)} and {last}"
     if len(cycle.vms) > _NAMED:
         names = format_names(cycle.vms, _NAMED)
-    why = ", since HA needs management" if cycle.through_ha else ""
+    why = ", because HA needs management" if cycle.through_ha else ""
     return f"{names} wait for each other{why}"
 
 

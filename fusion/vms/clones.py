@@ -32,9 +32,7 @@ def clone_names(name: str, count: int) -> list[str]:
     Raises ``InvalidInput``.
     """
     if not 0 < count <= MOST:
-        raise InvalidInput(
-            f"count: {count} clones are not possible; give a number from 1 to {MOST}"
-        )
+        raise InvalidInput(f"count: must be from 1 to {MOST}, not {count}")
     width = len(str(count))
     names = [name] if count == 1 else [f"{name}-{k:0{width}}" for k in range(1, count + 1)]
     for violation in vm_name_violations(names[-1]):

@@ -141,13 +141,13 @@ def check_changeable(vm: str, names: Iterable[str], state: VmState) -> None:
         when = CHANGEABLE.get(name)
         if when is None:
             raise InvalidInput(
-                f"{name}: cannot be changed after the creation of VM {vm}; create another VM, or "
+                f"{name}: can't be changed once VM {vm} has been created; create another VM, or "
                 f"change one of: {', '.join(CHANGEABLE)}"
             )
         if when is Changeable.STOPPED and state is not VmState.STOPPED:
             raise Refused(
-                f"{name}: can be changed only while VM {vm} is stopped, and it is {state}; stop it "
-                "first"
+                f"{name}: can only be changed while VM {vm} is stopped, but it is {state}; stop "
+                "it first"
             )
 
 
@@ -155,11 +155,11 @@ def migrating(
     vm: str, *, source: str = "", destination: str = "", task: str = "", queued: bool = False
 ) -> Refused:
     """Return the refusal of an operation on a VM whose migration is under way, or ``queued``."""
-    state = "waits to be migrated" if queued else "is migrating"
+    state = "is waiting to migrate" if queued else "is migrating"
     route = f" from {source}" if source else ""
     route += f" to {destination}" if destination else ""
     by = f" (task {task})" if task else ""
-    remedy = "wait until it has arrived, or cancel the migration"
+    remedy = "wait for the migration to finish, or cancel it"
     return Refused(f"VM {vm} {state}{route}{by}; {remedy}")
 
 
@@ -205,21 +205,23 @@ def _host_vm_violations(spec: VmSpec) -> Iterator[Violation]:
         return
     subject = "a VM that belongs to its host"
     if not spec.pinned_to:
-        yield Violation("pinned_to", f"{subject} needs one", "name it")
+        yield Violation("pinned_to", f"{subject} needs a host", "specify one")
     if spec.ha:
-        yield Violation("ha", f"{subject} restarts on no other", "leave it off")
+        yield Violation("ha", f"{subject} can't restart on another host", "leave it off")
     if not spec.autostart:
-        yield Violation("autostart", f"{subject} always returns with it", "leave it on")
+        yield Violation("autostart", f"{subject} always starts with that host", "leave it on")
     if spec.autostart_delay_s:
-        yield Violation("autostart_delay", f"{subject} returns with it at once", "write 0s")
+        yield Violation("autostart_delay", f"{subject} starts with that host immediately", "use 0s")
 
 
 def label_violations(labels: Sequence[tuple[str, str]]) -> Iterator[Violation]:
     """Yield the rules that the labels of a VM break. They go to its hosts, so they stay short."""
     if len(labels) > MOST_LABELS:
-        yield Violation("labels", f"{len(labels)} are too many", f"a VM has at most {MOST_LABELS}")
+        yield Violation(
+            "labels", f"{len(labels)} is too many", f"a VM can have at most {MOST_LABELS}"
+        )
     if len({name for name, _ in labels}) < len(labels):
-        yield Violation("labels", "a name occurs twice", "give each label a name of its own")
+        yield Violation("labels", "a name is specified twice", "label names must be unique")
     for name, value in labels:
         if not name or len(name) > LONGEST_LABEL or len(value) > LONGEST_LABEL:
             shown = f"{name[:20]!r} has no name" if not name else f"{name[:20]!r} is too long"
@@ -231,32 +233,34 @@ def name_violations(name: str) -> Iterator[Violation]:
     if is_name(name):
         yield from vm_name_violations(name)
     else:
-        yield Violation("name", f"{name!r} is not a name", name_remedy(name))
+        yield Violation("name", f"{name!r} is not a valid name", name_remedy(name))
 
 
 def vm_name_violations(name: str) -> Iterator[Violation]:
     """Yield the rules that a VM's name breaks."""
     if not is_name_in_any_script(name):
-        yield Violation("name", f"{name!r} is not a name", remedy_in_any_script(name))
+        yield Violation("name", f"{name!r} is not a valid name", remedy_in_any_script(name))
     elif IDENTITY.fullmatch(name):
-        remedy = f"it has the form of an identity; write for example vm-{name}"
-        yield Violation("name", f"{name!r} is not a name", remedy)
+        remedy = f"it looks like a VM ID; try vm-{name}"
+        yield Violation("name", f"{name!r} is not a valid name", remedy)
 
 
 def check_snapshot_name(name: str) -> None:
     """Raise ``InvalidInput`` if no snapshot of a VM or volume can have this name."""
     if not name or len(name) > LONGEST_SNAPSHOT or not name.isprintable() or name != name.strip():
-        raise InvalidInput(f"name: give the snapshot a name of 1 to {LONGEST_SNAPSHOT} characters")
+        raise InvalidInput(f"name: a snapshot name must be 1 to {LONGEST_SNAPSHOT} characters long")
 
 
 def value_violations(spec: VmSpec) -> Iterator[Violation]:
     """Yield impossible sizes, times and CPU settings, each checked separately."""
     if spec.vcpus < 1:
-        yield Violation("vcpus", f"{spec.vcpus} is too few", "a VM has at least 1")
+        yield Violation("vcpus", f"{spec.vcpus} is too few", "a VM needs at least 1")
     if not 0 < spec.vcpu_mhz < math.inf:
-        yield Violation("vcpu_mhz", f"{spec.vcpu_mhz:g} is not a speed", "write for example 2600")
+        yield Violation(
+            "vcpu_mhz", f"{spec.vcpu_mhz:g} is not a valid speed", "use a value such as 2600"
+        )
     if spec.memory_bytes < 1:
-        yield Violation("memory", "a VM needs memory", "write for example 4GiB")
+        yield Violation("memory", "a VM needs memory", "specify a size such as 4GiB")
     durations_s = {
         "boot": spec.boot_s,
         "shutdown": spec.shutdown_s,
@@ -266,20 +270,24 @@ def value_violations(spec: VmSpec) -> Iterator[Violation]:
     }
     for field, duration_s in durations_s.items():
         if not 0 <= duration_s < math.inf:
-            yield Violation(field, f"{duration_s:g} is not a duration", "write for example 10s")
+            yield Violation(
+                field, f"{duration_s:g} is not a valid duration", "use a value such as 10s"
+            )
     if len(spec.boot_needs) > MOST_NEEDS:
-        problem = f"{len(spec.boot_needs)} are too many"
-        yield Violation("boot_needs", problem, f"a VM has at most {MOST_NEEDS}")
+        problem = f"{len(spec.boot_needs)} is too many"
+        yield Violation("boot_needs", problem, f"a VM can have at most {MOST_NEEDS}")
     cpu = spec.cpu
     if cpu.shares < 1:
-        yield Violation("cpu.shares", f"{cpu.shares} is too few", "shares are at least 1")
+        yield Violation("cpu.shares", f"{cpu.shares} is too few", "must be at least 1")
     if not cpu.limit_mhz > 0:
-        yield Violation("cpu.limit", f"{cpu.limit_mhz:g} MHz is not a limit", "0 removes the limit")
+        yield Violation(
+            "cpu.limit", f"{cpu.limit_mhz:g} MHz is not a valid limit", "use 0 for no limit"
+        )
     if not 0 <= cpu.reservation_mhz < math.inf:
         yield Violation(
             "cpu.reservation",
-            f"{cpu.reservation_mhz:g} MHz is not a reservation",
-            "write 0 or more",
+            f"{cpu.reservation_mhz:g} MHz is not a valid reservation",
+            "must be 0 or more",
         )
 
 
@@ -290,13 +298,13 @@ def cpu_relation_violations(cpu: CpuQos, vcpus: int, vcpu_mhz: float) -> Iterato
         yield Violation(
             "cpu.reservation",
             f"{reservation} is more than the limit of {_mhz(cpu.limit_mhz)}",
-            "write at most the limit, or raise it",
+            "lower the reservation, or raise the limit",
         )
     if cpu.reservation_mhz > most_mhz + ROUNDING_MHZ:
         yield Violation(
             "cpu.reservation",
             f"{reservation} is more than the VM can use ({vcpus} vCPUs of {_mhz(vcpu_mhz)})",
-            f"write at most {_mhz(most_mhz)}",
+            f"must be at most {_mhz(most_mhz)}",
         )
 
 
@@ -315,17 +323,18 @@ def memory_reservation_violations(reserved_bytes: int, memory_bytes: int) -> Ite
     if reserved_bytes > memory_bytes:
         yield Violation(
             "memory_reservation",
-            f"{format_size(reserved_bytes)} is more than the memory of {format_size(memory_bytes)}",
-            "write at most 100%",
+            f"{format_size(reserved_bytes)} is more than the VM's {format_size(memory_bytes)} of "
+            "memory",
+            "must be at most 100%",
         )
 
 
 def gpu_violations(gpu: str, *, shared: bool, percent: float) -> Iterator[Violation]:
     """Yield the rules that the GPU of a VM breaks."""
     if shared and not gpu:
-        yield Violation("gpu", "a shared GPU needs a model", "write for example gpu: a40")
+        yield Violation("gpu", "a shared GPU needs a model", "specify one, such as gpu: a40")
     if not 0 <= percent <= 100:
-        yield Violation("gpu_load", f"{percent:g} % is not a load", "it is from 0 to 100 %")
+        yield Violation("gpu_load", f"{percent:g} % is not a valid load", "must be from 0 to 100 %")
 
 
 def scale_violations(
@@ -335,18 +344,18 @@ def scale_violations(
     if bounds is None:
         return
     if not 1 <= bounds.least <= bounds.most:
-        yield Violation("auto_scale", f"{bounds} is not a valid range", "write for example 2..8")
+        yield Violation("auto_scale", f"{bounds} is not a valid range", "use a range such as 2..8")
     elif not bounds.least <= vcpus <= bounds.most:
         yield Violation(
             "auto_scale",
-            f"the VM has {format_count(vcpus, 'vCPU')}, outside {bounds}",
-            "change either of them",
+            f"the VM has {format_count(vcpus, 'vCPU')}, which is outside {bounds}",
+            "change one or the other",
         )
     elif system is GuestSystem.OTHER:
         yield Violation(
             "auto_scale",
-            "only linux and windows guests can get more vCPUs while they run",
-            "leave it out, or change the guest",
+            "only linux and windows guests support adding vCPUs while running",
+            "remove it, or change the guest",
         )
 
 
@@ -358,9 +367,9 @@ def scale_fit_violations(
     if bounds is not None and bounds.most > most:
         yield Violation(
             "auto_scale",
-            f"{bounds.most} vCPUs are more than any host of the cluster {cluster} has (at most "
+            f"{bounds.most} vCPUs is more than any host in cluster {cluster} has (at most "
             f"{most:g} cores)",
-            f"write for example {min(bounds.least, int(most))}..{most:g}",
+            f"try {min(bounds.least, int(most))}..{most:g}",
         )
 
 
@@ -371,9 +380,9 @@ def overcommit_violations(
     if gpu and reserved_bytes < memory_bytes:
         yield Violation(
             "gpu",
-            f"the GPU {gpu!r} may access all memory of the VM at any time, and the cluster "
-            f"{cluster} overcommits memory",
-            "write memory_reservation: 100%, or choose another cluster",
+            f"GPU {gpu!r} can access all of the VM's memory at any time, but cluster {cluster} "
+            "overcommits memory",
+            "set memory_reservation: 100%, or choose another cluster",
         )
 
 
@@ -390,11 +399,13 @@ def load_violations(load: DiskLoad | None, place: str) -> Iterator[Violation]:
         if not (0 <= rate.iops < math.inf and 0 <= rate.bytes_s < math.inf):
             yield Violation(
                 field,
-                f"{rate.iops:g} IOPS and {rate.bytes_s:g} bytes a second are not a valid load",
-                "write 0 or more",
+                f"{rate.iops:g} IOPS and {rate.bytes_s:g} bytes per second is not a valid load",
+                "must be 0 or more",
             )
         if not 0 <= rate.read_share <= 1:
-            yield Violation(field, f"{rate.read_share:g} is not a share of reads", "write 0 to 1")
+            yield Violation(
+                field, f"{rate.read_share:g} is not a valid read fraction", "must be from 0 to 1"
+            )
 
 
 def qos_violations(qos: VolumeQos, field: str) -> Iterator[Violation]:
@@ -402,14 +413,14 @@ def qos_violations(qos: VolumeQos, field: str) -> Iterator[Violation]:
         return
     wrong = [each for each in astuple(qos) if not each > 0]
     if wrong or qos.weight == math.inf:
-        text = f"{min(wrong, default=qos.weight):g} is not a limit or weight"
-        yield Violation(field, text, "write more than 0")
+        text = f"{min(wrong, default=qos.weight):g} is not a valid limit or weight"
+        yield Violation(field, text, "must be above 0")
 
 
 def volume_violations(volume: VolumeSpec, capacity_bytes: int) -> Iterator[Violation]:
     """Yield the rules that a volume breaks on its datastore with ``capacity_bytes``."""
     if volume.size_bytes <= 0:
-        yield Violation("size", "a volume has at least a byte", "write for example 40GiB")
+        yield Violation("size", "a volume must be at least 1 byte", "specify a size such as 40GiB")
     if not volume.thin and volume.size_bytes > capacity_bytes:
         yield Violation(
             "size",
@@ -417,7 +428,7 @@ def volume_violations(volume: VolumeSpec, capacity_bytes: int) -> Iterator[Viola
                 f"{format_size(volume.size_bytes)} does not fit on {volume.datastore}, which has "
                 f"{format_size(capacity_bytes)}"
             ),
-            "write less, or thin: true",
+            "use a smaller size, or set thin: true",
         )
 
 
@@ -444,8 +455,8 @@ def workload_violations(workload: Workload) -> Iterator[Violation]:
             ):
                 yield Violation(
                     "workload.phase",
-                    f"{workload.phase_s:g} is not a duration",
-                    "write for example 1h",
+                    f"{workload.phase_s:g} is not a valid duration",
+                    "use a value such as 1h",
                 )
         case Step():
             yield from _step_violations(workload)
@@ -457,11 +468,13 @@ def workload_violations(workload: Workload) -> Iterator[Violation]:
                 yield Violation(
                     "workload.peak",
                     f"{workload.peak_percent:g} is below the base of {workload.base_percent:g}",
-                    "exchange the two",
+                    "swap the two",
                 )
         case Trace():
             if not workload.percents:
-                yield Violation("workload.percents", "the trace is empty", "give it a sample")
+                yield Violation(
+                    "workload.percents", "the trace is empty", "add at least one sample"
+                )
             else:
                 samples = workload.samples
                 yield from _percent_violations(min(samples), max(samples))
@@ -470,18 +483,18 @@ def workload_violations(workload: Workload) -> Iterator[Violation]:
 
 def _step_violations(workload: Step) -> Iterator[Violation]:
     if not workload.levels:
-        yield Violation("workload.levels", "there are none", "give at least one")
+        yield Violation("workload.levels", "the list is empty", "add at least one level")
     yield from _percent_violations(*(percent for _, percent in workload.levels))
     before_s = -math.inf
     for index, (from_s, _) in enumerate(workload.levels):
         place = f"workload.levels[{index}].at"
         if not math.isfinite(from_s):
-            yield Violation(place, f"{from_s:g} is not a time", "write for example 1h")
+            yield Violation(place, f"{from_s:g} is not a valid time", "use a value such as 1h")
         elif from_s <= before_s:
             yield Violation(
                 place,
-                f"{format_duration(from_s)} does not come after {format_duration(before_s)}",
-                "write the levels in the order of time",
+                f"{format_duration(from_s)} is not later than {format_duration(before_s)}",
+                "list the levels in chronological order",
             )
         before_s = from_s
 
@@ -489,7 +502,7 @@ def _step_violations(workload: Step) -> Iterator[Violation]:
 def _percent_violations(*percents: float) -> Iterator[Violation]:
     wrong = next((percent for percent in percents if not 0 <= percent <= 100), None)
     if wrong is not None:
-        yield Violation("workload", f"{wrong:g} % is not a load", "it is from 0 to 100 %")
+        yield Violation("workload", f"{wrong:g} % is not a valid load", "must be from 0 to 100 %")
 
 
 def _duration_violations(
@@ -497,13 +510,15 @@ def _duration_violations(
 ) -> Iterator[Violation]:
     if not 0 < duration_s < math.inf:
         yield Violation(
-            f"workload.{field}", f"{duration_s:g} s is not a duration", "write for example 1h"
+            f"workload.{field}",
+            f"{duration_s:g} s is not a valid duration",
+            "use a value such as 1h",
         )
     elif duration_s < least_s:
         yield Violation(
             f"workload.{field}",
             f"{duration_s:g} s is too short",
-            f"it must be {least_s:g} s or more",
+            f"must be at least {least_s:g} s",
         )
 
 
@@ -531,7 +546,7 @@ def fit_violations(
     if not hosts:
         yield Violation(
             "cluster",
-            f"the cluster {cluster} has no hosts",
+            f"cluster {cluster} has no hosts",
             "add some, or choose another cluster",
         )
         return
@@ -551,7 +566,7 @@ def fit_violations(
     )
     most = (cpus, host_bytes, host_mhz)
     too_large = [texts[kind] for kind in range(3) if needs[kind] > most[kind]]
-    owner = pinned_to or f"any host of the cluster {cluster}"
+    owner = pinned_to or f"any host in cluster {cluster}"
     for field, need, has in too_large:
         yield Violation(
             field,
@@ -562,6 +577,6 @@ def fit_violations(
         wanted = ", ".join(text[1] for text in texts)
         yield Violation(
             "",
-            LackOfRoom(f"no single host of the cluster {cluster} has all of: {wanted}"),
-            "give one of its hosts more",
+            LackOfRoom(f"no single host in cluster {cluster} has all of: {wanted}"),
+            "make one of its hosts larger",
         )

@@ -37,7 +37,7 @@ def value_text(spec: VmSpec, field: str) -> str:
     if isinstance(value, HibernationPlan):
         return f"hibernation: {format_plan(value)}"
     if field == "vnics":
-        return format_count(len(spec.vnics), "network card")
+        return format_count(len(spec.vnics), "NIC")
     if field == "auto_scale":
         return f"auto_scale {value or 'none'}"
     if field == "boot_needs":

@@ -14,7 +14,7 @@ def vm_number(identity: str) -> int:
     """Return the number in ``identity``. Raises ``ValueError`` if it is not a VM identity."""
     digits = identity.removeprefix("i-")
     if len(digits) != 8 or not digits.isdecimal() or digits == identity:
-        raise ValueError(f"{identity!r} is not a VM identity; one looks like i-00000001")
+        raise ValueError(f"{identity!r} is not a VM ID; IDs look like i-00000001")
     return int(digits)
 
 
@@ -186,5 +186,7 @@ def next_state(vm: str, state: VmState, action: VmAction) -> VmState:
     if step is not None:
         return step
     possible = [request.value for request in REQUESTS if request in TRANSITIONS[state]]
-    way_out = f"possible now: {', '.join(possible)}" if possible else "wait until it settles"
-    raise Refused(f"VM {vm} is {state}, so {action} is not possible; {way_out}")
+    way_out = f"available actions: {', '.join(possible)}" if possible else "wait until it settles"
+    if action in REQUESTS:
+        raise Refused(f"can't {action} VM {vm} while it is {state}; {way_out}")
+    raise Refused(f"VM {vm} is {state}, so '{action}' isn't possible; {way_out}")

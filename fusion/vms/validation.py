@@ -94,7 +94,7 @@ def _possible_hosts(spec: VmSpec, hosts: Sequence[HostSpec]) -> Sequence[HostSpe
     """
     if spec.pinned_to and all(host.name != spec.pinned_to for host in hosts):
         raise InvalidInput(
-            f"vm.pinned_to: there is no host {spec.pinned_to!r} in cluster {spec.cluster}; name "
+            f"vm.pinned_to: host {spec.pinned_to!r} not found in cluster {spec.cluster}; specify "
             "one of its hosts, or none"
         )
     hosts = [host for host in hosts if spec.only_host in ("", host.name)]
@@ -106,16 +106,16 @@ def _possible_hosts(spec: VmSpec, hosts: Sequence[HostSpec]) -> Sequence[HostSpe
     if spec.gpu and listed(hosts):
         there = [host for host in hosts if has_gpu(host, spec)]
         if not there:
-            kind = "to share" if spec.gpu_shared else "for one VM"
+            kind = "shared" if spec.gpu_shared else "dedicated"
             known = "; ".join(dict.fromkeys(str(host.gpus) for host in hosts if host.gpus))
             raise InvalidInput(
-                f"vm.gpu: cluster {spec.cluster} has no GPU {spec.gpu!r} {kind}; its hosts have: "
+                f"vm.gpu: cluster {spec.cluster} has no {kind} {spec.gpu!r} GPU; its hosts have: "
                 f"{known}"
             )
         hosts = there
     possible = [host for host in hosts if attached(host, spec.networks)]
     if hosts and not possible:
-        owner = spec.only_host or f"no host of cluster {spec.cluster}"
+        owner = spec.only_host or f"no host in cluster {spec.cluster}"
         raise InvalidInput(
             f"vm.nics: {owner} is {'not ' if spec.only_host else ''}attached to "
             f"{' and '.join(spec.networks)}; choose other networks"

@@ -150,7 +150,7 @@ def test_rates(written: object, bps: float) -> None:
     ],
 )
 def test_invalid_quantities_are_refused(parse: Callable[[object], float], written: object) -> None:
-    with pytest.raises(InvalidInput, match=r"is not a .*; write for example"):
+    with pytest.raises(InvalidInput, match=r"is not a .*; use a value such as"):
         parse(written)
 
 
@@ -176,7 +176,7 @@ def test_units_that_could_be_misread_are_refused(
 def test_messages_suggest_a_correction() -> None:
     with pytest.raises(InvalidInput) as refused:
         units.parse_size("lots")
-    assert str(refused.value) == "'lots' is not a size; write for example 128GiB"
+    assert str(refused.value) == "'lots' is not a size; use a value such as 128GiB"
 
 
 @pytest.mark.parametrize(
@@ -185,26 +185,27 @@ def test_messages_suggest_a_correction() -> None:
         (
             units.parse_size,
             "128G",
-            "'128G' is not a size: G could be GB (10^9 bytes) or GiB (2^30); write 128GiB or 128GB",
+            "'128G' is not a size: G could mean GB (10^9 bytes) or GiB (2^30); use 128GiB or 128GB",
         ),
         (
             units.parse_rate,
             "1.25GB/s",
-            "'1.25GB/s' is not a link rate: GB/s is in bytes, and links carry bits; write 10Gbit/s",
+            "'1.25GB/s' is not a link rate: GB/s is in bytes, but link rates are in bits; use "
+            "10Gbit/s",
         ),
         (
             units.parse_byte_rate,
             "30Mb/s",
-            "'30Mb/s' is not a number of bytes per second: Mb/s is in bits; write 3.75MB/s",
+            "'30Mb/s' is not a number of bytes per second: Mb/s is in bits; use 3.75MB/s",
         ),
-        (units.parse_frequency, "2,6GHz", "'2,6GHz' has a comma; write 2.6GHz"),
-        (units.parse_share, "12,5%", "'12,5%' has a comma; write 12.5%"),
+        (units.parse_frequency, "2,6GHz", "'2,6GHz' contains a comma; use 2.6GHz"),
+        (units.parse_share, "12,5%", "'12,5%' contains a comma; use 12.5%"),
         (
             units.parse_size,
             "2,048MB",
-            "'2,048MB' has a comma; write 2048MB, or 2.048MB if it is a decimal comma",
+            "'2,048MB' contains a comma; use 2048MB, or 2.048MB if you meant a decimal comma",
         ),
-        (units.parse_percent, "much", "'much' is not a percentage; write for example 40%"),
+        (units.parse_percent, "much", "'much' is not a percentage; use a value such as 40%"),
     ],
 )
 def test_messages_explain_refused_common_forms(

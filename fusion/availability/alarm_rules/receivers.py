@@ -28,10 +28,10 @@ def web_address(url: str) -> SplitResult:
     parts = _split(url.strip(), url, "a URL")
     if parts.scheme not in ("http", "https") or not parts.hostname:
         raise InvalidInput(
-            f"{url!r} is not the URL of a web server; write for example https://example.org/alarms"
+            f"{url!r} is not a web server URL; use the form https://example.org/alarms"
         )
     if parts.username is not None:
-        raise InvalidInput("leave user and password out of the URL")
+        raise InvalidInput("remove the user name and password from the URL")
     return parts
 
 
@@ -42,8 +42,7 @@ def syslog_address(address: str) -> SplitResult:
     beyond = parts.path or parts.query or parts.username
     if parts.scheme not in SYSLOG_PORTS or not parts.hostname or beyond:
         raise InvalidInput(
-            f"{address!r} is not the address of a syslog server; write for example "
-            "udp://localhost:514"
+            f"{address!r} is not a syslog server address; use the form udp://localhost:514"
         )
     return parts
 
@@ -55,5 +54,5 @@ def _split(url: str, written: str, what: str) -> SplitResult:
     except ValueError as error:
         raise InvalidInput(f"{written!r} is not {what}: {error}") from None
     if port == 0:
-        raise InvalidInput(f"{written!r} is not {what}: there is no port 0")
+        raise InvalidInput(f"{written!r} is not {what}: port 0 is invalid")
     return parts

@@ -49,16 +49,16 @@ def check(threshold: Threshold) -> None:
     """Raise ``InvalidInput`` unless limits are shares that rise with the urgency."""
     if not 0.0 <= threshold.offset <= MAX_OFFSET_PERCENT:
         raise InvalidInput(
-            f"offset: {threshold.offset:g} is not between 0 and {MAX_OFFSET_PERCENT:g} per cent"
+            f"offset: {threshold.offset:g} is not between 0 and {MAX_OFFSET_PERCENT:g} percent"
         )
     above: tuple[str, float] | None = None
     for level, limit in threshold.limits():
         name = level.name.lower()
         if not 0.0 < limit <= 100.0:
-            raise InvalidInput(f"{name}: {limit:g} is not above 0 and at most 100 per cent")
+            raise InvalidInput(f"{name}: must be above 0 and at most 100 percent, not {limit:g}")
         if above is not None and limit >= above[1]:
             raise InvalidInput(
-                f"{name}: {limit:g} % is not below the limit of {above[0]}, {above[1]:g} %"
+                f"{name}: {limit:g} % must be below the {above[0]} threshold of {above[1]:g} %"
             )
         above = name, limit
 

@@ -41,31 +41,31 @@ def pair_violations(
     if settings is None:
         return
     for obstacle in (
-        gpu and "uses a GPU of its host",
+        gpu and "uses a host GPU",
         pinned_to and f"is pinned to {pinned_to}",
         local_host and f"has local volumes on host {local_host}",
     ):
         if obstacle:
             yield Violation(
                 "fault_tolerance",
-                f"a VM that {obstacle} cannot have a standby on another one",
-                "leave one of the two out",
+                f"a VM that {obstacle} can't have a standby on another host",
+                "remove one of the two settings",
             )
     interval_s, timeout_s = settings.interval_s, settings.timeout_s
     least_s = max(LEAST_INTERVAL_S, LEAST_REAL_INTERVAL_S * speed)
     if not least_s <= interval_s <= MOST_INTERVAL_S:
         yield Violation(
             "fault_tolerance.interval",
-            f"{interval_s:g} s is not possible{_at(speed)}",
-            f"write {format_duration(least_s)} to {format_duration(MOST_INTERVAL_S)}",
+            f"{interval_s:g} s is out of range{_at(speed)}",
+            f"must be from {format_duration(least_s)} to {format_duration(MOST_INTERVAL_S)}",
         )
     least_s = max(2 * interval_s, LEAST_REAL_TIMEOUT_S * speed)
     if not least_s <= timeout_s <= MOST_TIMEOUT_S:
         yield Violation(
             "fault_tolerance.timeout",
-            f"{timeout_s:g} s is not possible with an interval of {interval_s:g} s{_at(speed)}",
-            f"write at least {format_duration(least_s)}, which is two intervals or more, and at "
-            f"most {format_duration(MOST_TIMEOUT_S)}",
+            f"{timeout_s:g} s is out of range for an interval of {interval_s:g} s{_at(speed)}",
+            f"must be from {format_duration(least_s)} (at least two intervals) to "
+            f"{format_duration(MOST_TIMEOUT_S)}",
         )
 
 

@@ -63,7 +63,7 @@ def obstacle_of(roles: Mapping[str, str], views: Mapping[str, MemberView]) -> st
     if any(view and view.full for view in active):
         return "its volume or its datastore is full"
     if active and all(view and view.unanswered for view in active):
-        return "its array does not answer"
+        return "its array is not responding"
     return ""
 
 

@@ -23,4 +23,4 @@ class HostGpus:
 
 def gpu_text(model: str, *, shared: bool) -> str:
     """Return a phrase such as ``a shared GPU a40``; without a ``model``, ``no GPU``."""
-    return f"{'a shared' if shared else 'a'} GPU {model}" if model else "no GPU"
+    return f"{'a shared' if shared else 'a dedicated'} {model} GPU" if model else "no GPU"

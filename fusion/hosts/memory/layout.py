@@ -52,15 +52,17 @@ def check(memory: GuestMemory, memory_bytes: int) -> None:
         raise InvalidInput(f"an idle share of {memory.idle_share:g} is not between 0 and 1")
     if not 0.0 <= memory.idle_need <= memory.busy_need <= 1.0:
         raise InvalidInput(
-            f"an idle need of {memory.idle_need:g} and a busy need of {memory.busy_need:g} are not "
-            "shares in rising order"
+            f"the idle need ({memory.idle_need:g}) and busy need ({memory.busy_need:g}) must be "
+            "fractions in ascending order"
         )
     if not (min(shares) >= 0.0 and abs(sum(shares) - 1.0) <= 1e-6):  # also refuses NaN
-        raise InvalidInput(f"the shares of the mix add up to {sum(shares):g}; make it 1")
+        raise InvalidInput(
+            f"the shares in the mix add up to {sum(shares):g}; they must add up to 1"
+        )
     for number, one in enumerate(memory.write_sets):
         if one.size_bytes < PAGE_BYTES or not 0.0 <= one.rate_bytes_s < np.inf:
             raise InvalidInput(
-                f"write set {number} must have a page of {PAGE_BYTES} bytes at least, and a rate"
+                f"write set {number} needs a rate and at least one page of {PAGE_BYTES} bytes"
             )
     if (
         memory.has_memory_used
@@ -72,8 +74,8 @@ def check(memory: GuestMemory, memory_bytes: int) -> None:
     if written_bytes > kept_bytes + PAGE_BYTES * len(memory.write_sets):
         name = "the guest" if memory.profile in ("", "none") else memory.profile
         raise InvalidInput(
-            f"{name} writes to {format_size(written_bytes)}, and of {format_size(memory_bytes)} "
-            f"only {format_size(kept_bytes)} are not zero"
+            f"{name} writes to {format_size(written_bytes)}, but only {format_size(kept_bytes)} "
+            f"of the {format_size(memory_bytes)} is non-zero"
         )
 
 

@@ -54,8 +54,8 @@ class Profile:
 _PROFILES = (
     Profile(
         name="idle-linux",
-        source="RHEL 6.5 with 4 GiB and nothing to do, of which 355 MiB were sent and 105 MiB with "
-        "zlib (QEMU, docs/multi-thread-compression.txt); writes: nominal",
+        source="idle RHEL 6.5 with 4 GiB, of which 355 MiB was sent, or 105 MiB with zlib (QEMU, "
+        "docs/multi-thread-compression.txt); writes: nominal",
         zero_share=0.915,
         mix=Mix(repetitive=0.25, text=0.45, code=0.20, random=0.10),
         write_sets=((0.002, 1 * _MB),),
@@ -66,7 +66,7 @@ _PROFILES = (
     Profile(
         name="web-server",
         source="write sets fitted to the rounds of SPECweb99 in 800 MB (Clark et al., NSDI 2005, "
-        "figure 8); zero pages and what it writes when idle: nominal",
+        "figure 8); zero pages and idle writes: nominal",
         zero_share=0.10,
         mix=Mix(repetitive=0.15, text=0.45, code=0.25, random=0.15),
         write_sets=((0.025, 80 * _MB), (0.175, 6 * _MB), (0.075, 1 * _MB)),
@@ -76,8 +76,8 @@ _PROFILES = (
     ),
     Profile(
         name="database",
-        source="nominal: log and hot pages, and a buffer pool that transactions write all over; "
-        "mix as of guests under load in Jin et al.",
+        source="nominal: log and hot pages, and a buffer pool with writes scattered across it; "
+        "mix as for loaded guests in Jin et al.",
         zero_share=0.10,
         mix=Mix(repetitive=0.15, text=0.50, code=0.25, random=0.10),
         write_sets=((0.01, 20 * _MB), (0.40, 15 * _MB)),
@@ -88,9 +88,9 @@ _PROFILES = (
     ),
     Profile(
         name="java-heap",
-        source="nominal: a young generation that is filled again and again, and an old one; mix as "
-        "of guests under load in Jin et al.; intensity: fitted to SPECjbb2005 with bound and free "
-        "vCPUs (the message of commit ebce2d836c of Xen)",
+        source="nominal: a young generation that is refilled constantly, and an old generation; "
+        "mix as for loaded guests in Jin et al.; intensity: fitted to SPECjbb2005 with pinned and "
+        "unpinned vCPUs (message of Xen commit ebce2d836c)",
         zero_share=0.20,
         mix=Mix(repetitive=0.25, text=0.40, code=0.25, random=0.10),
         write_sets=((0.10, 80 * _MB), (0.30, 2 * _MB)),
@@ -101,9 +101,9 @@ _PROFILES = (
     ),
     Profile(
         name="memory-hog",
-        source="a program that writes random numbers, of which zlib left 40 % (QEMU, "
-        "docs/multi-thread-compression.txt); size and rate of the write set: nominal, too fast for "
-        "any link",
+        source="a program that writes random numbers, which zlib compressed to 40 % (QEMU, "
+        "docs/multi-thread-compression.txt); write set size and rate: nominal, too fast for any "
+        "link",
         zero_share=0.10,
         mix=Mix(repetitive=0.30, text=0.25, code=0.20, random=0.25),
         write_sets=((0.60, 2000 * _MB),),
@@ -114,7 +114,7 @@ _PROFILES = (
     ),
     Profile(
         name="windows-desktop",
-        source="20 to 40 % of the pages of Windows 7 desktops are shared (VMware Horizon, View "
+        source="20 to 40 % of pages on Windows 7 desktops are shared (VMware Horizon, View "
         "Architecture Planning), most of them zero; mix and writes: nominal",
         zero_share=0.30,
         mix=Mix(repetitive=0.20, text=0.35, code=0.30, random=0.15),
@@ -134,6 +134,6 @@ def profile_named(name: str, of_file: Iterable[FileProfile]) -> Profile | FilePr
     known: dict[str, Profile | FileProfile] = {**PROFILES, "none": FileProfile(GuestMemory(), ())}
     known.update((each.memory.profile, each) for each in of_file)
     if name not in known:
-        hint = suggestion(name, known, f"there are {', '.join(known)}")
+        hint = suggestion(name, known, f"available: {', '.join(known)}")
         raise InvalidInput(f"{name!r} is not a memory profile; {hint}")
     return known[name]

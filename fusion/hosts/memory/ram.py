@@ -218,7 +218,8 @@ class ReceivedRam:
         unknown = group[(group < 0) | (group >= len(self._version))]
         if len(unknown):
             raise Refused(
-                f"received pages of group {unknown[0]}; there are only {len(self._version)} groups"
+                f"received pages for group {unknown[0]}, but there are only {len(self._version)} "
+                "groups"
             )
         if version.min() < 1 or pages.min() < 1:
             raise Refused("received pages without a version, or a group without pages")
@@ -227,8 +228,8 @@ class ReceivedRam:
         if len(older):
             row = older[0]
             raise Refused(
-                f"received pages of group {group[row]} at version {version[row]}, after those of "
-                f"version {known[row]}"
+                f"received version {version[row]} of page group {group[row]} after version "
+                f"{known[row]}"
             )
         np.maximum.at(self._version, group, version)
         self._missing = int(np.count_nonzero(self._version == 0))

@@ -21,8 +21,9 @@ class UsedMemory:
         """Return what a VM with ``memory_bytes`` uses. Raises ``InvalidInput`` if it has less."""
         if self.size_bytes > memory_bytes:
             raise InvalidInput(
-                f"{format_size(self.size_bytes)} is more than the VM's memory of "
-                f"{format_size(memory_bytes)}; write at most that, or a share such as 80%"
+                f"{format_size(self.size_bytes)} is more than the VM's "
+                f"{format_size(memory_bytes)} of memory; use a smaller size, or a percentage such "
+                "as 80%"
             )
         return self.size_bytes or round(self.share * memory_bytes)
 
@@ -33,10 +34,10 @@ def parse_used(value: object) -> UsedMemory:
         try:
             return UsedMemory(share=parse_share(value))
         except InvalidInput:
-            advice = f"{value!r} is not a share; write 0% to 100%, or a size"
+            advice = f"{value!r} is not a valid percentage; use 0% to 100%, or a size"
             raise InvalidInput(decimal_comma(value) or advice) from None
     with suppress(ValueError):
         if 0 < (number := float(str(value))) <= 100:  # as bytes, a share would be rounded to 0
             percent = 100 * number if number <= 1 else number
-            raise InvalidInput(f"{value} has no unit; write {percent:g}% or {number:g}GiB")
+            raise InvalidInput(f"{value} needs a unit; use {percent:g}% or {number:g}GiB")
     return UsedMemory(size_bytes=int(plausible.USED_MEMORY.parsed(value)))

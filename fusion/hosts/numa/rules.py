@@ -25,13 +25,13 @@ def parse_numbers(text: str, most: int) -> tuple[int, ...]:
     for part in text.split(","):
         match = _PART.fullmatch(part)
         if match is None:
-            raise InvalidInput(f"{text!r} is not a list of numbers; write for example 0-3,8")
+            raise InvalidInput(f"{text!r} is not a list of numbers; use the form 0-3,8")
         first = int(match[1])
         last = int(match[2] or first)
         if last < first:
-            raise InvalidInput(f"{part.strip()!r} is empty; write {last}-{first}")
+            raise InvalidInput(f"{part.strip()!r} is an empty range; use {last}-{first}")
         if last >= most:
-            raise InvalidInput(f"{last} is too large; numbers begin at 0 and end at {most - 1}")
+            raise InvalidInput(f"{last} is too large; must be from 0 to {most - 1}")
         found.update(range(first, last + 1))
     return tuple(sorted(found))
 
@@ -66,20 +66,21 @@ def numa_violations(
     if numa.nodes and numa.cpus:
         yield Violation(
             "numa",
-            "a VM is bound to nodes or to CPUs, not to both",
-            "give CPUs alone; its nodes are theirs",
+            "a VM can be bound to nodes or to CPUs, but not both",
+            "specify only the CPUs, which determine the nodes",
         )
     if numa.cpus and reservation_mhz > len(numa.cpus) * vcpu_mhz:
         yield Violation(
             "numa.cpus",
-            f"{len(numa.cpus)} CPUs cannot give the {format_mhz(reservation_mhz)} that it reserves",
-            "give more CPUs, or lower the reservation",
+            f"{len(numa.cpus)} CPUs can't provide the {format_mhz(reservation_mhz)} that the VM "
+            "reserves",
+            "add more CPUs, or lower the reservation",
         )
     if numa.virtual_nodes > vcpus:
         yield Violation(
             "numa.virtual_nodes",
-            f"{numa.virtual_nodes} are more than its {format_count(vcpus, 'vCPU')}",
-            f"write at most {vcpus}",
+            f"{numa.virtual_nodes} is more than the VM's {format_count(vcpus, 'vCPU')}",
+            f"must be at most {vcpus}",
         )
 
 
@@ -92,8 +93,8 @@ def host_violations(
     """
     with_nodes = [cpus for host, cpus in hosts if host.nodes > 1]
     for field, what, wanted, there, leave_out in (
-        ("numa.nodes", "node", numa.nodes, [host.nodes for host, _ in hosts], "leave it out"),
-        ("numa.cpus", "CPU", numa.cpus, with_nodes, "give vcpus if you want their number"),
+        ("numa.nodes", "node", numa.nodes, [host.nodes for host, _ in hosts], "remove it"),
+        ("numa.cpus", "CPU", numa.cpus, with_nodes, "use vcpus to set the number of CPUs"),
     ):
         if not wanted or not hosts:
             continue
@@ -101,12 +102,12 @@ def host_violations(
         if most == 1:
             yield Violation(
                 field,
-                f"the hosts of cluster {cluster} have one NUMA node each",
-                f"{leave_out}, or give the hosts numa_nodes in the datacenter file",
+                f"the hosts in cluster {cluster} have only one NUMA node each",
+                f"{leave_out}, or set numa_nodes for the hosts in the datacenter file",
             )
         elif wanted[-1] >= most:
             yield Violation(
                 field,
-                f"no host of cluster {cluster} has a {what} {wanted[-1]}",
+                f"no host in cluster {cluster} has {what} {wanted[-1]}",
                 f"they have {what}s 0 to {most - 1}",
             )

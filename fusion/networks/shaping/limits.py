@@ -29,20 +29,20 @@ def violations(shaping: PortShaping) -> Iterator[Violation]:
     if not FIRST_PRIORITY <= shaping.priority <= LAST_PRIORITY:
         yield Violation(
             "priority",
-            f"{shaping.priority} is not a priority",
-            f"write {FIRST_PRIORITY} (served first) to {LAST_PRIORITY} (the default)",
+            f"{shaping.priority} is not a valid priority",
+            f"must be from {FIRST_PRIORITY} (served first) to {LAST_PRIORITY} (the default)",
         )
     elif shaping.priority != LAST_PRIORITY and not shaping.sent.average_bps:
         yield Violation(
             "priority",
-            "a port without a limit cannot be served before others",
-            "set sent.average too, or leave the priority out",
+            "a port without a limit can't have priority over others",
+            "set sent.average as well, or remove the priority",
         )
     if not LEAST_WEIGHT <= shaping.weight <= MOST_WEIGHT:
         yield Violation(
             "weight",
-            f"{shaping.weight} is not a weight",
-            f"write {LEAST_WEIGHT} to {MOST_WEIGHT}; {USUAL_WEIGHT} is the default",
+            f"{shaping.weight} is not a valid weight",
+            f"must be from {LEAST_WEIGHT} to {MOST_WEIGHT}; the default is {USUAL_WEIGHT}",
         )
 
 
@@ -58,20 +58,20 @@ def _limit_violations(direction: str, limit: RateLimit) -> Iterator[Violation]:
             yield Violation(
                 field,
                 f"{_mbit(value)} {unit} is out of range",
-                f"write {_mbit(LEAST)} to {_mbit(MOST)} {unit}",
+                f"must be from {_mbit(LEAST)} to {_mbit(MOST)} {unit}",
             )
         elif value and not limit.average_bps:
             yield Violation(
                 field,
                 f"a {name} needs an average",
-                f"set {direction}.average too, or leave the {name} out",
+                f"set {direction}.average as well, or remove the {name}",
             )
     if LEAST <= limit.peak_bps < limit.average_bps <= MOST:
         yield Violation(
             f"{direction}.peak",
             f"{_mbit(limit.peak_bps)} Mbit/s is below the average of "
             f"{_mbit(limit.average_bps)} Mbit/s",
-            "write at least the average, or leave the peak out",
+            "raise it to at least the average, or remove the peak",
         )
 
 

@@ -68,7 +68,7 @@ class Records:
     def add(self, number: int) -> int:
         """Add a record and return its row. The caller sets its fields."""
         if number in self._row_of:
-            raise ValueError(f"there is a record {number} already")
+            raise ValueError(f"record {number} already exists")
         if not self._free:
             used, self._room = self._room, max(2 * self._room, FIRST_ROOM)
             self._free.extend(range(self._room - 1, used - 1, -1))

@@ -39,9 +39,7 @@ def parse_address(text: str) -> int:
     try:
         return int(IPv4Address(text))
     except AddressValueError:
-        raise InvalidInput(
-            f"{text[:40]!r} is not an IPv4 address; write for example 10.0.0.1"
-        ) from None
+        raise InvalidInput(f"{text[:40]!r} is not an IPv4 address; use the form 10.0.0.1") from None
 
 
 @lru_cache(4096)
@@ -51,11 +49,11 @@ def parse_network(text: str) -> range:
         network = IPv4Network(text)
     except (AddressValueError, NetmaskValueError):
         raise InvalidInput(
-            f"{text[:40]!r} is not an IPv4 network; write for example 10.0.0.0/24"
+            f"{text[:40]!r} is not an IPv4 network; use the form 10.0.0.0/24"
         ) from None
     except ValueError:
         meant = IPv4Network(text, strict=False)
-        raise InvalidInput(f"{text} is an address in {meant}; write {meant}") from None
+        raise InvalidInput(f"{text} is an address within {meant}; use {meant}") from None
     first = int(network.network_address)
     return range(first, first + network.num_addresses)
 

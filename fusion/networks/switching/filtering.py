@@ -20,7 +20,7 @@ def why_not_sent(network: Network, port: Port, packet: Packet) -> tuple[Reason, 
     group = network.config.port_groups[port.group]
     is_dhcp = packet.protocol is Protocol.UDP and packet.port in (_SERVER, _CLIENT)
     if group.dhcp_isolation and is_dhcp and packet.sender_port == _SERVER:
-        return Reason.DHCP_ISOLATION, f"port group {group.name} admits no DHCP servers"
+        return Reason.DHCP_ISOLATION, f"port group {group.name} doesn't allow DHCP servers"
     bound = group.ip_mac_binding if port.ip_mac_binding is None else port.ip_mac_binding
     if bound and packet.sender_mac != port.mac:
         return Reason.IP_MAC_BINDING, f"the port is bound to {port.mac}, not {packet.sender_mac}"
@@ -34,8 +34,8 @@ def why_not_sent(network: Network, port: Port, packet: Packet) -> tuple[Reason, 
             kind = "ARP" if is_arp else "other"
             return (
                 Reason.SUPPRESSION,
-                f"port group {group.name} lets {kbps} kbit/s of {kind} broadcasts pass at a port, "
-                f"not {packet.rate_bps / 1000:.12g}",
+                f"port group {group.name} limits {kind} broadcasts to {kbps} kbit/s per port, but "
+                f"the rate is {packet.rate_bps / 1000:.12g}",
             )
     return None
 
@@ -77,12 +77,12 @@ class RuleFilter:
         for rule in rules:
             if rule.fits(packet, peer, groups):
                 break
-            text = f"{direction}: {rule.text}: does not fit"
+            text = f"{direction}: {rule.text}: no match"
             after = trace.step(Stage.RULE, port.name, text, after)
         text = f"{direction}: {rule.text}"  # the last rule fits everything
         if not rule.allow:
             if not self._connections.knows(port.name, packet):
                 trace.stop(Stage.RULE, port.name, text, after, Reason.RULE)
                 return None
-            text += "; the packet belongs to a connection that has passed"
+            text += "; the packet belongs to an established connection"
         return trace.step(Stage.RULE, port.name, text, after)

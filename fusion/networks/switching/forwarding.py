@@ -85,7 +85,7 @@ class _Walk:
         vlan = None if closed else network.tagging(port).entering(packet.tag)
         if vlan is None:
             tag = f"tag {packet.tag}" if packet.tag else "no tag"
-            wrong_tag = f"the port has {network.tagging(port)}, and the frame {tag}"
+            wrong_tag = f"the port has {network.tagging(port)}, but the frame has {tag}"
             reason, text = (closed.reason, closed.text) if closed else (Reason.TAG, wrong_tag)
             trace.stop(Stage.PORT, port.name, text, after, reason)
             return None
@@ -114,7 +114,7 @@ class _Walk:
         text = "no tag" if tag is None else f"tag {tag}"
         after = trace.step(Stage.PORT, name, text, after, tag or 0)
         if frame.mirror:
-            after = trace.step(Stage.VNIC, port.vm, f"receives a copy by {frame.mirror}", after)
+            after = trace.step(Stage.VNIC, port.vm, f"receives a copy from {frame.mirror}", after)
             trace.copies.append(Copy(frame.mirror, name, tag, after))
             return
         passed = self._rules.apply(port, Direction.IN, after)
@@ -137,10 +137,10 @@ class _Walk:
             if port:
                 self._leave(at, frame, port, after)
         elif known.at == at and known.port != port:
-            after = self.trace.step(Stage.SWITCH, name, "has the address", after)
+            after = self.trace.step(Stage.SWITCH, name, "knows the address", after)
             self._deliver(known.port, frame, after)
         elif known.at != at and port:
-            text = "has learned the address from an uplink"
+            text = "learned the address from an uplink"
             self._leave(at, frame, port, self.trace.step(Stage.SWITCH, name, text, after))
         else:
             self._turn_back(Stage.SWITCH, name, after)
@@ -156,7 +156,7 @@ class _Walk:
         self.trace.parts.update((FABRIC, Part("uplinks", at.host)))
         uplinks = self._links.in_use(at, frame.vlan, port)
         if not uplinks:
-            text = "no uplink works"
+            text = "no working uplink"
             self.trace.stop(Stage.UPLINK, at.host, text, after, Reason.NO_UPLINK)
         for uplink in uplinks:
             if step := self._cross(at, uplink, Direction.OUT, frame, after):
@@ -186,7 +186,7 @@ class _Walk:
         if known.at == frame.origin or (hop and hop == before):
             self._turn_back(Stage.PHYSICAL, name, after)
             return
-        text = f"has learned the address from {hop or f'host {known.at.host}'}"
+        text = f"learned the address from {hop or f'host {known.at.host}'}"
         after = self.trace.step(Stage.PHYSICAL, name, text, after)
         if here:
             self._enter(known.at, uplink_there, frame, after)
@@ -213,7 +213,7 @@ class _Walk:
         )
 
     def _turn_back(self, stage: Stage, name: str, after: int) -> None:
-        text = "has learned the address where the frame comes from"
+        text = "learned the address on the port the frame came from"
         self.trace.stop(stage, name, text, after, Reason.BACKWARDS)
 
     def _known(self, switch: Switch, frame: _Frame) -> Sighting | None:
@@ -269,11 +269,11 @@ class _Walk:
         closed = None if target is None else self._network.why_closed(target)
         takes_copies = closed is not None and closed.reason is Reason.MIRROR_PORT
         if target is None or not takes_copies or self._network.location(target) != at:
-            text = f"does not work on {at.host}"
+            text = f"is not working on {at.host}"
             self.trace.stop(Stage.PORT, name, text, after, Reason.MIRROR_AWAY)
             return
         tag = self._network.tagging(target).leaving(vlan)
-        after = self.trace.step(Stage.VNIC, target.vm, f"receives a copy by {mirror.name}", after)
+        after = self.trace.step(Stage.VNIC, target.vm, f"receives a copy from {mirror.name}", after)
         self.trace.copies.append(Copy(mirror.name, name, tag, after))
 
     def _tunnel(self, mirror: Mirror, to: ToTunnel, port: Port, vlan: int, after: int) -> None:
@@ -292,10 +292,10 @@ class _Walk:
             trace.parts.add(Part("uplinks", end.host))
             uplink = self._links.uplink(network.location(end), end.name)
             if uplink is None:
-                trace.stop(Stage.UPLINK, end.host, "no uplink works", after, Reason.NO_UPLINK)
+                trace.stop(Stage.UPLINK, end.host, "no working uplink", after, Reason.NO_UPLINK)
                 return
             trace.crossings.append(Crossing(end.host, uplink.nic, direction))
-            name, text = f"{end.host} {uplink.nic}", f"{direction}, GRE for {to.address}"
+            name, text = f"{end.host} {uplink.nic}", f"{direction}, GRE to {to.address}"
             after = trace.step(Stage.UPLINK, name, text, after)
         tag, name = vlan or None, "" if target is None else target.name
         trace.copies.append(Copy(mirror.name, name, tag, after, to))

@@ -51,7 +51,7 @@ def firewall_violations(
                 yield unknown(f"rules[{index}].planes", "plane", plane, PLANES)
         for peer in rule.peers:
             if not is_pattern(peer) and peer not in parties:
-                yield unknown(f"rules[{index}].peers", "party", peer, parties)
+                yield unknown(f"rules[{index}].peers", "component", peer, parties)
             elif not any(matches((peer,), name) for name in parties):
-                sentence = f"{peer!r} matches no party; change the pattern"
+                sentence = f"{peer!r} doesn't match any component; change the pattern"
                 yield Violation(f"rules[{index}].peers", sentence)

@@ -82,7 +82,7 @@ def look_up(
     sentence = route.sentence
     if route.reason is None and refused_by:
         what = f"{protocol} port {port}" if port else protocol
-        sentence = f"port {refused_by[0]}: its security rules refuse {what}"
+        sentence = f"port {refused_by[0]}: its security rules block {what}"
     return Lookup(
         obstacle=route.reason,
         refused_by=refused_by,

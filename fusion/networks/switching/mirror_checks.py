@@ -21,7 +21,7 @@ _VLAN = re.compile(r"[0-9]{1,9}", re.ASCII)
 _ADDRESS = re.compile(r"[0-9]+(?:\.[0-9]+){3}", re.ASCII)
 
 #: A port that received its own copies would copy these, too.
-_ITSELF = Violation("to", "a mirror cannot copy a port to itself; name another destination")
+_ITSELF = Violation("to", "a mirror can't copy a port to itself; choose another destination")
 
 
 def target_of(text: str) -> ToPort | ToVlan | ToTunnel:
@@ -41,9 +41,9 @@ def mirror_violations(
     Its name is not checked.
     """
     if not mirror.sources:
-        yield Violation("sources", "missing; name at least one port")
+        yield Violation("sources", "missing; specify at least one port")
     if not mirror.directions:
-        yield Violation("directions", "missing; write in, out or both")
+        yield Violation("directions", "missing; specify in, out or both")
     others = [other for other in config.mirrors.values() if other.name != mirror.name]
     targets = {other.to.port: other.name for other in others if isinstance(other.to, ToPort)}
     for index, name in enumerate(mirror.sources):
@@ -52,8 +52,8 @@ def mirror_violations(
         elif name in targets:
             yield Violation(
                 f"sources[{index}]",
-                f"port {name} receives the copies of mirror {targets[name]}; a port is a source or "
-                "a destination",
+                f"port {name} is the destination of mirror {targets[name]}; a port can't be both "
+                "a source and a destination",
             )
     sources = [ports[name] for name in mirror.sources if name in ports]
     match mirror.to:
@@ -82,12 +82,12 @@ def _port_violations(
         if target in other.sources:
             yield Violation(
                 "to",
-                f"port {target} is a source of mirror {other.name}; a port is a source or a "
-                "destination",
+                f"port {target} is a source of mirror {other.name}; a port can't be both a source "
+                "and a destination",
             )
     apart = _apart(target, {port.name: port.host for port in (*sources, ports[target])})
     if apart:
-        yield Violation("to", f"{apart}; copy to a VLAN or a tunnel")
+        yield Violation("to", f"{apart}; mirror to a VLAN or a tunnel instead")
 
 
 def _apart(target: str, host_of: Mapping[str, str | None]) -> str:
@@ -96,8 +96,8 @@ def _apart(target: str, host_of: Mapping[str, str | None]) -> str:
     away = [name for name, other in host_of.items() if host and other not in ("", None, host)]
     if not away:
         return ""
-    more = f" and {len(away) - 1} more ports are elsewhere" if len(away) > 1 else ""
-    return f"port {target} is on host {host}, and {away[0]} on {host_of[away[0]]}{more}"
+    more = f", and {len(away) - 1} more ports are elsewhere" if len(away) > 1 else ""
+    return f"port {target} is on host {host}, but {away[0]} is on {host_of[away[0]]}{more}"
 
 
 def why_missing(mirror: Mirror, host_of: Mapping[str, str | None]) -> str:
@@ -109,7 +109,7 @@ def why_missing(mirror: Mirror, host_of: Mapping[str, str | None]) -> str:
     target = [mirror.to.port] if isinstance(mirror.to, ToPort) else []
     gone = [name for name in (*mirror.sources, *target) if host_of[name] is None]
     if gone:
-        return f"there is no port {gone[0]} any more"
+        return f"port {gone[0]} no longer exists"
     return _apart(target[0], host_of) if target else ""
 
 
@@ -122,12 +122,14 @@ def vlan_violations(
     for subnet in config.subnets.values():
         if subnet.vlan == vlan:
             yield Violation(
-                "to.vlan", f"VLAN {vlan} has subnet {subnet.name}; use one that has only copies"
+                "to.vlan",
+                f"VLAN {vlan} has subnet {subnet.name}; use a VLAN dedicated to mirrored traffic",
             )
     for port in sources:
         if tagging_of(config.port_groups[port.group], config).carries(vlan):
             yield Violation(
-                "to.vlan", f"port {port.name} is in VLAN {vlan}; use one that has only copies"
+                "to.vlan",
+                f"port {port.name} is in VLAN {vlan}; use a VLAN dedicated to mirrored traffic",
             )
 
 
@@ -139,4 +141,6 @@ def _tunnel_violations(to: ToTunnel, sources: Sequence[Port]) -> Iterator[Violat
     if any(to.address in port.addresses for port in sources):
         yield _ITSELF
     if not 0 <= to.session <= MOST_SESSION:
-        yield Violation("to.session", f"session {to.session} is out of range; write 0 to 1023")
+        yield Violation(
+            "to.session", f"session {to.session} is out of range; must be from 0 to 1023"
+        )

@@ -21,7 +21,7 @@ from fusion.networks.switching.trace import Reason, Trace
 #: Addresses of clients, a range for documentation (RFC 5737).
 _CLIENTS = "203.0.113.0/24"
 _REFUSE_CLIENTS = PortRule(
-    f"refuse from {_CLIENTS} (a rule of the port)", False, network=parse_network(_CLIENTS)
+    f"refuse from {_CLIENTS} (a port rule)", False, network=parse_network(_CLIENTS)
 )
 _ACCEPT_ALL = PortRule("allow everything", True)
 
@@ -98,7 +98,7 @@ class Network:
             text = f"port group {port.group} is down"
             return Closure(Reason.PORT_DOWN, text, PortState.GROUP_DOWN)
         if port.name in self.mirror_ports:
-            text = "the port only receives the copies of a mirror"
+            text = "the port only receives mirrored traffic"
             return Closure(Reason.MIRROR_PORT, text, PortState.MIRROR_ONLY)
         return None
 

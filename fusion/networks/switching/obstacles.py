@@ -25,7 +25,7 @@ def verdict(
         return refusal.reason, f"port {source.name}: {refusal.text}"
     mac = packet.receiver_mac
     if is_group(mac):
-        nobody = f"no other port of VLAN {vlan} can be reached"
+        nobody = f"no other port in VLAN {vlan} is reachable"
         return (None, "") if trace.arrivals else (Reason.NOBODY, nobody)
     trace.parts.add(Part("address", mac))
     receiver = network.ports.with_mac(mac)
@@ -56,7 +56,7 @@ def obstacle(network: Network, source: Port, vlan: int, target: Port) -> tuple[R
     if not tagging.carries(vlan):
         return (
             Reason.OTHER_VLAN,
-            f"port {target.name} has {tagging}, and the frame is in VLAN {vlan}",
+            f"port {target.name} has {tagging}, but the frame is in VLAN {vlan}",
         )
     here, there = network.location(source), network.location(target)
     if here != there:
@@ -64,7 +64,7 @@ def obstacle(network: Network, source: Port, vlan: int, target: Port) -> tuple[R
         for port, at in ((source, here), (target, there)):
             uplinks = network.links.in_use(at, vlan, port.name)
             if not uplinks:
-                return Reason.NO_UPLINK, f"host {at.host} has no uplink that works"
+                return Reason.NO_UPLINK, f"host {at.host} has no working uplink"
             if vlan not in admitted(uplinks[0].vlans):
                 return (
                     Reason.VLAN_NOT_CARRIED,
@@ -76,14 +76,14 @@ def obstacle(network: Network, source: Port, vlan: int, target: Port) -> tuple[R
             return of_ways[0]
     return (
         Reason.OLD_LOCATION,
-        f"switches send frames for {target.mac} to the place where they last received one from it",
+        f"switches are sending frames for {target.mac} to where they last saw that address",
     )
 
 
 def _between(network: Network, here: str, to: str, vlan: int) -> tuple[Reason, str] | None:
     fabric = network.links.fabric
     if not fabric.connected(here, to):
-        return Reason.NO_PATH, f"no cables that work connect {here} with {to}"
+        return Reason.NO_PATH, f"there is no working path between {here} and {to}"
     while here != to:
         hop = fabric.next_hop(here, to)
         if not fabric.carries(here, hop, vlan):

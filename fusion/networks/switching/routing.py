@@ -56,7 +56,7 @@ def trace_route(
         usual = network.usual_tagging(here).untagged
         to_router = there.name == network.config.router and len(hops) > 1
         if leg.reason is None and to_router and leg.vlan != usual:
-            sentence = f"{here.name} sends in VLAN {leg.vlan}, where the router has no address"
+            sentence = f"{here.name} sends on VLAN {leg.vlan}, where the router has no address"
             leg = replace(leg, reason=Reason.OTHER_VLAN, sentence=sentence)
         legs.append(leg)
         parts |= leg.parts

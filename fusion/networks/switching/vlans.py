@@ -58,15 +58,15 @@ def parse_vlans(text: str) -> Vlans:
     """
     if len(text) > MOST_CHARACTERS:
         raise InvalidInput(
-            f"{len(text)} characters are too many for VLANs; use at most {MOST_CHARACTERS}, for "
-            "example by ranges such as 100-199"
+            f"the VLAN list is too long ({len(text)} characters); shorten it to at most "
+            f"{MOST_CHARACTERS}, for example with ranges such as 100-199"
         )
     ranges = sorted((_range(part, text) for part in text.split(",")), key=lambda part: part.start)
     for one, next_one in pairwise(ranges):
         if next_one.start < one.stop:
             both = Vlans((range(one.start, max(one.stop, next_one.stop)),))
             raise InvalidInput(
-                f"{Vlans((one,))} and {Vlans((next_one,))} overlap; write {both} in their place"
+                f"{Vlans((one,))} and {Vlans((next_one,))} overlap; use {both} instead"
             )
     return Vlans(tuple(ranges))
 
@@ -75,10 +75,10 @@ def _range(part: str, text: str) -> range:
     found = _PART.fullmatch(part)
     if found is None:
         shown = text if len(text) <= 40 else text[:37] + "..."
-        raise InvalidInput(f"{shown!r} is not a list of VLANs; write for example 10, or 1-5,9")
+        raise InvalidInput(f"{shown!r} is not a list of VLANs; use the form 10 or 1-5,9")
     first, last = int(found[1]), int(found[2] or found[1])
     if first > last:
-        raise InvalidInput(f"{first}-{last} ends before it begins; write {last}-{first}")
+        raise InvalidInput(f"{first}-{last} ends before it starts; use {last}-{first}")
     if last > HIGHEST:
         raise InvalidInput(f"VLAN {last} does not exist; use 1 to {HIGHEST}")
     return range(first, last + 1)

@@ -168,7 +168,7 @@ def _kept_free(admission: Admission) -> str:
             return "none"
         case AdmissionKind.SLOTS:
             hosts = admission.tolerated_hosts
-            return f"slots for the failure of {hosts} host{'s' if hosts != 1 else ''}"
+            return f"slots for {hosts} host failure{'s' if hosts != 1 else ''}"
         case AdmissionKind.PERCENTAGE:
             return (
                 f"{admission.cpu_percent:g} % of CPU and "
@@ -221,7 +221,7 @@ def missing_reserve(
     if {it.name for it in hosts}.issuperset(admission.spare_hosts):
         return shortage(admission, hosts, vms)
     is_tolerated = not vms or judge(Admission(), hosts, vms).tolerated_hosts > 0
-    return "" if is_tolerated else "its VMs would not have room after the failure of a host"
+    return "" if is_tolerated else "there would be no room for its VMs after a host failure"
 
 
 def admit(
@@ -267,7 +267,7 @@ def _judge_reservations(
         [vm.counted_by(admission) for vm in vms],
         _Reducible.of(vms, _MEMORY_RESERVATION if reserves_memory else ""),
     )
-    counted = f"each VM counts with its reservation and {format_size(OVERHEAD_BYTES)} of overhead"
+    counted = f"each VM counts as its reservation plus {format_size(OVERHEAD_BYTES)} of overhead"
     return verdict if verdict.admitted else replace(verdict, why=f"{verdict.why} ({counted})")
 
 
@@ -281,7 +281,7 @@ def _judge(
     match admission.kind:
         case AdmissionKind.NONE:
             return AdmissionVerdict(
-                True, "keeps nothing free for failures", _tolerated(room, loads)
+                True, "doesn't reserve any failover capacity", _tolerated(room, loads)
             )
         case AdmissionKind.SLOTS:
             return _judge_slots(admission.tolerated_hosts, hosts, room, loads, reducible)
@@ -325,14 +325,14 @@ def _judge_slots(
     size = f"{format_mhz(slots.cpu_mhz)} and {format_size(slots.memory_bytes)}"
     if tolerated >= wanted:
         why = (
-            f"tolerates the failure of {_counted(tolerated, 'host')}: "
-            f"{slots.used} of {_counted(slots.total, 'slot')} of {size} in use"
+            f"tolerates {_counted(tolerated, 'host failure')}: {slots.used} of "
+            f"{_counted(slots.total, 'slot')} in use, each {size}"
         )
         return AdmissionVerdict(True, why, tolerated, slots)
     if wanted > len(hosts):
         why = (
-            f"cannot tolerate the failure of {_counted(wanted, 'host')} "
-            f"with {len(hosts)} in use; add hosts, or tolerate fewer failures"
+            f"can't tolerate {_counted(wanted, 'host failure')} with {len(hosts)} in service; add "
+            "hosts, or tolerate fewer failures"
         )
     else:
         per_host = np.array(slots.per_host, dtype=np.int64)
@@ -341,15 +341,14 @@ def _judge_slots(
         without = f" without {_listed(failed)}" if failed else ""
         by_cpu, by_bytes = _slots_by_resource(room, slots.cpu_mhz, slots.memory_bytes)
         advice = reducible.advice(
-            "lower the largest {} among the VMs",
+            "lower the largest VM {}",
             lacks_cpu=bool((by_cpu <= by_bytes)[left].any()),
             lacks_memory=bool((by_bytes <= by_cpu)[left].any()),
         )
         why = (
-            f"has {_counted(int(per_host[left].sum()), 'slot')} of {size}{without}, and "
-            f"{slots.used} are needed; add hosts, {advice}, "
-            "or tolerate fewer failures; for VMs of mixed sizes, the policy "
-            "percentage keeps less free"
+            f"has {_counted(int(per_host[left].sum()), 'slot')} of {size}{without}, but needs "
+            f"{slots.used}; add hosts, {advice}, or tolerate fewer failures; with mixed VM sizes, "
+            "the percentage policy reserves less"
         )
     return AdmissionVerdict(False, why, max(tolerated, 0), slots)
 
@@ -384,8 +383,8 @@ def _judge_percentage(
     cpu_free = _free_percent(room.cpu_mhz, loads.cpu_mhz)
     memory_free = _free_percent(room.memory_bytes, loads.memory_bytes)
     kept = (
-        f"keeps {admission.cpu_percent:g} % of its CPU and "
-        f"{admission.memory_percent:g} % of its memory free for failures"
+        f"reserves {admission.cpu_percent:g} % of its CPU and {admission.memory_percent:g} % of "
+        "its memory for failovers"
     )
     have = f"{cpu_free:.1f} % and {memory_free:.1f} %"
     spare_cpu, spare_memory = (
@@ -393,9 +392,11 @@ def _judge_percentage(
         memory_free - admission.memory_percent,
     )
     if advice := _advice_on_shares(spare_cpu, spare_memory, reducible):
-        why = f"{kept}, and only {have} would be; add hosts, {advice}, or lower the percentages"
+        why = (
+            f"{kept}, but only {have} would be free; add hosts, {advice}, or lower the percentages"
+        )
         return AdmissionVerdict(False, why, tolerated)
-    return AdmissionVerdict(True, f"{kept}: {have} are", tolerated)
+    return AdmissionVerdict(True, f"{kept}: {have} are free", tolerated)
 
 
 def _judge_spares(
@@ -409,16 +410,17 @@ def _judge_spares(
     others = np.array([host.name not in spares for host in hosts], dtype=np.bool_)
     cpu_free = _free_percent(room.cpu_mhz[others], loads.cpu_mhz)
     memory_free = _free_percent(room.memory_bytes[others], loads.memory_bytes)
-    kept = f"keeps {_listed(spares)} free for failures"
+    kept = f"reserves {_listed(spares)} for failovers"
     if advice := _advice_on_shares(cpu_free, memory_free, reducible):
         count = _counted(int(others.sum()), "other host")
         why = (
             f"{kept}, and {100 - cpu_free:.1f} % of the CPU and {100 - memory_free:.1f} % of the "
-            f"memory of its {count} would be taken; add hosts, {advice}, or keep fewer spare"
+            f"memory on its {count} would be taken; add hosts, {advice}, or reserve fewer spare "
+            "hosts"
         )
         return AdmissionVerdict(False, why, tolerated)
     return AdmissionVerdict(
-        True, kept + (", of which none is in use" if others.all() else ""), tolerated
+        True, kept + (", but no spare host is in service" if others.all() else ""), tolerated
     )
 
 
@@ -427,7 +429,7 @@ def _advice_on_shares(spare_cpu: float, spare_memory: float, reducible: _Reducib
     lacks_cpu, lacks_memory = spare_cpu < -100 * _ROUNDING, spare_memory < -100 * _ROUNDING
     if not (lacks_cpu or lacks_memory):
         return ""
-    return reducible.advice("lower the {} of VMs", lacks_cpu=lacks_cpu, lacks_memory=lacks_memory)
+    return reducible.advice("lower the VMs' {}", lacks_cpu=lacks_cpu, lacks_memory=lacks_memory)
 
 
 def _free_percent(have: Floats | Ints, taken: Floats | Ints) -> float:

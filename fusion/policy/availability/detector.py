@@ -99,8 +99,8 @@ class FixedCount:
 
     def why(self, row: int, now_s: float) -> str:
         return (
-            f"silent for {now_s - float(self._last_s[row]):.1f} s, "
-            f"longer than {self._misses} heartbeats of {self._interval_s:g} s"
+            f"hasn't responded for {now_s - float(self._last_s[row]):.1f} s, longer than "
+            f"{self._misses} heartbeats of {self._interval_s:g} s"
         )
 
 
@@ -199,8 +199,8 @@ class PhiAccrual:
 
     def why(self, row: int, now_s: float) -> str:
         return (
-            f"silent for {now_s - float(self._last_s[row]):.1f} s, "
-            f"phi {self.phi(row, now_s):.1f} of {self._threshold:g}"
+            f"hasn't responded for {now_s - float(self._last_s[row]):.1f} s (phi "
+            f"{self.phi(row, now_s):.1f}, threshold {self._threshold:g})"
         )
 
     def _update_limits(self) -> None:

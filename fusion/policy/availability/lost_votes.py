@@ -45,16 +45,16 @@ def quorum_warning(name: str, quorum: Quorum | None, hosts: int, on: int) -> str
     has = f"cluster {name} has {on + quorum.arbiter} of {hosts + quorum.arbiter} votes"
     if on < least:
         return (
-            f"{has}, and so no quorum: its hosts reset if they have VMs with HA, and nothing "
-            f"starts; it needs {least} hosts that are on"
+            f"{has}, so it has no quorum: hosts with HA VMs will reset, and nothing can start; it "
+            f"needs {least} hosts powered on"
         )
     loss = (
         "any one host: the others then reset if they have"
         if on > 1
-        else "the arbiter: its host then resets if it has"
+        else "the witness (arbiter): its host then resets if it has"
     )
     advice = _advice(quorum.arbiter, hosts, on - 1, hosts - on)
-    return f"{has}, and loses its quorum with {loss} VMs with HA, and nothing restarts; {advice}"
+    return f"{has}, and will lose quorum if it loses {loss} HA VMs, and nothing restarts; {advice}"
 
 
 def missing_quorums(datacenter: Datacenter, off: Collection[str]) -> str:
@@ -96,7 +96,7 @@ def _advice(
     new = max(new - 2 * returning, 0)
     steps = []
     if returning:
-        some = "a host that is off" if returning == 1 else f"{returning} hosts that are off"
+        some = "a powered-off host" if returning == 1 else f"{returning} powered-off hosts"
         steps.append(
             f"bring {format_names(names[:returning], _NAMED) or some} back into the cluster"
         )

@@ -89,7 +89,7 @@ class HeartbeatReading:
 
 def _renewal(age_s: float, limit_s: float) -> str:
     if age_s >= LONG_AGO_S:
-        return "gets heartbeats only since a restart of the host"
+        return "has only had heartbeats since the host restarted"
     if age_s > limit_s:
         return f"has had no heartbeat for {age_s:.1f} s"
     return f"had a heartbeat {age_s:.1f} s ago"

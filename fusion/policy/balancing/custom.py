@@ -47,9 +47,7 @@ class CustomPolicy:
         if setting == "destination" and callable(getattr(self.policy, "place", None)):
             return ""
         name = self.title.rpartition(":")[2]
-        return (
-            f"policy {self.title}: {name} has no method {method}; give it one, or name a function"
-        )
+        return f"policy {self.title}: {name} has no {method} method; add one, or specify a function"
 
     def limits(self, hosts: HostLoads) -> Floats:
         return self._answer("limits", (len(hosts.names),), hosts)
@@ -72,10 +70,10 @@ class CustomPolicy:
             raise PolicyFailed(f"policy {self.title} failed: {self.explained(error)}") from error
         if answer.shape != shape:
             raise PolicyFailed(
-                f"policy {self.title} returned an array of shape {answer.shape}; {shape} is needed"
+                f"policy {self.title} returned an array of shape {answer.shape}; expected {shape}"
             )
         if np.isnan(answer).any():
-            raise PolicyFailed(f"policy {self.title} returned values that are no numbers")
+            raise PolicyFailed(f"policy {self.title} returned non-numeric values")
         return answer
 
     def _placed(self, place: PlaceFunction, vms: VmLoads, hosts: HostLoads, rows: Ints) -> Floats:
@@ -91,7 +89,7 @@ class CustomPolicy:
                 raise PolicyFailed(f"policy {self.title} failed: {reason}") from error
             if not isinstance(decision, Decision):
                 answer = in_one_line(decision, repr, 60)
-                raise PolicyFailed(f"policy {self.title} returned {answer}; a Decision is needed")
+                raise PolicyFailed(f"policy {self.title} returned {answer}; expected a Decision")
             if decision.host is None:
                 continue
             if not isinstance(decision.host, str) or decision.host not in column_of:

@@ -97,6 +97,6 @@ def _named(
             raise InvalidInput(mistake)
         return custom[name]
     raise InvalidInput(
-        f"{setting}: there is no policy {name[:60]!r}; write {' or '.join(packaged)}, or name a "
-        "file in the datacenter file before the launch"
+        f"{setting}: unknown policy {name[:60]!r}; use {' or '.join(packaged)}, or specify a "
+        "policy file in the datacenter file before launch"
     )

@@ -35,11 +35,11 @@ _NAMED = 3
 
 #: Texts about hosts that are switched, by the reasons for it.
 _SWITCHED = {
-    (Reason.RULE,): "to switch on for violated rules",
-    (Reason.QUORUM,): "to switch on for the quorum",
-    (Reason.ROOM, Reason.DEMAND): "to switch on",
-    (Reason.UNDERLOAD,): "to switch off",
-    (Reason.AGENT,): "to switch by the trained agent",
+    (Reason.RULE,): "to power on to fix rule violations",
+    (Reason.QUORUM,): "to power on for quorum",
+    (Reason.ROOM, Reason.DEMAND): "to power on",
+    (Reason.UNDERLOAD,): "to power off",
+    (Reason.AGENT,): "to power on or off, chosen by the trained agent",
 }
 
 
@@ -74,7 +74,7 @@ def plan(
                 failure = _plan_with(
                     agent, draft, choice, policies, balances=balances, powers=powers
                 )
-                nothing = "" if failure else f"{agent.title} chose no move"
+                nothing = "" if failure else f"{agent.title} chose not to move anything"
         if powers and state.missing_votes:
             wake_for_votes(draft)
     except (InvalidInput, PolicyFailed) as problem:
@@ -155,16 +155,18 @@ def _why(draft: Draft, balances: bool) -> str:
     state = draft.state
     if state.waiting:
         if draft.lacking:
-            return f"no move makes room for a VM of {draft.lacking} that waits after a failure"
+            return (
+                f"no move would make room for a VM of {draft.lacking} that is waiting for failover"
+            )
         count = len(state.waiting)
-        made = "room is made for" if draft.moves or draft.switches else "there is room for"
-        return f"{made} {count} {'VM' if count == 1 else 'VMs'} waiting after a failure"
+        made = "making room for" if draft.moves or draft.switches else "there is room for"
+        return f"{made} {count} {'VM' if count == 1 else 'VMs'} waiting for failover"
     counted = {
-        Reason.RULE: "for violated rules",
+        Reason.RULE: "to fix rule violations",
         Reason.OVERLOAD: "off overloaded hosts",
-        Reason.BALANCE: "for balance",
-        Reason.UNDERLOAD: "off hosts that are not needed",
-        Reason.AGENT: "by the trained agent",
+        Reason.BALANCE: "to balance the load",
+        Reason.UNDERLOAD: "off unneeded hosts",
+        Reason.AGENT: "chosen by the trained agent",
     }
     parts = []
     for reason, text in counted.items():
@@ -189,23 +191,23 @@ def _why_nothing(draft: Draft, balances: bool) -> str:
     state = draft.state
     hosts = np.flatnonzero(draft.open)
     if draft.blocking:
-        return "no move helps: " + next(iter(draft.blocking.values()))
+        return "no move would help: " + next(iter(draft.blocking.values()))
     if not balances:
         return f"power management has nothing to do, and DRS is {_drs_off_phrase(state)}"
     if state.level not in TOLERANCES:
         return "no rule is violated"
     if len(hosts) < 2:
-        return "fewer than two hosts take VMs"
+        return "fewer than two hosts are accepting VMs"
     if state.packs:
         return "no rule is violated, and no host is overloaded"
     distance = distances(draft)
     farthest = int(hosts[distance[hosts].argmax()])
     points, tolerance = distance[farthest] * 100, TOLERANCES[state.level] * 100
     if points <= tolerance + 1e-6:
-        return f"the load of every host is within {tolerance:.0f} points of the mean"
+        return f"every host's load is within {tolerance:.0f} points of the mean"
     name = state.hosts.names[farthest]
     return (
-        f"no move helps: the load of {name} is {points:.0f} points from the mean, but "
+        f"no move would help: {name}'s load is {points:.0f} points from the mean, but "
         f"{_obstacle(draft, farthest)}"
     )
 
@@ -219,10 +221,13 @@ def _obstacle(draft: Draft, farthest: int) -> str:
         loaded = np.arange(len(load)) == farthest
     there = places(loaded[draft.host] & (state.vms.demand_mhz > 0)).tolist()
     kept = [row for row in there if state.vms.kept and state.vms.kept[row]]
-    gainless = "VMs would lose more CPU time by a migration than they gain, or fit on no other host"
+    gainless = (
+        "VMs would lose more CPU time by migrating than they would gain, or don't fit on any "
+        "other host"
+    )
     if not kept:
         return gainless
     clauses = [f"VM {state.vms.names[row]} {state.vms.kept[row]}" for row in kept[:_NAMED]]
-    more = f" and {len(kept) - _NAMED} more cannot either" if len(kept) > _NAMED else ""
-    why = f"{', '.join(clauses)}, and cannot migrate{more}"
+    more = f", nor can {len(kept) - _NAMED} more" if len(kept) > _NAMED else ""
+    why = f"{', '.join(clauses)}, and can't migrate{more}"
     return why if len(kept) == len(there) else f"{why}; other {gainless}"

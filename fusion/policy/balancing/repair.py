@@ -109,7 +109,7 @@ def _send(draft: Draft, choice: Choice, rule: int, unit: Unit) -> bool:
     if target is None:
         names = [draft.state.vms.names[vm] for vm in unit]
         draft.blocking.setdefault(
-            written.name, f"{demand(written)}, and no possible move achieves that for {names[0]}"
+            written.name, f"{demand(written)}, but no possible move achieves that for {names[0]}"
         )
         return False
     if sum(draft.host[vm] != target for vm in unit) <= draft.left:

@@ -26,7 +26,7 @@ def why_moved(state: ClusterState, plan: Plan, move: Move, cpu: Floats) -> str:
         case Reason.AGENT:
             cause = "the trained agent chose it"
         case _ if partner is not None:
-            cause = f"in exchange for VM {state.vms.names[partner.vm]}, which needs more"
+            cause = f"swapped with VM {state.vms.names[partner.vm]}, which has higher demand"
         case _:
             load, load_there = move.source_loads[0], move.destination_loads[0]
             cause = f"{source} is at {_percent(load)}, {there} at {_percent(load_there)}"
@@ -37,19 +37,22 @@ def why_switched(state: ClusterState, switch: Switch) -> str:
     """Return the reason for ``switch``."""
     host, (before, after) = state.hosts.names[switch.host], map(_percent, switch.loads)
     if switch.rule:
-        return f"host {host} on: rule {switch.rule} requires it"
+        return f"power on host {host}: rule {switch.rule} requires it"
     if switch.reason is Reason.ROOM:
-        return f"host {host} on: VMs waiting for failover need its memory"
+        return f"power on host {host}: VMs waiting for failover need its memory"
     if switch.reason is Reason.QUORUM:
-        return f"host {host} on: the quorum needs its vote to survive a failure"
+        return f"power on host {host}: the quorum needs its vote to survive a failure"
     if switch.reason is Reason.AGENT:
         way = "on" if switch.on else "off"
-        return f"host {host} {way}: the trained agent chose it ({before} load, then {after})"
+        return (
+            f"power {way} host {host}: the trained agent chose it (load goes from {before} to "
+            f"{after})"
+        )
     if switch.on and not state.hosts.open.any():
-        return f"host {host} on: no host takes VMs, and the expected load is {after} with it"
+        return f"power on host {host}: no host is accepting VMs (expected load with it: {after})"
     if switch.on:
-        return f"host {host} on: the expected load is {before} without it and {after} with it"
-    return f"host {host} off: the load of the others rises from {before} to {after}"
+        return f"power on host {host}: the expected load is {before} without it and {after} with it"
+    return f"power off host {host}: the load on the other hosts rises from {before} to {after}"
 
 
 def _partner(plan: Plan, move: Move) -> Move | None:

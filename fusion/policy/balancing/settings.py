@@ -129,8 +129,8 @@ def interval_fault(interval_s: float, heartbeat_s: float) -> str:
     if interval_s >= least_s:
         return ""
     return (
-        f"{format_duration(interval_s)} is too short to measure the effect of a move; "
-        f"write at least {format_duration(least_s)} ({LEAST_HEARTBEATS} heartbeats)"
+        f"{format_duration(interval_s)} is too short to measure the effect of a move; must be at "
+        f"least {format_duration(least_s)} ({LEAST_HEARTBEATS} heartbeats)"
     )
 
 
@@ -150,9 +150,7 @@ def checked_level(level: int) -> int:
     """Return ``level``. Raises ``InvalidInput`` if there is no such level."""
     if level not in LEVELS:
         named = ", ".join(map(str, LEVELS))
-        raise InvalidInput(
-            f"there is no level {level}; write one of {named} (1 enforces rules only)"
-        )
+        raise InvalidInput(f"invalid level {level}; use one of {named} (1 only enforces rules)")
     return level
 
 
@@ -164,5 +162,5 @@ def hours_in(text: str) -> list[int]:
         if begin < HOURS and end <= HOURS and begin != end:
             return [hour % HOURS for hour in range(begin, end if end > begin else end + HOURS)]
     raise InvalidInput(
-        f"{text[:40]!r} is not a range of hours; write hours from 0 to 24 such as 8-18"
+        f"{text[:40]!r} is not a range of hours; use hours from 0 to 24, such as 8-18"
     )

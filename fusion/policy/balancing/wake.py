@@ -72,9 +72,9 @@ def _why_off(draft: Draft, host: int, vm: str, *, switched: bool) -> str:
     hosts = draft.state.hosts
     name = hosts.names[host]
     if hosts.booting[host]:
-        return f"{vm} waits for host {name}, which boots"
+        return f"{vm} is waiting for host {name} to boot"
     if switched:
-        return f"{vm} waits for host {name}, which has to be switched on"
+        return f"{vm} is waiting for host {name} to be powered on"
     if hosts.standby[host]:
-        return f"{vm} needs host {name}, which is on standby while power management is off"
-    return f"{vm} needs host {name}, which an operator has switched off"
+        return f"{vm} needs host {name}, which is on standby, but power management is off"
+    return f"{vm} needs host {name}, which an operator has powered off"

@@ -186,7 +186,7 @@ class ClientSums:
             acknowledged = AcknowledgedRanges(state["every_s"], ranges)
             return ClientSums(acknowledged, state["requests"], sums, state["since_s"])
         except (ValueError, TypeError, LookupError, zlib.error) as damage:
-            raise FusionError(f"the sums of a client cannot be read: {damage!r}") from damage
+            raise FusionError(f"a client's sums can't be read: {damage!r}") from damage
 
 
 def _latencies_s(attempts: Attempts) -> Floats:

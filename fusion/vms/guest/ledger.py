@@ -166,7 +166,7 @@ def encoded(client: str, number: int, *, overwrites: bool = False) -> bytes:
 def decoded(data: bytes, size_bytes: int) -> LedgerEntry:
     """Return the entry in a block. Raises ``FusionError`` if there is none."""
     if len(data) <= NUMBER_BYTES:
-        raise FusionError(f"a block of {len(data)} bytes of data is not an entry of a ledger")
+        raise FusionError(f"a block with {len(data)} bytes of data is not a valid ledger entry")
     number = int.from_bytes(data[:NUMBER_BYTES], "little")
     client, overwrites = data[NUMBER_BYTES:].decode(errors="replace"), number >= _OVERWRITES
     return LedgerEntry(client, number & _LAST_NUMBER, size_bytes, overwrites)
@@ -211,8 +211,8 @@ class Ledger:
         client, number, size_bytes, overwrites = entry
         if not client or not 1 <= number <= _LAST_NUMBER:
             raise InvalidInput(
-                f"entry {number} of client {client!r}: name the client, and number its entries"
-                f" from 1"
+                f"entry {number} of client {client!r}: specify the client, and number its entries "
+                "from 1"
             )
         data = encoded(client, number, overwrites=overwrites)
         size_bytes = max(size_bytes, len(data))
@@ -222,8 +222,8 @@ class Ledger:
             if self.knows(client, number):
                 return False
             raise Refused(
-                f"the volume of {self.volume_bytes} bytes is full: an entry of {size_bytes} bytes"
-                f" does not fit; give the VM a larger one"
+                f"the volume ({self.volume_bytes} bytes) is full: an entry of {size_bytes} bytes "
+                "doesn't fit; give the VM a larger volume"
             )
         if not self._known[client].add(number):
             return False

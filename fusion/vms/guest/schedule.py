@@ -49,10 +49,10 @@ class StepSchedule:
 
     def __init__(self, step: Step) -> None:
         if not step.levels:
-            raise InvalidInput("step: no levels; give at least one (from_s, percent)")
+            raise InvalidInput("step: no levels; specify at least one (from_s, percent)")
         starts = [from_s for from_s, _ in step.levels]
         if any(later <= earlier for earlier, later in pairwise(starts)):
-            raise InvalidInput("step: levels are not in rising order of time; sort them by from_s")
+            raise InvalidInput("step: levels are not in chronological order; sort them by from_s")
         self._edge_s = np.array([-np.inf, *starts[1:], np.inf])
         self._percent = np.array([percent for _, percent in step.levels], dtype=np.float64)
 
@@ -72,8 +72,8 @@ class TraceSchedule:
     def __init__(self, trace: Trace) -> None:
         if not trace.percents or trace.interval_s <= 0:
             raise InvalidInput(
-                f"trace {trace.source or '(no source)'}: {len(trace.percents)} samples, one every"
-                f" {trace.interval_s:g} s; give at least one sample and an interval above 0 s"
+                f"trace {trace.source or '(no source)'}: {len(trace.percents)} samples, one every "
+                f"{trace.interval_s:g} s; it needs at least one sample and an interval above 0 s"
             )
         self._percent = (
             np.frombuffer(trace.exact, dtype="<f8")

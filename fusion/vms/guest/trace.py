@@ -54,7 +54,7 @@ def parse_trace(text: str, source: str) -> Sequence[float]:
     samples = _fractions(body, lines) or _samples(lines, source)
     if not samples:
         lacking = "has no percentages" if body else "is empty"
-        raise InvalidInput(f"{source} {lacking}; write one CPU percentage a line")
+        raise InvalidInput(f"{source} {lacking}; it needs one CPU percentage per line")
     return bytes(map(int, samples)) if all(map(float.is_integer, samples)) else samples
 
 
@@ -80,13 +80,14 @@ def _samples(lines: Sequence[str], source: str) -> list[float]:
         blank = not line.strip()
         if blank and blank_before and samples:
             raise InvalidInput(
-                f"{place} is blank, as the one before; if samples are missing there, fill them in, "
-                "else delete the lines"
+                f"{place} is blank, as is the previous line; fill in any missing samples, or "
+                "delete the lines"
             )
         blank_before = blank
         if _FAILED_CELL.search(line):
             raise InvalidInput(
-                f"{place}: {line.strip()[:40]!r} is the error of a spreadsheet; write a percentage"
+                f"{place}: {line.strip()[:40]!r} is a spreadsheet error; replace it with a "
+                "percentage"
             )
         written = line.partition("#")[0].replace('"', "").rstrip(",;\t ").lstrip()
         if not written:
@@ -105,29 +106,29 @@ def _percent(written: str, place: str) -> float:
         raise InvalidInput(f"{place}: {shown!r} {_describe_bad_line(written, number)}")
     percent = float(number)
     if percent < 0:
-        raise InvalidInput(f"{place}: a load of {shown} % is negative; write 0 to 100")
+        raise InvalidInput(f"{place}: a load of {shown} % is negative; must be from 0 to 100")
     if percent > 100:
-        raise InvalidInput(f"{place}: a load of {shown} % is over 100; write 0 to 100")
+        raise InvalidInput(f"{place}: a load of {shown} % is over 100; must be from 0 to 100")
     return abs(percent)  # for -0
 
 
 def _describe_bad_line(written: str, number: str) -> str:
     """Return the problem with a line that is not a number, and the way to correct the file."""
     if _DECIMAL_COMMA.fullmatch(number):
-        point = f"write {number.replace(',', '.')} (all at once: tr , . < FILE)"
+        point = f"use {number.replace(',', '.')} (to convert the whole file: tr , . < FILE)"
         if number != written:
             return f"has a decimal comma; {point}"
         return (
-            f"has a comma; if it is a decimal comma, {point}, and if it separates columns, keep "
-            "that of the percentages (cut -d , -f 2 FILE)"
+            f"contains a comma; if it is a decimal comma, {point}; if it separates columns, keep "
+            "only the percentage column (cut -d , -f 2 FILE)"
         )
     columns = _COLUMNS.fullmatch(written)
     if columns is not None and (columns[1] or written[0].isdigit()):
         separator = columns[1] or columns[2]
         option = {"\t": "", " ": "-d ' ' "}.get(separator, f"-d '{separator}' ")
         return (
-            "has several columns, and a trace has one; keep that of the percentages, for example "
-            f"with: cut {option}-f 2 FILE"
+            "has several columns, but a trace has only one; keep the percentage column, for "
+            f"example with: cut {option}-f 2 FILE"
         )
     return "is not a percentage from 0 to 100"
 

@@ -39,8 +39,8 @@ def check_growth(
     if more_mhz > max(0.0, left.cpu_mhz) + ROUNDING_MHZ:
         raise Refused(
             LackOfRoom(
-                f"cpu.reservation: host {host.name} can reserve {left.cpu_mhz:g} MHz more, and "
-                f"{more_mhz:g} MHz more are wanted; lower it, or start the VM on another host"
+                f"cpu.reservation: host {host.name} can reserve another {left.cpu_mhz:g} MHz, but "
+                f"the change needs {more_mhz:g} MHz; lower it, or start the VM on another host"
             )
         )
     new_gpu = after.gpu and (after.gpu, after.gpu_shared) != (before.gpu, before.gpu_shared)
@@ -54,7 +54,7 @@ def check_growth(
         )
     if gpus_needed(after) - gpus_needed(before) > max(0, left.gpus):
         raise Refused(
-            LackOfRoom(f"gpu: all GPUs of host {host.name} are in use; start the VM elsewhere")
+            LackOfRoom(f"gpu: all GPUs on host {host.name} are in use; start the VM elsewhere")
         )
     missing = [name for name in after.networks if not attached(host, [name])]
     if missing:
@@ -68,23 +68,23 @@ def check_growth(
     if functions_needed(after) - functions_needed(before) > max(0, left.functions):
         raise Refused(
             LackOfRoom(
-                f"vnics: the network cards of host {host.name} have no SR-IOV function left; "
-                "migrate the VM, or add --at-restart"
+                f"vnics: host {host.name}'s NICs have no SR-IOV functions left; migrate the VM, "
+                "or add --at-restart"
             )
         )
     if after.vcpus > max(host.cpus, before.vcpus):
         raise Refused(
             LackOfRoom(
-                f"vcpus: host {host.name} has {host.cpus} cores, and {after.vcpus} vCPUs are "
-                "wanted; migrate the VM to a larger host, or add --at-restart"
+                f"vcpus: host {host.name} has {host.cpus} cores, not enough for {after.vcpus} "
+                "vCPUs; migrate the VM to a larger host, or add --at-restart"
             )
         )
     frames_bytes, memory_bytes = max(0, left.frames_bytes), max(0, left.memory_bytes)
     if after.reserved_bytes - before.reserved_bytes > frames_bytes:
         raise Refused(
             LackOfRoom(
-                f"memory_reservation: host {host.name} has {format_size(frames_bytes)} left "
-                f"to reserve, and the VM needs {format_size(after.reserved_bytes)} instead of "
+                f"memory_reservation: host {host.name} has {format_size(frames_bytes)} left to "
+                f"reserve, but the VM would need {format_size(after.reserved_bytes)} instead of "
                 f"{format_size(before.reserved_bytes)}; reserve less, or migrate the VM"
             )
         )
@@ -92,7 +92,7 @@ def check_growth(
     if more_bytes > memory_bytes:
         raise Refused(
             LackOfRoom(
-                f"memory_bytes: host {host.name} has {format_size(memory_bytes)} free, and "
-                f"{format_size(more_bytes)} more are wanted; migrate the VM, or add --at-restart"
+                f"memory_bytes: host {host.name} has {format_size(memory_bytes)} free, but the "
+                f"change needs {format_size(more_bytes)}; migrate the VM, or add --at-restart"
             )
         )

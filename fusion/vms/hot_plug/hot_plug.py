@@ -38,8 +38,8 @@ def split(vm: str, before: VmSpec, after: VmSpec, fields: Sequence[str]) -> Spli
     """
     if "memory_bytes" in fields and after.memory_bytes < before.memory_bytes:
         raise Refused(
-            f"memory_bytes: VM {vm} runs and uses its {format_size(before.memory_bytes)}, and "
-            "memory cannot be removed from a running guest; stop it first, or add --at-restart"
+            f"memory_bytes: VM {vm} is running with {format_size(before.memory_bytes)}, and "
+            "memory can't be removed from a running guest; stop it first, or add --at-restart"
         )
     found = Split([], [])
     for field in fields:

@@ -35,10 +35,10 @@ def parse_bounds(text: object) -> ScaleBounds:
     """Return the bounds in a text such as ``2..8``. Raises ``InvalidInput``."""
     found = _BOUNDS.fullmatch(str(text))
     if found is None:
-        raise InvalidInput(f"{str(text).lower()!r} is not a valid range; write for example 2..8")
+        raise InvalidInput(f"{str(text).lower()!r} is not a valid range; use the form 2..8")
     least, most = map(int, found.groups())
     if not 1 <= least <= most:
         raise InvalidInput(
-            f"{least}..{most} is not a valid range; write the lower one first, for example 2..8"
+            f"{least}..{most} is not a valid range; put the lower number first, as in 2..8"
         )
     return ScaleBounds(least, most)

@@ -80,7 +80,10 @@ def test_an_agent_can_only_refuse_where_no_host_fits() -> None:
     assert "2 lack memory" in supervised.place(REQUEST, hosts([3, 2])).why
     assert failures == [""]
     assert supervised.place(REQUEST, hosts([3, 20])).host == "h1"
-    assert failures[1] == "policy mine.py:Agent failed: no host for VM vm, though some have room"
+    assert (
+        failures[1]
+        == "policy mine.py:Agent failed: no host was chosen for VM vm, although some have room"
+    )
 
 
 @pytest.mark.parametrize("action", [1, 1.0, np.int64(1), np.array([1]), np.array([[1]])])
@@ -105,7 +108,11 @@ def test_choices_become_recommendations() -> None:
     ]
     (switch,) = found.switches
     assert (switch.host, switch.on, switch.after) == (1, False, (0,))
-    assert found.why == "1 move by the trained agent, 1 host to switch by the trained agent"
+    assert (
+        found.why
+        == "1 move chosen by the trained agent, 1 host to power on or off, chosen by the trained "
+        "agent"
+    )
 
 
 def test_hosts_are_switched_only_where_power_management_is_on() -> None:
@@ -148,7 +155,11 @@ def test_the_planner_balances_for_an_agent_that_only_switches() -> None:
 
 def test_an_agent_that_waits_is_no_failure() -> None:
     found = planned(SCENE, Planning())
-    assert (found.moves, found.why, found.failure) == ((), "mine.py:Agent chose no move", "")
+    assert (found.moves, found.why, found.failure) == (
+        (),
+        "mine.py:Agent chose not to move anything",
+        "",
+    )
 
 
 CROWDED = Scene([Host(cores=4), Host(cores=4)], [Vm(0, 1.5), Vm(0, 1.5), Vm(0, 1.5)])

@@ -74,9 +74,9 @@ def test_hysteresis_never_weakens_an_alarm(
 @pytest.mark.parametrize(
     ("threshold", "fault"),
     [
-        (Threshold(major=0.0), "major: 0 is not above 0"),
-        (Threshold(minor=float("nan")), "minor: nan is not above 0"),
-        (Threshold(major=70.0, warning=70.0), "warning: 70 % is not below the limit of major"),
+        (Threshold(major=0.0), "major: must be above 0 and at most 100 percent, not 0"),
+        (Threshold(minor=float("nan")), "minor: must be above 0 and at most 100 percent, not nan"),
+        (Threshold(major=70.0, warning=70.0), "warning: 70 % must be below the major threshold of"),
         (Threshold(major=70.0, offset=10.5), "offset: 10.5 is not between 0 and 10"),
     ],
 )

@@ -37,7 +37,7 @@ def test_a_capability_registers_alarms_of_its_own() -> None:
 
 @pytest.mark.parametrize(
     ("name", "severity", "fault"),
-    [("vm.start", ERROR, "there is an alarm 'vm.start' already"), ("new", INFO, "not 'info'")],
+    [("vm.start", ERROR, "alarm 'vm.start' already exists"), ("new", INFO, "not 'info'")],
 )
 def test_a_registration_that_contradicts_itself_is_refused(
     name: str, severity: str, fault: str

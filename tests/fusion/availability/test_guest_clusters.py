@@ -119,7 +119,7 @@ def test_the_condition_of_a_guest_cluster(views, unreached, roles, state):
         (ACTIVE, STANDBY._replace(full=True, unanswered=True), ""),
         (ACTIVE._replace(full=True), ACTIVE, "its volume or its datastore is full"),
         (ACTIVE._replace(unanswered=True), ACTIVE, ""),
-        (ACTIVE._replace(unanswered=True), STANDBY, "its array does not answer"),
+        (ACTIVE._replace(unanswered=True), STANDBY, "its array is not responding"),
     ],
 )
 def test_obstacles_of_active_members(first, second, said):

@@ -44,7 +44,7 @@ def test_names_without_domain_are_tried_only_if_no_full_name_matches(pattern, ho
 def test_a_single_name_must_be_unique():
     with pytest.raises(AmbiguousHostError) as refusal:
         MIXED.full_name("esx-01")
-    sentence = "esx-01 fits several hosts: esx-01.a.org, esx-01.b.org; write the full name"
+    sentence = "esx-01 matches several hosts: esx-01.a.org, esx-01.b.org; use the full name"
     assert str(refusal.value) == sentence
     assert str(pickle.loads(pickle.dumps(refusal.value))) == sentence
 

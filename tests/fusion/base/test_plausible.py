@@ -38,13 +38,11 @@ def test_a_forgotten_unit_is_suggested(bounds: Plausible, written: object, meant
 def test_the_message_shows_the_parsed_quantity() -> None:
     with pytest.raises(InvalidInput) as refused:
         plausible.GUEST_MEMORY.check(4096)
-    assert str(refused.value) == (
-        "4 KiB is too little for the memory of a guest; did you mean 4096MiB?"
-    )
+    assert str(refused.value) == ("4 KiB is too small for guest memory; did you mean 4096MiB?")
 
 
 def test_without_a_suggestion_the_bound_is_shown() -> None:
-    with pytest.raises(InvalidInput, match=r"too much for a core; write at most 100 GHz"):
+    with pytest.raises(InvalidInput, match="too large for a core; must be at most 100 GHz"):
         plausible.CORE.check(1e15)
 
 

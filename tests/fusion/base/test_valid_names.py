@@ -55,6 +55,8 @@ def test_the_suggested_name_is_valid(written):
 
 
 def test_the_refusal_of_other_letters_says_which_names_can_have_them():
-    assert name_remedy("Köln").startswith("only services and VMs without programs can have other")
-    assert name_remedy("a b").startswith("write for example a-b")
+    assert name_remedy("Köln").startswith(
+        "only services and VMs without programs can use non-ASCII"
+    )
+    assert name_remedy("a b").startswith("try a-b")
     assert composed("Ko\u0308ln") == "Köln"

@@ -186,19 +186,19 @@ class TestLife:
 class TestRefusals:
     def test_transitions_that_are_not_in_the_table(self) -> None:
         fleet = running(VM)
-        with pytest.raises(Refused, match="i-00000001 is running, so start"):
+        with pytest.raises(Refused, match="can't start VM i-00000001 while it is running"):
             fleet.start("cna-01", 1, VM, seed=1)
-        with pytest.raises(Refused, match="is running, so resume"):
+        with pytest.raises(Refused, match=r"can't resume VM .* while it is running"):
             fleet.resume("cna-01", 1)
         fleet.stop("cna-01", 1, force=True)
-        with pytest.raises(Refused, match="is stopped, so stop"):
+        with pytest.raises(Refused, match=r"can't stop VM .* while it is stopped"):
             fleet.stop("cna-01", 1, force=False)
 
     def test_unknown_hosts_and_vms(self) -> None:
         fleet = running(VM)
-        with pytest.raises(NotFound, match="no host 'cna-09'"):
+        with pytest.raises(NotFound, match="host 'cna-09' not found"):
             fleet.start("cna-09", 1, VM, seed=1)
-        with pytest.raises(NotFound, match="cna-01 has no VM i-00000007"):
+        with pytest.raises(NotFound, match="VM i-00000007 is not on host cna-01"):
             fleet.pause("cna-01", 7)
 
     def test_a_host_that_is_off(self) -> None:
@@ -208,7 +208,7 @@ class TestRefusals:
     def test_memory_that_does_not_fit_and_then_does(self) -> None:
         fleet = running(*[VM] * 7)
         big = replace(VM, memory_bytes=2 * GIB + 1)
-        with pytest.raises(Refused, match="cna-01 has 2 GiB of memory free and VM i-00000008"):
+        with pytest.raises(Refused, match="cna-01 has 2 GiB of memory free, but VM i-00000008"):
             fleet.start("cna-01", 8, big, seed=8)
         assert vms(fleet).number.tolist() == list(range(1, 8))
         fleet.stop("cna-01", 3, force=True)
@@ -284,7 +284,7 @@ class TestRefusals:
         assert len(vms(fleet)) == 0
 
     def test_two_hosts_of_one_name(self) -> None:
-        with pytest.raises(InvalidInput, match="one name"):
+        with pytest.raises(InvalidInput, match="the same name"):
             Fleet([HOST, HOST])
 
     def test_time_does_not_go_back(self) -> None:
@@ -370,7 +370,7 @@ class TestSharing:
         assert view.vms.cpu_used_mhz.tolist() == [500, 1500]
         assert view.hosts.short_of_reservations.tolist() == [True]
         assert view.hosts.cpu_capacity_mhz.tolist() == [2000]
-        with pytest.raises(InvalidInput, match="cna-01: -1 MHz"):
+        with pytest.raises(InvalidInput, match="cna-01: stolen CPU must be 0 or more, not -1 MHz"):
             fleet.steal_cpu("cna-01", -1)
         fleet.steal_cpu("cna-01", 0)
         assert fleet.short_of_reservations() == ()

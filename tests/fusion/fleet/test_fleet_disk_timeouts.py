@@ -25,12 +25,12 @@ def test_a_wait_counts_only_while_guest_and_host_execute(gap_s, sends_io, waited
 
 def test_a_frozen_guest_uses_its_disks_and_a_paused_one_does_not():
     fleet = booted()
-    fleet.suspend(NAME, 1, "its lease has ended")
+    fleet.suspend(NAME, 1, "its lease has expired")
     assert fleet.guest_faults.uses_disks(NAME, 1)
     fleet.restore(NAME, 1)
     fleet.pause(NAME, 1)
     assert not fleet.guest_faults.uses_disks(NAME, 1)
-    fleet.suspend(NAME, 1, "its lease has ended")
+    fleet.suspend(NAME, 1, "its lease has expired")
     assert not fleet.guest_faults.uses_disks(NAME, 1)
 
 
@@ -46,7 +46,7 @@ def test_a_timed_out_guest_is_idle_and_undetected_until_its_reboot(moment):
     if moment == "booting":
         fleet.reboot(NAME, 1, force=True)
     if moment == "frozen":
-        fleet.suspend(NAME, 1, "its lease has ended")
+        fleet.suspend(NAME, 1, "its lease has expired")
     fleet.guest_faults.time_out_disks(NAME, 1)
     if moment == "frozen":
         fleet.restore(NAME, 1)
@@ -63,7 +63,7 @@ def test_a_timed_out_guest_is_idle_and_undetected_until_its_reboot(moment):
 def test_a_timed_out_guest_can_crash_but_no_stun_heals_it():
     fleet = booted()
     fleet.guest_faults.time_out_disks(NAME, 1)
-    with pytest.raises(Refused, match="has exceeded its disk timeout already"):
+    with pytest.raises(Refused, match="already has a fault: it has exceeded its disk timeout"):
         fleet.guest_faults.hang(NAME, 1, GuestFault.STUN)
     assert fleet.guest_faults.crash(NAME, 1) is VmState.FAULT_RESUMING
 
@@ -75,7 +75,7 @@ def test_a_stunned_guest_continues_with_its_memory(is_frozen):
     fleet.guest_faults.hang(NAME, 1, GuestFault.STUN)
     fleet.advance(39.0)
     if is_frozen:
-        fleet.suspend(NAME, 1, "its lease has ended")
+        fleet.suspend(NAME, 1, "its lease has expired")
     fleet.guest_faults.end_stun(NAME, 1)
     if is_frozen:
         assert fleet.state(NAME, 1) is VmState.PAUSED

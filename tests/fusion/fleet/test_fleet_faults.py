@@ -108,5 +108,5 @@ def test_added_load_stays_with_its_vm_when_rows_move() -> None:
 
 @pytest.mark.parametrize("percent", [-1.0, float("inf"), float("nan")])
 def test_load_that_is_no_number_of_per_cent_is_refused(percent: float) -> None:
-    with pytest.raises(InvalidInput, match="give 0 or more"):
+    with pytest.raises(InvalidInput, match="must be 0 or more"):
         booted().add_load(NAME, 1, percent)

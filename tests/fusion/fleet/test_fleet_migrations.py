@@ -59,10 +59,13 @@ class TestSource:
             case "paused":
                 fleet.pause(SOURCE, 1)
             case "frozen":
-                fleet.suspend(SOURCE, 1, "its lease on san-1 has ended")
+                fleet.suspend(SOURCE, 1, "its lease on san-1 has expired")
             case "migrating":
                 fleet.migrations.begin_migration(SOURCE, 1)
-        with pytest.raises(Refused, match=f"{state}.*so migrate is not possible"):
+        refusal = f"can't migrate VM .* while it is {state}"
+        if state == "frozen":
+            refusal = "is frozen .* so 'migrate' isn't possible"
+        with pytest.raises(Refused, match=refusal):
             fleet.migrations.begin_migration(SOURCE, 1)
 
     @pytest.mark.parametrize(
@@ -82,7 +85,7 @@ class TestSource:
         self, order: Callable[[Fleet], VmState]
     ) -> None:
         fleet = migrating()
-        with pytest.raises(Refused, match=r"i-00000001 is migrating.*; wait until"):
+        with pytest.raises(Refused, match=r"i-00000001 (while it )?is migrating; wait (until|for)"):
             order(fleet)
         fleet.migrations.suspend_for_hand_over(SOURCE, 1)
         with pytest.raises(Refused, match=r"handed over to another host; wait|is migrating; wait"):
@@ -115,10 +118,10 @@ class TestSource:
 
     def test_only_one_that_migrates_is_handed_over(self) -> None:
         fleet = running(VM)
-        with pytest.raises(Refused, match="is running; it no longer migrates"):
+        with pytest.raises(Refused, match="is running; it is no longer migrating"):
             fleet.migrations.suspend_for_hand_over(SOURCE, 1)
         fleet.stop(SOURCE, 1, force=True)
-        with pytest.raises(Refused, match="is stopped; it no longer migrates"):
+        with pytest.raises(Refused, match="is stopped; it is no longer migrating"):
             fleet.migrations.suspend_for_hand_over(SOURCE, 1)
 
     @pytest.mark.parametrize("lease_first", [True, False])
@@ -130,7 +133,7 @@ class TestSource:
         if not lease_first:
             assert fleet.suspend(SOURCE, 1, "its lease is over") is VmState.MIGRATING
         assert fleet.migrations.end_migration(SOURCE, 1) is VmState.PAUSED
-        with pytest.raises(Refused, match="frozen by its host, because its lease is over"):
+        with pytest.raises(Refused, match="frozen by its host because its lease is over"):
             fleet.reboot(SOURCE, 1, force=True)
         assert fleet.restore(SOURCE, 1) is VmState.RUNNING
 
@@ -143,11 +146,11 @@ class TestSource:
         fleet.migrations.throttle(SOURCE, 1, 0.5)
         fleet.migrations.end_migration(SOURCE, 1)
         assert vms(fleet).cpu_used_mhz.tolist() == [1600.0]
-        with pytest.raises(Refused, match="is running; it does not migrate"):
+        with pytest.raises(Refused, match="is running; it is not migrating"):
             fleet.migrations.throttle(SOURCE, 1, 0.5)
         fleet.migrations.begin_migration(SOURCE, 1)
         for share in (-0.1, 1.0, float("nan")):
-            with pytest.raises(InvalidInput, match="0 to below 1"):
+            with pytest.raises(InvalidInput, match="at least 0 and below 1"):
                 fleet.migrations.throttle(SOURCE, 1, share)
 
     def test_a_throttle_goes_below_a_reservation(self) -> None:
@@ -209,7 +212,7 @@ class TestHog:
 
     @pytest.mark.parametrize("rate_bytes_s", [-1.0, math.inf, math.nan])
     def test_an_invalid_rate_is_refused(self, rate_bytes_s: float) -> None:
-        with pytest.raises(InvalidInput, match="bytes a second to hog; give 0 or more"):
+        with pytest.raises(InvalidInput, match="the hog's rate must be 0 or more"):
             migrating().hog_memory(SOURCE, 1, rate_bytes_s)
 
 
@@ -263,7 +266,7 @@ class TestDestination:
         hosts = fleet.view().hosts
         assert hosts.memory_expected_bytes.tolist() == [0, 13 * GIB]
         assert hosts.vms.tolist() == [1, 0]
-        with pytest.raises(Refused, match=r"3 GiB of memory free and VM i-00000002 needs 4 GiB"):
+        with pytest.raises(Refused, match="3 GiB of memory free, but VM i-00000002 needs 4 GiB"):
             fleet.start(DESTINATION, 2, replace(VM, memory_bytes=4 * GIB), seed=1)
         greedy = replace(VM, cpu=CpuQos(1000, reservation_mhz=1500.0))
         with pytest.raises(Refused, match=r"1000 MHz left to reserve|1 GHz left to reserve"):
@@ -275,16 +278,16 @@ class TestDestination:
 
     def test_impossible_arrivals_are_refused_in_advance(self) -> None:
         fleet = migrating()
-        with pytest.raises(Refused, match="cna-01 has VM i-00000001, which is migrating"):
+        with pytest.raises(Refused, match="cna-01 already has VM i-00000001, which is migrating"):
             fleet.migrations.expect(SOURCE, 1, VM)
-        with pytest.raises(NotFound, match="no host 'cna-09' here"):
+        with pytest.raises(NotFound, match="host 'cna-09' not found"):
             fleet.migrations.expect("cna-09", 1, VM)
         with pytest.raises(InvalidInput, match="vcpus: 0 is too few"):
             fleet.migrations.expect(DESTINATION, 1, replace(VM, vcpus=0))
-        with pytest.raises(Refused, match="16 GiB of memory free and VM i-00000001 needs 17 GiB"):
+        with pytest.raises(Refused, match="16 GiB of memory free, but VM i-00000001 needs 17 GiB"):
             fleet.migrations.expect(DESTINATION, 1, replace(VM, memory_bytes=17 * GIB))
         fleet.migrations.expect(DESTINATION, 1, VM)
-        with pytest.raises(Refused, match="cna-02 expects VM i-00000001 already"):
+        with pytest.raises(Refused, match="cna-02 is already expecting VM i-00000001"):
             fleet.migrations.expect(DESTINATION, 1, VM)
         fleet.power_off(DESTINATION)
         with pytest.raises(Refused, match="cna-02 is powered off"):
@@ -345,7 +348,7 @@ class TestDestination:
             fleet.migrations.arrive(DESTINATION, 1, VM, 1, FRESH)
         fleet.power_on(DESTINATION)
         assert fleet.migrations.arrive(DESTINATION, 1, VM, 1, FRESH) is VmState.RUNNING
-        with pytest.raises(Refused, match="cna-02 has VM i-00000001, which is running"):
+        with pytest.raises(Refused, match="cna-02 already has VM i-00000001, which is running"):
             fleet.migrations.arrive(DESTINATION, 1, VM, 1, FRESH)
 
     def test_a_start_takes_the_room_that_was_kept(self) -> None:

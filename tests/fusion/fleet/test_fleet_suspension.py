@@ -15,7 +15,7 @@ from fusion.vms.states import VmState
 from tests.fusion.fleet.test_fleet import HOST, VM, fleet_of, vms
 
 NAME = HOST.name
-WHY = "its lease on san-1 has ended"
+WHY = "its lease on san-1 has expired"
 
 
 def starting() -> Fleet:
@@ -63,7 +63,7 @@ def test_a_vm_that_an_operator_paused_is_paused_again_afterwards() -> None:
     fleet.advance(10.0)
     fleet.pause(NAME, 1)
     fleet.suspend(NAME, 1, WHY)
-    with pytest.raises(Refused, match=r"frozen by its host, because its lease on san-1 has ended"):
+    with pytest.raises(Refused, match="frozen by its host because its lease on san-1 has expired"):
         fleet.resume(NAME, 1)
     assert fleet.restore(NAME, 1) is VmState.PAUSED
     assert fleet.resume(NAME, 1) is VmState.RUNNING

@@ -16,7 +16,7 @@ def test_every_pair_is_either_in_the_table_or_refused_by_name() -> None:
             if event in TRANSITIONS[state]:
                 assert next_state("cna-01", state, event) is TRANSITIONS[state][event]
             else:
-                with pytest.raises(Refused, match=f"host cna-01 is {state}, where {event} is not"):
+                with pytest.raises(Refused, match=f"host cna-01 is {state}, so {event} is not"):
                     next_state("cna-01", state, event)
 
 

@@ -89,8 +89,8 @@ def shown(step: PrecopyStep) -> str:
             1000 300 -> round at full speed
             300 299 -> round at full speed
             299 298 -> round at full speed
-            298 297 -> give up: after 4 rounds, in which 1.9 GiB of used memory were sent, \
-297 MiB are left and take 3s; the downtime target is 300ms: allow for more of either, or choose \
+            298 297 -> give up: 297 MiB is still left after 4 rounds and 1.9 GiB of used memory \
+sent; it would take 3s, but the downtime target is 300ms: raise the limits, or choose \
 auto-converge or stop-and-copy
             """,
             id="it is given up",

@@ -38,7 +38,7 @@ def test_disks_and_throttling_are_named_only_if_there_were_any():
     assert transfer_phrases(a_result(disk_bytes=1 << 30, throttle_share=0.2)) == [
         *plain,
         "1 GiB of local volumes copied first",
-        "guest slowed down by up to 20 %",
+        "guest throttled by up to 20 %",
     ]
 
 

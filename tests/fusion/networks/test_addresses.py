@@ -21,7 +21,7 @@ def test_reserved_addresses_are_left_out() -> None:
     assert [pool.take() for _ in range(8)] == [
         f"10.0.0.{last}" for last in (2, 7, 8, 10, 11, 12, 13, 14)
     ]
-    with pytest.raises(Refused, match="subnet lab has no free address") as refusal:
+    with pytest.raises(Refused, match="subnet lab has no free addresses") as refusal:
         pool.take()
     assert obstacle_of(refusal.value) == "network"
     pool.take_named("10.0.0.6")

@@ -46,6 +46,5 @@ def test_a_migration_needs_free_functions() -> None:
     there = HostFacts(HOSTS[1], functions_used=PER_CARD - 1)
     checks = check_destination(facts, HOSTS[0], there, ClusterSpec("production"))
     assert [check.reason for check in checks if check.reason] == [
-        "the network cards of cna-02 have 1 free SR-IOV functions, and VM vm needs 2; choose "
-        "another host"
+        "cna-02's NICs have 1 free SR-IOV functions, but VM vm needs 2; choose another host"
     ]

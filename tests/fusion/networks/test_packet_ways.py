@@ -42,7 +42,7 @@ def test_the_router_replaces_a_changed_mac_address() -> None:
 def test_a_broadcast_reaches_all_ports_of_its_vlan() -> None:
     (leg,) = legs("web-1", "", ARP)
     assert {"web-2", "probe"} <= {arrival.port for arrival in leg.arrivals}
-    with pytest.raises(InvalidInput, match="ARP does not leave its VLAN"):
+    with pytest.raises(InvalidInput, match="ARP doesn't leave its VLAN"):
         legs("web-2", "db", ARP)
 
 

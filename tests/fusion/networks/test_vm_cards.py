@@ -31,12 +31,15 @@ CONFIG = NetworkConfig(
         ([Vnic("", security_groups=("web",))], ["nics[0].security_groups: 'web' is not a"]),
         ([Vnic("", address="10.0.0.2")], ["nics[0].address: port group default has no subnet"]),
         ([Vnic("", port_group="lab", address="10.0.0.1")], ["nics[0].address: 10.0.0.1 is res"]),
-        ([Vnic("", mac="ff:ff:ff:ff:ff:ff")], ["nics[0].mac: 'ff:ff:ff:ff:ff:ff' is not the"]),
+        (
+            [Vnic("", mac="ff:ff:ff:ff:ff:ff")],
+            ["nics[0].mac: 'ff:ff:ff:ff:ff:ff' is not a unicast"],
+        ),
         (
             [Vnic("", port_group="lab", address="10.0.0.2")] * 2,
-            ["nics[1].address: 10.0.0.2 is also that of vm.nics[0]"],
+            ["nics[1].address: 10.0.0.2 is already used by vm.nics[0]"],
         ),
-        ([Vnic("")] * 13, ["nics: 13 network cards are too many"]),
+        ([Vnic("")] * 13, ["nics: too many NICs (13)"]),
     ],
 )
 def test_each_mistake_names_its_card(cards: list[Vnic], mistakes: list[str]) -> None:
@@ -51,7 +54,7 @@ def test_an_address_that_another_port_has_is_refused() -> None:
     card = Vnic("", port_group="lab", address=addresses.take("lab"))
     spec = replace(VM, vnics=(card,))
     (mistake,) = card_violations(spec, [], CONFIG, addresses)
-    assert "is the address of another port" in mistake.sentence
+    assert "is already used by another port" in mistake.sentence
     own = Port("web.0", "web", "lab", "", 0, (card.address,))
     assert not [*card_violations(spec, [own], CONFIG, addresses)]
     addresses.release("lab", card.address)

@@ -76,8 +76,8 @@ def test_a_refusal_lists_the_hosts_by_failed_check() -> None:
     decision = choose(a_vm(), SOURCE.spec, hosts, PRODUCTION, BALANCE)
     assert decision.host is None
     assert decision.why == (
-        "no other host of cluster production can take VM web-1 "
-        "(memory: cna-2, cna-3, cna-4 and 2 more; host: cna-7)"
+        "no other host in cluster production can take VM web-1 (memory: cna-2, cna-3, cna-4 and 2 "
+        "more; host: cna-7)"
     )
 
 
@@ -93,7 +93,7 @@ def test_a_refusal_names_hosts_on_standby_as_such() -> None:
 
 def test_a_cluster_of_one_host_has_no_destination() -> None:
     assert why_nowhere(a_vm(), SOURCE.spec, [SOURCE], PRODUCTION) == (
-        "cluster production has no other host for VM web-1; add one to it"
+        "cluster production has no other host for VM web-1; add one"
     )
 
 
@@ -141,9 +141,9 @@ def test_stuck_vms_have_a_reason_and_the_others_leave() -> None:
     reasons = {stuck.vm.number: stuck.reason for stuck in plan.stuck}
     assert set(reasons) == {1, 2, 3, 6}
     assert "is paused" in reasons[1]
-    assert "GPU A100" in reasons[2]
-    assert reasons[3] == "the other hosts lack 30 GiB of memory for VM web-3"
-    assert reasons[6] == "the other hosts lack 8 GiB of memory for VM web-6"
+    assert "A100 GPU" in reasons[2]
+    assert reasons[3] == "the other hosts need another 30 GiB of memory for VM web-3"
+    assert reasons[6] == "the other hosts need another 8 GiB of memory for VM web-6"
 
 
 OTHER = a_host("cna-2")
@@ -152,23 +152,23 @@ OTHER = a_host("cna-2")
 @pytest.mark.parametrize(
     ("vm", "others", "summary", "setting"),
     [
-        ({"gib": 10}, [OTHER], "lacks 14 GiB of memory for 2 VMs", "memory_overcommit"),
+        ({"gib": 10}, [OTHER], "needs another 14 GiB of memory for 2 VMs", "memory_overcommit"),
         (
             {"gib": 17},
             [a_host("cna-3", used_gib=9), OTHER],
-            "lacks 35 GiB of memory for 3 VMs",
+            "needs another 35 GiB of memory for 3 VMs",
             "memory_overcommit",
         ),
         (
             {},
             [with_spec(OTHER, vcpus_per_core=3 / OTHER.spec.cpus)],
-            "lacks 3 vCPUs for 2 VMs",
+            "needs another 3 vCPUs for 2 VMs",
             "vcpus_per_core",
         ),
         (
             {"cpu": CpuQos(shares=2000, reservation_mhz=300.0)},
             [replace(OTHER, cpu_reserved_mhz=OTHER.spec.vm_cpu_mhz - 400)],
-            "lacks 500 MHz of unreserved CPU for 2 VMs",
+            "needs another 500 MHz of unreserved CPU for 2 VMs",
             "cpu.reservation",
         ),
         ({"pinned_to": "cna-1"}, [OTHER], "has 3 VMs pinned to it", "pinned_to"),
@@ -176,8 +176,8 @@ OTHER = a_host("cna-2")
         (
             {"gib": 17},
             [replace(OTHER, withdrawn=True)],
-            "has 3 VMs without a destination (hosts out of use)",
-            "in use",
+            "has 3 VMs without a destination (hosts out of service)",
+            "in service",
         ),
     ],
 )
@@ -186,7 +186,7 @@ def test_a_cause_is_said_once_with_its_amount_and_setting(vm, others, summary, s
     [obstacle] = obstacles_of("cna-1", {each.vm.spec.name: each.reason for each in plan.stuck})
     assert obstacle.summary == summary
     assert setting in obstacle.reason
-    assert is_lack_of_room(obstacle.reason) == summary.startswith("lacks")
+    assert is_lack_of_room(obstacle.reason) == summary.startswith("needs another")
 
 
 Sizes = st.lists(st.integers(1, 8), max_size=12)
@@ -259,7 +259,7 @@ def test_vms_that_share_a_host_stay_together_if_one_cannot_leave() -> None:
     assert moves(plan) == [(3, "cna-2")]
     reasons = {stuck.vm.number: stuck.reason for stuck in plan.stuck}
     assert "of memory" in reasons[1]
-    assert "rule pair: web-1, web-2 must be on one host" in reasons[2]
+    assert "rule pair: web-1, web-2 must be on the same host" in reasons[2]
 
 
 def test_vms_that_are_kept_apart_leave_for_different_hosts() -> None:

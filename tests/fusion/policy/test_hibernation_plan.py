@@ -44,7 +44,7 @@ def test_times_are_read_and_written(texts: list[str], formatted: str) -> None:
     "text", ["", "7", "24:00", "7:60", "someday 7:00", "mon- 7:00", "7:00 mon"]
 )
 def test_other_texts_are_refused(text: str) -> None:
-    with pytest.raises(InvalidInput, match="is not a time of the week"):
+    with pytest.raises(InvalidInput, match="is not a valid time"):
         parse_times([text])
 
 

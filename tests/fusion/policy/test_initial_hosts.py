@@ -45,23 +45,23 @@ DISCONNECTED = [HostState.DISCONNECTED, HostState.NORMAL, HostState.NORMAL]
         (
             request("v"),
             snapshot(free_gib=[3, 16, 16]),
-            "cna-1 has 3 GiB of memory left, and it needs 4 GiB"
-            "; configured memory counts (memory_overcommit)",
+            "cna-1 has 3 GiB of memory left, but the VM needs 4 GiB; this is based on configured "
+            "memory (memory_overcommit)",
         ),
         (
             replace(request("v"), vcpus=5),
             replace(snapshot(cores=8), cores=snapshot().cores * [1, 2, 2]),
-            "cna-1 has 4 CPUs, and it has 5 vCPUs",
+            "cna-1 has 4 CPUs, but the VM has 5 vCPUs",
         ),
         (
             request("v"),
             snapshot(reserved_mhz=[9_900.0, 0.0, 0.0]),
-            "cna-1 has 100 MHz unreserved, and it reserves 500 MHz",
+            "cna-1 has 100 MHz unreserved, but the VM reserves 500 MHz",
         ),
         (
             request("v"),
             replace(snapshot(), kept_back=snapshot().cores * [1, 0, 0] > 0),
-            "cna-1 is kept back",
+            "cna-1 is held in reserve",
         ),
     ],
 )
@@ -128,7 +128,7 @@ def test_vms_that_share_a_host_are_placed_as_one(
 def test_vms_of_a_unit_that_start_elsewhere_have_the_reason() -> None:
     requests, hosts = ruled([4, 8, 12], *DB)
     found = place_initially(requests, ["cna-1", ""], hosts, BALANCE)
-    assert found[0].why == "cna-1 has no room for all VMs that have to share its host"
+    assert found[0].why == "cna-1 doesn't have room for all the VMs that must run with it"
     assert found[1].why == ""
 
 

@@ -44,7 +44,7 @@ def test_the_size_decides_which_dom0_is_needed(memory_bytes: int, cards: int, ne
     check_size(spec, Dom0(vcpus=0, memory_bytes=GIB))
     too_small = [replace(needed, vcpus=needed.vcpus - 1), replace(needed, memory_bytes=3 * GIB - 1)]
     for dom0 in too_small:
-        with pytest.raises(Refused, match=f"needs {needed.vcpus} vCPUs and 3 GiB, and has"):
+        with pytest.raises(Refused, match=f"needs {needed.vcpus} vCPUs and 3 GiB, but has"):
             check_size(spec, dom0)
 
 
@@ -53,7 +53,7 @@ def test_the_size_decides_which_dom0_is_needed(memory_bytes: int, cards: int, ne
 )
 def test_no_dom0_is_enough_beyond_the_table(memory_bytes: int, cards: int) -> None:
     for dom0 in (DEFAULT, LARGE, Dom0(64, 64 * GIB), NO_DOM0):
-        with pytest.raises(Refused, match="up to 64 GiB and 12 network cards, whatever"):
+        with pytest.raises(Refused, match="up to 64 GiB and 12 NICs, regardless"):
             check_size(sized(memory_bytes, cards), dom0)
 
 

@@ -50,7 +50,7 @@ STATES = [
     (VmState.STOPPED, "is stopped, and only running VMs can migrate; start it first"),
     (VmState.HIBERNATED, "is hibernated, and only running VMs can migrate; start it first"),
     (VmState.PAUSED, "is paused; resume it first"),
-    (VmState.MIGRATING, "is migrating; wait until it has arrived, or cancel the migration"),
+    (VmState.MIGRATING, "is migrating; wait for the migration to finish, or cancel it"),
     (VmState.STARTING, "is starting; wait until it is running"),
     (VmState.REBOOTING, "is rebooting; wait until it is running"),
     (VmState.DELETING, "is deleting; wait until it is running"),
@@ -69,27 +69,31 @@ def test_no_state_but_running_passes(state: VmState) -> None:
 
 def test_a_vm_of_a_silent_host_is_not_migrated() -> None:
     reason = failing(replace(a_vm(), state=VmState.UNKNOWN))["state"]
-    assert reason == "the host of VM web-1 does not report; wait until it does"
+    assert reason == "VM web-1 is on a host that is not reporting; wait until the host is back"
 
 
 @pytest.mark.parametrize("state", [VmState.RUNNING, VmState.PAUSED])
 def test_a_vm_that_its_host_froze_is_not_migrated(state: VmState) -> None:
-    vm = replace(a_vm(), state=state, frozen="its lease has ended")
+    vm = replace(a_vm(), state=state, frozen="its lease has expired")
     assert failing(vm)["state"] == (
-        "VM web-1 is frozen by its host, because its lease has ended; wait until it goes on"
+        "VM web-1 is frozen by its host because its lease has expired; wait until it resumes"
     )
 
 
 @pytest.mark.parametrize(
     ("vm", "name", "says"),
     [
-        (a_vm(pinned_to="cna-1"), "pinned", "VM web-1 is pinned to cna-1; take that out"),
-        (a_vm(pinned_to="cna-2"), "pinned", "VM web-1 is pinned to cna-2; take that out"),
-        (a_vm(volumes=()), "volumes", "VM web-1 has no volumes, so no array could decide"),
-        (a_vm(gpu="A100"), "gpu", "GPU A100 of its host is passed through to VM web-1"),
-        (a_vm(cluster="test"), "cluster", "cna-2 is in cluster production, and VM web-1 in test"),
-        (a_vm(vcpus=9), "cores", "cna-2 has 8 CPUs, and VM web-1 9 vCPUs"),
-        (a_vm(gib=3), "memory", "cna-2 has 2 GiB of memory left, and VM web-1 needs 3 GiB"),
+        (a_vm(pinned_to="cna-1"), "pinned", "VM web-1 is pinned to cna-1; unpin it"),
+        (a_vm(pinned_to="cna-2"), "pinned", "VM web-1 is pinned to cna-2; unpin it"),
+        (a_vm(volumes=()), "volumes", "VM web-1 has no volumes, so no array can decide"),
+        (a_vm(gpu="A100"), "gpu", "VM web-1 has a passthrough A100 GPU"),
+        (
+            a_vm(cluster="test"),
+            "cluster",
+            "cna-2 is in cluster production, but VM web-1 is in test",
+        ),
+        (a_vm(vcpus=9), "cores", "cna-2 has 8 CPUs, but VM web-1 has 9 vCPUs"),
+        (a_vm(gib=3), "memory", "cna-2 has 2 GiB of memory left, but VM web-1 needs 3 GiB"),
     ],
 )
 def test_conditions_of_the_vm(vm: VmFacts, name: str, says: str) -> None:
@@ -102,13 +106,13 @@ def test_conditions_of_the_vm(vm: VmFacts, name: str, says: str) -> None:
 @pytest.mark.parametrize(
     ("destination", "name", "says"),
     [
-        (a_host("cna-1"), "destination", "VM web-1 is on cna-1 already; choose another host"),
+        (a_host("cna-1"), "destination", "VM web-1 is already on cna-1; choose another host"),
         (replace(THERE, state=HostState.MAINTENANCE), "host", "cna-2 is in maintenance"),
         (replace(THERE, state=HostState.DISCONNECTED), "host", "cna-2 is disconnected"),
         (replace(THERE, state=HostState.POWERED_OFF), "host", "cna-2 is powered-off"),
-        (replace(THERE, withdrawn=True), "host", "cna-2 is being taken out of use"),
-        (replace(THERE, spare=True), "host", "cna-2 is kept free for failovers"),
-        (replace(THERE, missed=("san-1",)), "storage", "cna-2 does not reach san-1, which VM"),
+        (replace(THERE, withdrawn=True), "host", "cna-2 is being taken out of service"),
+        (replace(THERE, spare=True), "host", "cna-2 is reserved for failovers"),
+        (replace(THERE, missed=("san-1",)), "storage", "cna-2 can't reach san-1, which VM"),
     ],
 )
 def test_conditions_of_the_destination(destination: HostFacts, name: str, says: str) -> None:
@@ -126,7 +130,7 @@ def test_a_reservation_must_fit_beside_those_that_are_there() -> None:
     fits = replace(THERE, cpu_reserved_mhz=20_000.0 - 1500.0)
     assert failing(vm, fits) == {}
     assert failing(vm, replace(fits, cpu_reserved_mhz=18_600.0))["cpu"].startswith(
-        "cna-2 has 1.4 GHz unreserved, and VM web-1 reserves 1.5 GHz"
+        "cna-2 has 1.4 GHz unreserved, but VM web-1 reserves 1.5 GHz"
     )
 
 
@@ -135,7 +139,7 @@ def test_a_vm_needs_all_its_networks() -> None:
     assert failing(vm) == {}, "a host of which none are said is attached to all"
     assert failing(vm, with_spec(THERE, networks=("front", "back"))) == {}
     reason = failing(vm, with_spec(THERE, networks=("front", "other")))["network"]
-    assert reason.startswith("cna-2 is not attached to back, where VM web-1 has network cards")
+    assert reason.startswith("cna-2 is not attached to back, where VM web-1 has NICs")
 
 
 @pytest.mark.parametrize("kind", list(VnicKind))
@@ -155,21 +159,27 @@ def test_a_refusal_gives_one_reason_and_names_the_others() -> None:
 @pytest.mark.parametrize(
     ("settings", "says"),
     [
-        (MigrationSettings(downtime_s=0.0), "a downtime of 0 s is not possible"),
+        (MigrationSettings(downtime_s=0.0), "a downtime of 0 s is too short"),
         (MigrationSettings(downtime_s=-1.0), "a downtime of -1 s"),
         (MigrationSettings(downtime_s=math.nan), "a downtime of nan s"),
         (MigrationSettings(downtime_s=math.inf), "a downtime of inf s"),
-        (MigrationSettings(compression_threads=0), "0 compression threads are too few"),
-        (MigrationSettings(rounds=0), "0 rounds are too few"),
+        (
+            MigrationSettings(compression_threads=0),
+            "the number of compression threads must be at least 1, not 0",
+        ),
+        (MigrationSettings(rounds=0), "the number of rounds must be at least 1, not 0"),
         (MigrationSettings(sent_share=0.0), "a sent share of 0 is too small"),
         (MigrationSettings(sent_share=math.nan), "a sent share of nan"),
-        (MigrationSettings(rate=AdaptiveRate(0.0, 5e7, 5e8)), "a rate from 0 bit/s in steps of"),
-        (MigrationSettings(rate=AdaptiveRate(1e8, -1.0, 5e8)), "a rate from 100 Mbit/s"),
-        (MigrationSettings(rate=AdaptiveRate(1e8, math.nan, 5e8)), "a rate from 100 Mbit/s"),
-        (MigrationSettings(rate=AdaptiveRate(1e8, 5e7, math.nan)), "the floor of the rate"),
+        (
+            MigrationSettings(rate=AdaptiveRate(0.0, 5e7, 5e8)),
+            "a rate starting at 0 bit/s in steps of",
+        ),
+        (MigrationSettings(rate=AdaptiveRate(1e8, -1.0, 5e8)), "a rate starting at 100 Mbit/s"),
+        (MigrationSettings(rate=AdaptiveRate(1e8, math.nan, 5e8)), "a rate starting at 100 Mbit/s"),
+        (MigrationSettings(rate=AdaptiveRate(1e8, 5e7, math.nan)), "the rate's floor"),
         (
             MigrationSettings(rate=AdaptiveRate(6e8, 5e7, 5e8)),
-            "the floor of the rate, 600 Mbit/s, is above its ceiling, 500 Mbit/s",
+            "the rate's floor (600 Mbit/s) is above its ceiling (500 Mbit/s)",
         ),
     ],
 )
@@ -239,8 +249,8 @@ def test_a_baseline_names_the_host_that_is_below_it() -> None:
     there = with_spec(THERE, cpu_generation="skylake")
     reason = failing(a_vm(), there, source=old, cluster=cluster)["cpu-model"]
     assert reason == (
-        "the CPUs of cna-1 (ivybridge) do not have all of cluster production's baseline "
-        "haswell; choose another host, or lower the baseline"
+        "cna-1's CPUs (ivybridge) don't meet cluster production's haswell baseline; choose "
+        "another host, or lower the baseline"
     )
 
 

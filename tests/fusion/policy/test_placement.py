@@ -117,25 +117,24 @@ def test_a_vm_stays_within_its_cluster() -> None:
                 4, free_gib=[2, 1, 1, 16], states=[*[HostState.NORMAL] * 3, HostState.DISCONNECTED]
             ),
             request(gib=4),
-            "no host of cluster production fits: "
-            "3 lack memory (at most 2 GiB free, 4 GiB needed), 1 is disconnected"
-            "; configured memory counts (memory_overcommit)",
+            "no suitable host in cluster production: 3 lack memory (at most 2 GiB free, 4 GiB "
+            "needed), 1 is disconnected; this is based on configured memory (memory_overcommit)",
         ),
         (
             snapshot(2, cores=2),
             request(vcpus=8),
-            "no host of cluster production fits: 2 lack CPUs (at most 2, 8 needed)",
+            "no suitable host in cluster production: 2 lack CPUs (at most 2, 8 needed)",
         ),
         (
             snapshot(1, reserved_mhz=[9000.0]),
             request(reservation_mhz=1500.0),
-            "no host of cluster production fits: "
-            "1 lacks unreserved CPU (at most 1000 MHz, 1500 MHz needed)",
+            "no suitable host in cluster production: 1 lacks unreserved CPU (at most 1000 MHz, "
+            "1500 MHz needed)",
         ),
         (
             snapshot(2, states=[HostState.MAINTENANCE, HostState.MAINTENANCE]),
             request(),
-            "no host of cluster production fits: 2 are in maintenance",
+            "no suitable host in cluster production: 2 are in maintenance",
         ),
         (
             snapshot(1, clusters=["test"]),
@@ -161,7 +160,8 @@ def test_a_vm_that_is_bound_goes_nowhere_else() -> None:
     decision = POLICIES[Placement.BALANCE].place(bound, hosts)
     assert decision.host is None
     assert decision.why.endswith(
-        "2 may not run it (it is pinned to cna-3); configured memory counts (memory_overcommit)"
+        "2 can't run it (it is pinned to cna-3); this is based on configured memory "
+        "(memory_overcommit)"
     )
     assert "1 lacks memory" in decision.why
 

@@ -37,20 +37,36 @@ def on(vms: str, *hosts: str, name: str = "licence", strength: Strength = MUST) 
 @pytest.mark.parametrize(
     ("rule", "field", "sentence"),
     [
-        (apart("db-*", name="a:b"), "name", "'a:b' is not possible"),
+        (apart("db-*", name="a:b"), "name", "'a:b' is not a valid name"),
         (apart("db-*", name=""), "name", "1 to 255 printable characters"),
         (apart("db-*", name="n" * 256), "name", "1 to 255"),
-        (apart("db-1", "db-9"), "vms[1]", "'db-9' is not a VM of cluster production; did you"),
-        (apart("db-1", "old"), "vms[1]", "VM old is in cluster test, not in production"),
-        (apart("db-1"), "vms", "db-1 alone can break no keep-apart rule"),
+        (apart("db-1", "db-9"), "vms[1]", "'db-9' is not a VM in cluster production; did you"),
+        (apart("db-1", "old"), "vms[1]", "VM old is in cluster test, not production"),
+        (apart("db-1"), "vms", "a keep-apart rule needs more VMs than just db-1"),
         (apart(), "vms", "missing"),
         (on("db-*"), "hosts", "missing"),
-        (on("db-*", "cna-9"), "hosts[0]", "'cna-9' is not a host of cluster production; did you"),
-        (on("db-*", "x*"), "hosts[0]", "'x*' matches no host"),
-        (on("db-*", "cna-*", strength=MUST_NOT), "hosts", "all hosts of cluster production"),
-        (replace(apart("db-*"), hosts=("cna-1",)), "hosts", "a keep-apart rule names no hosts"),
-        (replace(apart("db-*"), strength=MUST_NOT), "strength", "write must, or use keep-together"),
-        (replace(together("db-*"), strength=SHOULD_NOT), "strength", "write should, or use keep-a"),
+        (on("db-*", "cna-9"), "hosts[0]", "'cna-9' is not a host in cluster production; did you"),
+        (on("db-*", "x*"), "hosts[0]", "'x*' doesn't match any host"),
+        (
+            on("db-*", "cna-*", strength=MUST_NOT),
+            "hosts",
+            "excludes every host in cluster production",
+        ),
+        (
+            replace(apart("db-*"), hosts=("cna-1",)),
+            "hosts",
+            "a keep-apart rule doesn't accept hosts",
+        ),
+        (
+            replace(apart("db-*"), strength=MUST_NOT),
+            "strength",
+            "use must, or change the kind to keep-together",
+        ),
+        (
+            replace(together("db-*"), strength=SHOULD_NOT),
+            "strength",
+            "use should, or change the kind to keep-a",
+        ),
     ],
 )
 def test_a_mistake_has_its_place_and_a_remedy(rule: Rule, field: str, sentence: str) -> None:
@@ -92,10 +108,13 @@ def test_patterns_may_match_no_vm_yet(rule: Rule) -> None:
             "no host is left for db-1 and db-2",
         ),
         ([on("new-*", "cna-1"), on("new-*", "cna-2", name="b")], "no host is left for a VM new-*"),
-        ([apart("db-1", "db-2", "db-3", "web")], "4 VMs need a host each, and 3 are possible"),
+        (
+            [apart("db-1", "db-2", "db-3", "web")],
+            "4 VMs each need their own host, but the rules allow only 3",
+        ),
         (
             [apart("db-1", "db-2", "db-3"), on("db-*", "cna-[12]")],
-            "3 VMs need a host each, and 2 are possible",
+            "3 VMs each need their own host, but the rules allow only 2",
         ),
     ],
 )

@@ -86,7 +86,7 @@ def test_a_refusal_names_the_rule() -> None:
     *_, last = placed(["db-1", "db-2", "db-3"], SPREAD, hosts=2)
     assert last.host is None
     assert sentence(SPREAD) == "rule spread: db-* must be on different hosts"
-    assert f"2 may not run it ({sentence(SPREAD)})" in last.why
+    assert f"2 can't run it ({sentence(SPREAD)})" in last.why
 
 
 def test_should_rules_yield_only_where_no_host_satisfies_them() -> None:

@@ -47,14 +47,14 @@ def test_sizes_after_changes(changes, differences):
     [
         ((EXPAND, "gold", (), GIB), Refused, "only grow"),
         ((EXPAND, "gold", (), 2 * GIB), Refused, "only grow"),
-        ((EXPAND, "gold", (), 2**64 - 1), InvalidInput, "too much"),
+        ((EXPAND, "gold", (), 2**64 - 1), InvalidInput, "too large"),
         ((EXPAND, "gold"), InvalidInput, "either devices or a size"),
         ((EXPAND, "gold", ("lun-2",), 9 * GIB), InvalidInput, "either devices or a size"),
-        ((EXPAND, "plain", ("lun-1",)), Refused, "belongs to datastore gold; free there: lun-2"),
+        ((EXPAND, "plain", ("lun-1",)), Refused, "belongs to datastore gold; free devices: lun-2"),
         ((EXPAND, "gold", ("lun-9",)), InvalidInput, "on one array"),
         ((EXPAND, "gold", ("lun-2", "lun-2")), InvalidInput, "twice"),
         ((CREATE, "gold", ("lun-2",)), Refused, "already"),
-        ((CREATE, "new", (), 5), InvalidInput, "too little"),
+        ((CREATE, "new", (), 5), InvalidInput, "too small"),
         ((DELETE, "none"), NotFound, "no datastore"),
     ],
 )
@@ -88,9 +88,9 @@ def test_a_datastore_is_full_until_the_refused_write_fits():
 def test_new_volumes_avoid_closed_datastores():
     catalog = Catalog([ARRAY])
     array_of = catalog.array_of
-    catalog.closed["gold"] = "it is being emptied"
+    catalog.closed["gold"] = "it is being evacuated"
     assert catalog.default() == "plain"
-    with pytest.raises(Refused, match="as it is being emptied; choose one of plain"):
+    with pytest.raises(Refused, match="because it is being evacuated; choose one of plain"):
         catalog.check_admits("gold")
     catalog.replace(changed(ARRAY, LayoutChange(CREATE, "new", ("lun-2",))))
     assert list(array_of) == ["gold", "plain", "new"]

@@ -129,7 +129,7 @@ def test_a_boot_lasts_until_its_disk_work_is_done() -> None:
     assert fleet.disks.serve("san-1", 50.0, 20.0)  # a third: 20 s of its work are left
     assert booting(fleet, 20.0 + 3 * 20.0)
     assert not fleet.disks.serve("san-1", 50.0, 22.0)
-    fleet.suspend("cna-01", 1, "its lease has ended")
+    fleet.suspend("cna-01", 1, "its lease has expired")
     assert fleet.disks.wanted("san-1").vm_number.tolist() == []
     fleet.disks.serve("san-1", math.inf, 30.0)
     fleet.advance(40.0)

@@ -108,7 +108,7 @@ def test_the_last_holder_keeps_the_volume_while_others_have_it() -> None:
     for state, vm, members in ((OF_A, B, 2), (OF_A, A, 1), (OF_ALL, A, 2), (FREE, A, 2)):
         check_may_leave(state, vm, members)
     for state, vm in ((OF_A, A), (OF_ALL.without(A), B)):
-        with pytest.raises(Refused, match="holds its reservation"):
+        with pytest.raises(Refused, match="holds the reservation"):
             check_may_leave(state, vm, 2)
 
 

@@ -195,7 +195,7 @@ TRANSCRIPTS: dict[str, Transcript] = {
         (3, "hand-over", "1>2", (True, 2)),
         (4, "fence", 3, 8.0),
     ],
-    "a hand-over needs an owner and its epoch": [
+    "i-00000007 is at epoch 4 here, so epoch 3 is fenced: its volumes": [
         (0, "hand-over", "1>2", (False, 0)),
         (1, "take", 5, GRANTED),
         (2, "hand-over", "4>6", (False, 5)),
@@ -265,7 +265,7 @@ def test_a_hand_over_of_an_unknown_vm_bars_no_other(unknown: int) -> None:
 def test_a_hand_over_goes_to_a_later_epoch(to_epoch: int) -> None:
     array = Array()
     array.take(2, 0.0)
-    with pytest.raises(InvalidInput, match=f"from epoch 2 to {to_epoch}; epochs only rise"):
+    with pytest.raises(InvalidInput, match=f"from epoch 2 to {to_epoch}; epochs must increase"):
         array.hand_over(2, to_epoch, 1.0)
     assert array.may_write(2)
 
@@ -301,9 +301,11 @@ def test_a_claim_is_granted_again_until_a_lock_changes() -> None:
 def test_refusals_name_a_remedy() -> None:
     array = Array()
     array.take(4, 0.0)
-    with pytest.raises(Refused, match="i-00000007 has epoch 4 here and 3 is barred: its volumes"):
+    with pytest.raises(
+        Refused, match="i-00000007 is at epoch 4 here, so epoch 3 is fenced: its volumes"
+    ):
         array.locks.check(7, 3)
-    with pytest.raises(Refused, match="epoch 4 here, not yet 5; open its volumes first"):
+    with pytest.raises(Refused, match="epoch 4 here, not 5; open its volumes first"):
         array.locks.check(7, 5)
 
 

@@ -212,10 +212,12 @@ def test_a_write_frees_the_block_that_only_its_volume_still_needed() -> None:
 
 def test_dropped_numbers_are_refused_until_the_epoch_rises() -> None:
     volumes, snapshots = array()
-    with pytest.raises(NotFound, match="VM i-00000001 has no volumes here, so no snapshot"):
+    with pytest.raises(
+        NotFound, match="VM i-00000001 has no volumes here, so there is nothing to snapshot"
+    ):
         snapshots.take(1, 1)
     volumes.create(1, [Disk(0, "ds-1", GIB, thin=True)])
-    with pytest.raises(InvalidInput, match="snapshot: give a number from 1"):
+    with pytest.raises(InvalidInput, match="snapshot: must be from 1"):
         snapshots.take(1, 0)
     snapshots.drop(1, 7)  # overtakes the request to take it
     with pytest.raises(Refused, match="snapshot 7 of VM i-00000001 was dropped; use a new number"):
@@ -237,9 +239,9 @@ def test_clones_protect_their_image() -> None:
     assert len(snapshots.clone([2, 3, 2], image, linked=True).created) == 4
     assert snapshots.clone([2, 3], image, linked=True).created == []
     volumes.create(4, [Disk(0, "ds-1", GIB, thin=True)])
-    with pytest.raises(Refused, match="is the image of 2 linked clones; delete them first"):
+    with pytest.raises(Refused, match="is the base image for 2 linked clones; delete them first"):
         snapshots.drop(1, 1)
-    with pytest.raises(Refused, match="has an image that VM i-00000002 reads as a linked clone"):
+    with pytest.raises(Refused, match="holds the base image for linked clone i-00000002"):
         snapshots.check_unused([1, 3])
     snapshots.check_unused([1, 2, 3])
     with pytest.raises(Refused, match="volume 0 of VM i-00000004 already exists"):
@@ -272,7 +274,7 @@ def test_a_clone_moves_to_another_image_and_loses_its_own_blocks_once() -> None:
     clone.write({0: 4096})
     snapshots.relink(2, [new])  # a request that was repeated
     assert visible(clone) == {0: 4096, 4096: 4096, 8192: 4096}
-    with pytest.raises(Refused, match="volume 0 of VM i-00000001 is not a linked clone without"):
+    with pytest.raises(Refused, match="volume 0 of VM i-00000001 must be a linked clone without"):
         snapshots.relink(1, [new])
     snapshots.drop(1, 1)
 
@@ -283,7 +285,7 @@ def test_full_clones_need_room_for_all_of_them() -> None:
     volumes.find(1, 0).write({0: 4096, 4096: 4096, 8192: 4096})
     snapshots.take(1, 1)
     before = volumes.use()
-    with pytest.raises(DatastoreFull, match="28 KiB of 40 KiB are free and 36 KiB are needed"):
+    with pytest.raises(DatastoreFull, match="28 KiB of 40 KiB is free, but 36 KiB is needed"):
         snapshots.clone([2, 3, 4], snapshots.find(1, 1), linked=False)
     assert volumes.use() == before
     snapshots.clone([2, 3], snapshots.find(1, 1), linked=False)

@@ -57,7 +57,8 @@ def test_only_thin_volumes_may_be_larger_than_their_datastore() -> None:
     assert array.create(1, [thin(25 * GIB)]) == [thin(25 * GIB)]
     assert array.use()[0].overcommit == 2.5
     with pytest.raises(
-        DatastoreFull, match=r"ds-1 has 10 GiB of 10 GiB free, too little for thick .* 11 GiB; make"
+        DatastoreFull,
+        match=r"ds-1 has 10 GiB of 10 GiB free, not enough for 11 GiB of thick .*; make",
     ):
         array.create(2, [thick(11 * GIB)])
 
@@ -75,8 +76,8 @@ def test_a_datastore_without_space_is_not_overcommitted_for_that() -> None:
             "no datastore 'ds-9'; it has ds-1, ds-2",
         ),
         ([thin(GIB), thin(0, 1)], InvalidInput, "a volume of 0 bytes"),
-        ([thin(GIB), thin(1 << 63, 1)], InvalidInput, "cannot be made"),
-        ([thick(6 * GIB), thick(6 * GIB, 1)], DatastoreFull, "thick volumes of 12 GiB"),
+        ([thin(GIB), thin(1 << 63, 1)], InvalidInput, "can't create a volume"),
+        ([thick(6 * GIB), thick(6 * GIB, 1)], DatastoreFull, "12 GiB of thick volumes"),
         (
             [thin(GIB), thin(2 * GIB)],
             Refused,
@@ -121,9 +122,9 @@ def test_a_write_that_cannot_be_leaves_nothing() -> None:
     array = volumes(8 * KIB)
     array.create(1, [thin(16 * KIB)])
     array.find(1, 0).write({0: 4 * KIB})
-    with pytest.raises(InvalidInput, match="a block of 4096 bytes at 12289 ends past them"):
+    with pytest.raises(InvalidInput, match="a block of 4096 bytes at 12289 runs past the end"):
         array.find(1, 0).write({4 * KIB: 1, 12 * KIB + 1: 4 * KIB})
-    with pytest.raises(DatastoreFull, match="ds-1 is full: 4 KiB of 8 KiB are free and 8 KiB are"):
+    with pytest.raises(DatastoreFull, match="ds-1 is full: 4 KiB of 8 KiB is free, but 8 KiB is"):
         array.find(1, 0).write({4 * KIB: 4 * KIB, 8 * KIB: 4 * KIB})
     with pytest.raises(NotFound, match="array san-1 has no volume 1 of VM i-00000001"):
         array.find(1, 1).write({0: 1})
@@ -211,9 +212,9 @@ def test_a_ballast_fills_a_datastore_to_a_share_and_goes_again() -> None:
     array.find(1, 0).write({0: GIB})
     array.fill("ds-1", 0.9)
     assert used(array) == (9 * GIB, 9 * GIB, 2)
-    with pytest.raises(DatastoreFull, match="ds-1 is full: 1 GiB of 10 GiB are free and 2 GiB"):
+    with pytest.raises(DatastoreFull, match="ds-1 is full: 1 GiB of 10 GiB is free, but 2 GiB"):
         array.find(1, 0).write({4 * GIB: 2 * GIB})
-    with pytest.raises(DatastoreFull, match="too little for thick volumes of 2 GiB"):
+    with pytest.raises(DatastoreFull, match="not enough for 2 GiB of thick volumes"):
         array.create(2, [thick(2 * GIB)])
     assert array.create(2, [thin(2 * GIB)])  # which needs no room yet
     array.find(1, 0).write({0: GIB})  # nor do existing blocks

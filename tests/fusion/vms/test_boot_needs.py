@@ -37,7 +37,7 @@ def test_a_cycle_of_guests_hides_none_through_management():
     found = boot_cycles(vms, manager, with_ha=needs)
     assert [format_cycle(cycle) for cycle in found] == [
         "a and b wait for each other",
-        "dns and vrm wait for each other, since HA needs management",
+        "dns and vrm wait for each other, because HA needs management",
     ]
 
 

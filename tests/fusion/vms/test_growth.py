@@ -28,11 +28,11 @@ def test_a_vm_grows_where_its_host_has_room() -> None:
 @pytest.mark.parametrize(
     ("left", "changes", "why"),
     [
-        (PLENTY, {"cpu": CpuQos(2000, reservation_mhz=1001.0)}, "can reserve 1000 MHz more"),
-        (PLENTY._replace(gpus=0), {"gpu": "a40"}, "all GPUs of host"),
-        (PLENTY, {"vcpus": 500}, "500 vCPUs are wanted"),
+        (PLENTY, {"cpu": CpuQos(2000, reservation_mhz=1001.0)}, "can reserve another 1000 MHz"),
+        (PLENTY._replace(gpus=0), {"gpu": "a40"}, "all GPUs on host"),
+        (PLENTY, {"vcpus": 500}, "not enough for 500 vCPUs"),
         (PLENTY._replace(frames_bytes=-GIB), {"memory_reservation_bytes": GIB}, "has 0 B left"),
-        (PLENTY, {"memory_bytes": 13 * GIB}, "has 8 GiB free, and 9 GiB more are wanted"),
+        (PLENTY, {"memory_bytes": 13 * GIB}, "has 8 GiB free, but the change needs 9 GiB"),
     ],
 )
 def test_a_vm_does_not_outgrow_its_host(left: Room, changes: dict[str, Any], why: str) -> None:

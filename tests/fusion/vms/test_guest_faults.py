@@ -82,7 +82,7 @@ def test_a_pause_or_a_freeze_does_not_heal_a_guest_and_restarts_its_watch() -> N
     fleet.pause(NAME, 1)
     fleet.advance(100.0)
     fleet.resume(NAME, 1)
-    fleet.suspend(NAME, 1, "its lease has ended")
+    fleet.suspend(NAME, 1, "its lease has expired")
     fleet.advance(200.0)
     fleet.restore(NAME, 1)
     assert detected(fleet) == []
@@ -115,10 +115,10 @@ def test_a_faulty_guest_takes_its_fault_to_another_host(fault: GuestFault) -> No
 def test_only_a_guest_that_works_hangs() -> None:
     fleet = booted(LEAVE)
     fleet.guest_faults.hang(NAME, 1)
-    with pytest.raises(Refused, match="hangs already"):
+    with pytest.raises(Refused, match="already has a fault: it is hung"):
         fleet.guest_faults.hang(NAME, 1)
     fleet.guest_faults.crash(NAME, 1)  # a hung guest may still crash
-    with pytest.raises(Refused, match="has crashed already"):
+    with pytest.raises(Refused, match="already has a fault: it has crashed"):
         fleet.guest_faults.hang(NAME, 1)
     fleet.pause(NAME, 1)
     with pytest.raises(Refused, match="paused"):

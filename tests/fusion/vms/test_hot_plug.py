@@ -97,5 +97,5 @@ def test_guests_accept_different_changes(
 
 
 def test_no_guest_gives_memory_back() -> None:
-    with pytest.raises(Refused, match="uses its 2 GiB"):
+    with pytest.raises(Refused, match="is running with 2 GiB"):
         split("web", WEB, replace(WEB, memory_bytes=GIB), ["memory_bytes"])

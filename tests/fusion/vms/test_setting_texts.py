@@ -19,7 +19,7 @@ from tests.support.worlds.vrm_world import vm
         ({"boot_s": 90.0, "ha": False}, ["boot 1m30s", "ha off"]),
         ({"vcpus": 4, "cpu": CpuQos(4000)}, ["vcpus 4"]),  # shares follow
         ({"cpu": CpuQos(7, 500.0)}, ["7 shares, limit 500 MHz, reservation 0 MHz"]),
-        ({"gpu": "a40", "gpu_shared": True}, ["a shared GPU a40"]),
+        ({"gpu": "a40", "gpu_shared": True}, ["a shared a40 GPU"]),
         ({"auto_scale": None, "pinned_to": "cna-01"}, ["pinned_to cna-01"]),
     ],
 )

@@ -27,7 +27,10 @@ def test_every_pair_is_either_in_the_table_or_refused_by_name() -> None:
             if action in TRANSITIONS[state]:
                 assert next_state("i-00000001", state, action) is TRANSITIONS[state][action]
             else:
-                with pytest.raises(Refused, match=f"VM i-00000001 is {state}, so {action} is not"):
+                refusal = f"VM i-00000001 is {state}, so '{action}' isn't possible"
+                if action in REQUESTS:
+                    refusal = f"can't {action} VM i-00000001 while it is {state}"
+                with pytest.raises(Refused, match=refusal):
                     next_state("i-00000001", state, action)
 
 
@@ -58,11 +61,11 @@ def test_typical_sequences(steps: list[VmAction], end: VmState) -> None:
 @pytest.mark.parametrize(
     ("state", "action", "way_out"),
     [
-        (S.RUNNING, A.START, "possible now: stop, force-stop, reboot, force-reboot, pause"),
-        (S.STOPPED, A.STOP, "possible now: start, delete"),
-        (S.PAUSED, A.PAUSE, "possible now: force-stop, resume"),
+        (S.RUNNING, A.START, "available actions: stop, force-stop, reboot, force-reboot, pause"),
+        (S.STOPPED, A.STOP, "available actions: start, delete"),
+        (S.PAUSED, A.PAUSE, "available actions: force-stop, resume"),
         (S.PAUSING, A.STOP, "wait until it settles"),
-        (S.RUNNING, A.DELETE, "is running, so delete is not possible"),
+        (S.RUNNING, A.DELETE, "can't delete VM .* while it is running"),
     ],
 )
 def test_a_refusal_names_the_way_out(state: VmState, action: VmAction, way_out: str) -> None:
@@ -115,5 +118,5 @@ class TestIdentity:
         ["", "1", "i-1", "i-000000001", "00000001", "i-0000000x", "I-00000001", "i--0000001"],
     )
     def test_invalid_identities_are_refused(self, text: str) -> None:
-        with pytest.raises(ValueError, match="looks like i-00000001"):
+        with pytest.raises(ValueError, match="IDs look like i-00000001"):
             vm_number(text)

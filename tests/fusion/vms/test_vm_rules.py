@@ -67,7 +67,7 @@ def test_cpu_settings_pass_exactly_where_they_can_be_kept(
 def test_a_difference_that_rounding_hides_is_shown() -> None:
     (violation,) = violations(VM.with_cpu(CpuQos(1, reservation_mhz=2001.0)))
     assert violation.sentence.startswith("2001 MHz is more than the VM can use")
-    assert violation.sentence.endswith("write at most 2 GHz")
+    assert violation.sentence.endswith("must be at most 2 GHz")
 
 
 def test_sizes_are_compared_with_every_host() -> None:
@@ -133,5 +133,5 @@ def test_names_of_snapshots_are_printable_and_short() -> None:
     for name in ("before the update", "é", "x" * 100):
         check_snapshot_name(name)
     for name in ("", " x", "a\nb", "x" * 101):
-        with pytest.raises(InvalidInput, match="a name of 1 to 100 characters"):
+        with pytest.raises(InvalidInput, match="name must be 1 to 100 characters long"):
             check_snapshot_name(name)

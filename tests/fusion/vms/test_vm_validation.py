@@ -41,11 +41,11 @@ def test_one_host_that_fits_is_enough(change: dict[str, Any]) -> None:
         ({"name": "a b"}, "vm.name: "),
         ({"memory_bytes": 4}, "vm.memory: "),
         ({"vcpus": 0}, "vm.vcpus: "),
-        ({"vcpus": 17}, "vm.vcpus: 17 vCPUs is more than any host of the cluster prod"),
+        ({"vcpus": 17}, "vm.vcpus: 17 vCPUs is more than any host in cluster prod"),
         ({"vcpus": 12, "pinned_to": "cna-01"}, "vm.vcpus: 12 vCPUs is more than cna-01"),
-        ({"pinned_to": "cna-03"}, "vm.pinned_to: there is no host 'cna-03'"),
-        ({"gpu": "h200"}, "vm.gpu: cluster prod has no GPU 'h200' for one VM; its hosts have: "),
-        ({"vnics": (Vnic("lab"),)}, "vm.nics: no host of cluster prod is attached to lab"),
+        ({"pinned_to": "cna-03"}, "vm.pinned_to: host 'cna-03' not found"),
+        ({"gpu": "h200"}, "vm.gpu: cluster prod has no dedicated 'h200' GPU; its hosts have: "),
+        ({"vnics": (Vnic("lab"),)}, "vm.nics: no host in cluster prod is attached to lab"),
     ],
 )
 def test_a_vm_that_can_never_run_is_refused(change: dict[str, Any], mistake: str) -> None:

@@ -90,19 +90,19 @@ class TestLayout:
         (GuestMemory(idle_share=-1.0), "an idle share of -1 is not between 0 and 1"),
         (
             GuestMemory(mix=Mix(0.5, 0.5, 0.5, 0.0)),
-            "the shares of the mix add up to 1.5; make it 1",
+            "the shares in the mix add up to 1.5; they must add up to 1",
         ),
         (
             GuestMemory(write_sets=(WriteSet(100, 1.0),)),
-            "write set 0 must have a page of 4096 bytes at least, and a rate",
+            "write set 0 needs a rate and at least one page of 4096 bytes",
         ),
         (
             GuestMemory(write_sets=(WriteSet(4096, math.inf),)),
-            "write set 0 must have a page of 4096 bytes at least, and a rate",
+            "write set 0 needs a rate and at least one page of 4096 bytes",
         ),
         (
             GuestMemory(write_sets=(WriteSet(200 * MIB, 1.0), WriteSet(57 * MIB, 1.0))),
-            "the guest writes to 257 MiB, and of 512 MiB only 256 MiB are not zero",
+            "the guest writes to 257 MiB, but only 256 MiB of the 512 MiB is non-zero",
         ),
     ],
 )
@@ -262,8 +262,8 @@ class TestReceived:
     @pytest.mark.parametrize(
         ("group", "version", "pages", "sentence"),
         [
-            ([3], [1], [1], "received pages of group 3; there are only 3 groups"),
-            ([-1], [1], [1], "received pages of group -1; there are only 3 groups"),
+            ([3], [1], [1], "received pages for group 3, but there are only 3 groups"),
+            ([-1], [1], [1], "received pages for group -1, but there are only 3 groups"),
             ([0], [0], [1], "received pages without a version, or a group without pages"),
             ([0], [1], [0], "received pages without a version, or a group without pages"),
             ([0, 1], [1], [1], "received pages have columns of different lengths"),
@@ -271,7 +271,7 @@ class TestReceived:
                 [0, 2],
                 [1, 4],
                 [1, 1],
-                "received pages of group 2 at version 4, after those of version 5",
+                "received version 4 of page group 2 after version 5",
             ),
         ],
     )

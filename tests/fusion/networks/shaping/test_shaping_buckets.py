@@ -232,43 +232,44 @@ class TestSettings:
         [
             (
                 PortShaping(sent=RateLimit(0.5 * MBIT)),
-                "sent.average: 0.5 Mbit/s is out of range; write 1 to 10000 Mbit/s",
+                "sent.average: 0.5 Mbit/s is out of range; must be from 1 to 10000 Mbit/s",
             ),
             (
                 PortShaping(received=RateLimit(math.nan)),
-                "received.average: nan Mbit/s is out of range; write 1 to 10000 Mbit/s",
+                "received.average: nan Mbit/s is out of range; must be from 1 to 10000 Mbit/s",
             ),
             (
                 PortShaping(sent=RateLimit(5 * MBIT, burst_bits=10_001 * MBIT)),
-                "sent.burst: 10001 Mbit is out of range; write 1 to 10000 Mbit",
+                "sent.burst: 10001 Mbit is out of range; must be from 1 to 10000 Mbit",
             ),
             (
                 PortShaping(sent=RateLimit(burst_bits=10 * MBIT)),
-                "sent.burst: a burst needs an average; set sent.average too, or leave the burst "
-                "out",
+                "sent.burst: a burst needs an average; set sent.average as well, or remove the "
+                "burst",
             ),
             (
                 PortShaping(received=RateLimit(peak_bps=10 * MBIT)),
-                "received.peak: a peak needs an average; set received.average too, or leave the "
-                "peak out",
+                "received.peak: a peak needs an average; set received.average as well, or remove "
+                "the peak",
             ),
             (
                 PortShaping(received=RateLimit(10 * MBIT, 9 * MBIT)),
-                "received.peak: 9 Mbit/s is below the average of 10 Mbit/s; write at least the "
-                "average, or leave the peak out",
+                "received.peak: 9 Mbit/s is below the average of 10 Mbit/s; raise it to at least "
+                "the average, or remove the peak",
             ),
             (
                 PortShaping(sent=RateLimit(10 * MBIT), priority=1),
-                "priority: 1 is not a priority; write 2 (served first) to 7 (the default)",
+                "priority: 1 is not a valid priority; must be from 2 (served first) to 7 (the "
+                "default)",
             ),
             (
                 PortShaping(received=RateLimit(10 * MBIT), priority=3),
-                "priority: a port without a limit cannot be served before others; set sent.average "
-                "too, or leave the priority out",
+                "priority: a port without a limit can't have priority over others; set "
+                "sent.average as well, or remove the priority",
             ),
             (
                 PortShaping(weight=101),
-                "weight: 101 is not a weight; write 1 to 100; 50 is the default",
+                "weight: 101 is not a valid weight; must be from 1 to 100; the default is 50",
             ),
         ],
     )

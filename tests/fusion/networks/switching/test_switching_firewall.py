@@ -44,8 +44,16 @@ def test_a_wrong_rule_isolates_its_host() -> None:
     ("rule", "field", "sentence"),
     [
         (FirewallRule(planes=("managment",)), "rules[0].planes", "did you mean management?"),
-        (FirewallRule(peers=("cna-9",)), "rules[0].peers", "'cna-9' is not a party; did you mean"),
-        (FirewallRule(peers=("cnb-*",)), "rules[0].peers", "'cnb-*' matches no party; change"),
+        (
+            FirewallRule(peers=("cna-9",)),
+            "rules[0].peers",
+            "'cna-9' is not a component; did you mean",
+        ),
+        (
+            FirewallRule(peers=("cnb-*",)),
+            "rules[0].peers",
+            "'cnb-*' doesn't match any component; change",
+        ),
     ],
 )
 def test_a_mistake_has_its_place_and_a_remedy(rule, field, sentence) -> None:

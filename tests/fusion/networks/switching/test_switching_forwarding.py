@@ -108,7 +108,7 @@ def rewired(network: Network) -> None:
             "web-2",
             80,
             Reason.NO_PATH,
-            "connect rack-1 with rack-2",
+            "path between rack-1 and rack-2",
         ),
         (rewired, "web-2", 80, Reason.VLAN_NOT_CARRIED, "between rack-1 and core does not carry"),
         (
@@ -237,4 +237,4 @@ def test_the_router_has_no_address_in_a_wrong_vlan() -> None:
     network.announce("probe")
     route = trace_route(network, "probe", "db", Protocol.ICMP)
     assert route.reason is Reason.OTHER_VLAN
-    assert route.sentence == "probe sends in VLAN 99, where the router has no address"
+    assert route.sentence == "probe sends on VLAN 99, where the router has no address"

@@ -19,9 +19,9 @@ TRUNK = PortMode.TRUNK
 @pytest.mark.parametrize(
     ("fields", "field", "sentence"),
     [
-        ({"mode": TRUNK, "ip_mac_binding": True}, "ip_mac_binding", "cannot be bound"),
-        ({"arp_suppression_kbps": 1025}, "arp_suppression", "write 1 to 1024 kbit/s, or 0"),
-        ({"ip_suppression_kbps": 4}, "ip_suppression", "write 5 to 1024 kbit/s, or 0"),
+        ({"mode": TRUNK, "ip_mac_binding": True}, "ip_mac_binding", "can't be bound"),
+        ({"arp_suppression_kbps": 1025}, "arp_suppression", "use 1 to 1024 kbit/s, or 0"),
+        ({"ip_suppression_kbps": 4}, "ip_suppression", "use 5 to 1024 kbit/s, or 0"),
     ],
 )
 def test_port_groups_have_limits(fields, field, sentence) -> None:
@@ -34,19 +34,19 @@ def test_there_is_a_last_port_group() -> None:
     groups = dict.fromkeys(map(str, range(MOST_PORT_GROUPS)), CONFIG.port_groups["data"])
     full = replace(CONFIG, port_groups=groups)
     (fault,) = port_group_violations(PortGroup("new", "dvs", vlans="10"), full)
-    assert "no more are possible" in fault.sentence
+    assert "which is the maximum" in fault.sentence
     assert not list(port_group_violations(PortGroup("7", "dvs", vlans="10"), full))
 
 
 @pytest.mark.parametrize(
     ("subnet", "field", "sentence"),
     [
-        (Subnet("new", 30, "10.9.0.0/32"), "network", "write a prefix from 1 to 31"),
-        (Subnet("new", 30, "0.0.0.0/0"), "network", "write a prefix from 1 to 31"),
+        (Subnet("new", 30, "10.9.0.0/32"), "network", "use a prefix length from 1 to 31"),
+        (Subnet("new", 30, "0.0.0.0/0"), "network", "use a prefix length from 1 to 31"),
         (
             Subnet("new", 30, "10.9.0.0/24", reserved=tuple(f"10.9.0.{n}" for n in range(4))),
             "reserved",
-            "4 ranges are too many; write at most 3",
+            "too many ranges (4); the maximum is 3",
         ),
     ],
 )
@@ -60,8 +60,8 @@ def test_subnets_have_limits(subnet, field, sentence) -> None:
     ("fields", "field", "sentence"),
     [
         ({}, "", ""),
-        ({"vnic": 12}, "vnic", "a VM has at most 12 network cards"),
-        ({"group": "trunk", "ip_mac_binding": True}, "ip_mac_binding", "ports of a trunk"),
+        ({"vnic": 12}, "vnic", "a VM can have at most 12 NICs"),
+        ({"group": "trunk", "ip_mac_binding": True}, "ip_mac_binding", "trunk ports"),
         (
             {"addresses": ("10.0.10.8", "10.0.10.9"), "ip_mac_binding": True},
             "ip_mac_binding",
@@ -83,18 +83,18 @@ def mirror(to: ToPort | Vlan | ToTunnel, *sources: str) -> Mirror:
 @pytest.mark.parametrize(
     ("item", "field", "sentence"),
     [
-        (mirror(ToPort("web-1")), "to", "a mirror cannot copy a port to itself"),
-        (mirror(ToPort("db")), "to", "port db is on host cna-2, and web-1 on cna-1"),
+        (mirror(ToPort("web-1")), "to", "a mirror can't copy a port to itself"),
+        (mirror(ToPort("db")), "to", "port db is on host cna-2, but web-1 is on cna-1"),
         (mirror(ToPort("prope")), "to", "did you mean probe?"),
         (mirror(ToPort("firewall")), "to", "firewall is a source of mirror copies"),
         (mirror(Vlan(4095)), "to.vlan", "VLAN 4095 does not exist"),
         (mirror(Vlan(999), "router"), "to.vlan", "port router is in VLAN 999"),
         (mirror(Vlan(20)), "to.vlan", "VLAN 20 has subnet data"),
-        (mirror(ToTunnel("10.0.10.1")), "to", "a mirror cannot copy a port to itself"),
+        (mirror(ToTunnel("10.0.10.1")), "to", "a mirror can't copy a port to itself"),
         (mirror(ToTunnel("10.0.10")), "to.address", "is not an IPv4 address"),
-        (mirror(ToTunnel("192.0.2.1", 1024)), "to.session", "write 0 to 1023"),
+        (mirror(ToTunnel("192.0.2.1", 1024)), "to.session", "must be from 0 to 1023"),
         (mirror(Vlan(999), "web-9"), "sources[0]", "'web-9' is not a port; did you mean web-"),
-        (mirror(Vlan(999), "db", "probe"), "sources[1]", "receives the copies of mirror copies"),
+        (mirror(Vlan(999), "db", "probe"), "sources[1]", "is the destination of mirror copies"),
         (Mirror("new", (), Vlan(999)), "sources", "missing"),
         (Mirror("new", ("web-1",), Vlan(999), frozenset()), "directions", "missing"),
     ],

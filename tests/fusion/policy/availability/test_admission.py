@@ -63,8 +63,8 @@ def by_spares(*names: str) -> Admission:
     ("admission", "text"),
     [
         (Admission(), "none"),
-        (by_slots(), "slots for the failure of 1 host"),
-        (by_slots(2), "slots for the failure of 2 hosts"),
+        (by_slots(), "slots for 1 host failure"),
+        (by_slots(2), "slots for 2 host failures"),
         (by_percentage(25, 12.5), "25 % of CPU and 12.5 % of memory kept free"),
         (by_spares("cna-01", "cna-02"), "spare hosts: cna-01, cna-02"),
     ],
@@ -94,7 +94,7 @@ class TestSlots:
         assert verdict.tolerated_hosts == 1
         assert verdict.admitted
         assert verdict.why == (
-            "tolerates the failure of 1 host: 5 of 10 slots of 2 GHz and 2 GiB in use"
+            "tolerates 1 host failure: 5 of 10 slots in use, each 2 GHz and 2 GiB"
         )
 
     def test_one_vm_more_fits_and_the_next_does_not(self) -> None:
@@ -104,9 +104,9 @@ class TestSlots:
         assert not verdict.admitted
         assert verdict.tolerated_hosts == 0
         assert verdict.why == (
-            "has 6 slots of 2 GHz and 2 GiB without cna-01, and 7 are needed; add hosts, lower the "
-            "largest CPU reservation and memory among the VMs, or tolerate fewer failures; for VMs "
-            "of mixed sizes, the policy percentage keeps less free"
+            "has 6 slots of 2 GHz and 2 GiB without cna-01, but needs 7; add hosts, lower the "
+            "largest VM CPU reservation and memory, or tolerate fewer failures; with mixed VM "
+            "sizes, the percentage policy reserves less"
         )
 
     def test_one_large_vm_makes_all_slots_large(self) -> None:
@@ -123,8 +123,8 @@ class TestSlots:
 
     def test_more_failures_than_hosts_are_refused_as_such(self) -> None:
         assert judge(by_slots(4), HOSTS, VMS).why == (
-            "cannot tolerate the failure of 4 hosts with 3 in use; "
-            "add hosts, or tolerate fewer failures"
+            "can't tolerate 4 host failures with 3 in service; add hosts, or tolerate fewer "
+            "failures"
         )
 
     def test_the_names_of_many_failures_are_cut_short(self) -> None:
@@ -135,7 +135,7 @@ class TestSlots:
         assert judge(by_slots(0), HOSTS, VMS * 2).admitted
         verdict = judge(by_slots(0), HOSTS, [*VMS * 2, VMS[0]])
         assert not verdict.admitted
-        assert verdict.why.startswith("has 10 slots of 2 GHz and 2 GiB, and 11 are needed; ")
+        assert verdict.why.startswith("has 10 slots of 2 GHz and 2 GiB, but needs 11; ")
 
     def test_without_vms_all_hosts_may_fail(self) -> None:
         assert judge(by_slots(), HOSTS, []).tolerated_hosts == 3
@@ -188,7 +188,8 @@ class TestPercentage:
         verdict = judge(by_percentage(70, 71), HOSTS, VMS)
         assert verdict == AdmissionVerdict(
             True,
-            "keeps 70 % of its CPU and 71 % of its memory free for failures: 70.8 % and 71.4 % are",
+            "reserves 70 % of its CPU and 71 % of its memory for failovers: 70.8 % and 71.4 % are "
+            "free",
             1,
         )
 
@@ -199,8 +200,8 @@ class TestPercentage:
         verdict = judge(by_percentage(cpu, memory), HOSTS, VMS)
         assert not verdict.admitted
         assert verdict.why.endswith(
-            "and only 70.8 % and 71.4 % would be; "
-            f"add hosts, lower the {setting} of VMs, or lower the percentages"
+            f"but only 70.8 % and 71.4 % would be free; add hosts, lower the VMs' {setting}, or "
+            "lower the percentages"
         )
 
     def test_an_exactly_met_share_is_accepted(self) -> None:
@@ -214,24 +215,24 @@ class TestPercentage:
 class TestSpareHosts:
     def test_the_other_hosts_must_hold_all_vms(self) -> None:
         verdict = judge(by_spares("cna-01"), HOSTS, VMS)
-        assert verdict == AdmissionVerdict(True, "keeps cna-01 free for failures", 1)
+        assert verdict == AdmissionVerdict(True, "reserves cna-01 for failovers", 1)
         verdict = judge(by_spares("cna-01", "cna-02"), HOSTS, [*VMS, VMS[2]])
         assert not verdict.admitted
         assert verdict.why == (
-            "keeps cna-01 and cna-02 free for failures, and 133.3 % of the CPU and 133.3 % of the "
-            "memory of its 1 other host would be taken; "
-            "add hosts, lower the CPU reservation and memory of VMs, or keep fewer spare"
+            "reserves cna-01 and cna-02 for failovers, and 133.3 % of the CPU and 133.3 % of the "
+            "memory on its 1 other host would be taken; add hosts, lower the VMs' CPU reservation "
+            "and memory, or reserve fewer spare hosts"
         )
 
     def test_spare_hosts_that_are_away_are_mentioned(self) -> None:
         verdict = judge(by_spares("cna-09"), HOSTS, VMS)
         assert verdict.admitted
-        assert verdict.why == "keeps cna-09 free for failures, of which none is in use"
+        assert verdict.why == "reserves cna-09 for failovers, but no spare host is in service"
 
 
 def test_without_admission_control_all_is_admitted() -> None:
     verdict = judge(Admission(), hosts_of((1, 1)), VMS)
-    assert verdict == AdmissionVerdict(True, "keeps nothing free for failures", 0)
+    assert verdict == AdmissionVerdict(True, "doesn't reserve any failover capacity", 0)
 
 
 def test_tolerance_by_sums_takes_the_largest_in_each_resource() -> None:

@@ -70,7 +70,7 @@ def test_a_refusal_names_the_setting_that_counts(admission: Admission) -> None:
     of_memory = judge(admission, HOSTS, loads(2, 12 * GIB)).why
     assert "memory reservation" in of_memory
     assert "CPU reservation" not in of_memory
-    assert of_memory.endswith("(each VM counts with its reservation and 128 MiB of overhead)")
+    assert of_memory.endswith("(each VM counts as its reservation plus 128 MiB of overhead)")
     assert "reservation" not in judge(by_memory(admission), HOSTS, loads(2)).why
 
     reserves_cpu = ClusterLoad.of(replace(spec_of(0), cpu=CpuQos(1000, reservation_mhz=11_000.0)))

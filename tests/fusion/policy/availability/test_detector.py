@@ -108,7 +108,7 @@ def test_a_fixed_count_is_exact() -> None:
     detector.watch(0, 10.0)
     assert not detector.suspicion(16.0)[0]
     assert detector.suspicion(16.001)[0]
-    assert detector.why(0, 16.5) == "silent for 6.5 s, longer than 3 heartbeats of 2 s"
+    assert detector.why(0, 16.5) == "hasn't responded for 6.5 s, longer than 3 heartbeats of 2 s"
 
 
 class TestAccrual:
@@ -191,7 +191,7 @@ class TestAccrual:
         last_s = beat(detector, 100.0)
         at_limit_s = last_s + limit_s(detector, last_s)
         assert detector.phi(0, at_limit_s) == pytest.approx(5.0)
-        assert detector.why(0, at_limit_s) == "silent for 5.4 s, phi 5.0 of 5"
+        assert detector.why(0, at_limit_s) == "hasn't responded for 5.4 s (phi 5.0, threshold 5)"
 
     @pytest.mark.parametrize("threshold", [1.0, 16.0, 400.0, 1e9])
     def test_any_threshold_has_a_limit_beyond_the_interval(self, threshold: float) -> None:

@@ -94,8 +94,8 @@ def test_the_important_ones_get_the_last_room() -> None:
     assert placed([first, second]) == [(2, "cna-1"), (3, "cna-1")]
     assert (third.waiting, third.host) == (waiting[0], None)
     assert third.why == (
-        "no host of cluster production fits: 1 lacks memory (at most 0 B free, 4 GiB needed)"
-        "; configured memory counts (memory_overcommit)"
+        "no suitable host in cluster production: 1 lacks memory (at most 0 B free, 4 GiB needed); "
+        "this is based on configured memory (memory_overcommit)"
     )
 
 
@@ -126,7 +126,7 @@ def test_back_off_is_waited_for() -> None:
 def test_without_hosts_each_vm_gets_a_reason() -> None:
     some = turns([vm(1), vm(2)], snapshot(32, 32, lost=[0, 1]))
     assert placed(some) == [(1, None), (2, None)]
-    assert some[0].why == "no host of cluster production fits: 2 are disconnected"
+    assert some[0].why == "no suitable host in cluster production: 2 are disconnected"
 
 
 def test_lost_hosts_take_none_and_do_not_count_as_busy() -> None:

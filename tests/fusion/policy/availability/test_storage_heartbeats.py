@@ -57,6 +57,6 @@ def test_evidence_names_each_array_that_answers() -> None:
         "the host reports that it is isolated",
     ]
     assert READING.evidence(3, 5.0) == [
-        "storage san-1 gets heartbeats only since a restart of the host",
+        "storage san-1 has only had heartbeats since the host restarted",
         "storage san-2 had a heartbeat 1.0 s ago",
     ]

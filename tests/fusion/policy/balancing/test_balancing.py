@@ -70,17 +70,20 @@ def test_moves_off_overloaded_hosts_say_so() -> None:
     ("scene", "why"),
     [
         (Scene([Host(), Host()], [Vm(0, 4), Vm(1, 4)]), "within 10 points of the mean"),
-        (Scene([Host(), Host()], [Vm(0, 8)]), "no move helps"),
-        (Scene([Host(), Host()], [Vm(0, 4, movable=False)] * 2), "no move helps"),
-        (Scene([Host(), Host()], [Vm(0, 4, former=1)] * 2), "no move helps"),
-        (Scene([Host(), Host(memory=2)], [Vm(0, 4)] * 2), "no move helps"),
-        (Scene([Host(), Host(cores=1)], [Vm(0, 4)] * 2), "no move helps"),
-        (Scene([Host(), Host()], [Vm(0, 4, allowed=(0,))] * 2), "no move helps"),
+        (Scene([Host(), Host()], [Vm(0, 8)]), "no move would help"),
+        (Scene([Host(), Host()], [Vm(0, 4, movable=False)] * 2), "no move would help"),
+        (Scene([Host(), Host()], [Vm(0, 4, former=1)] * 2), "no move would help"),
+        (Scene([Host(), Host(memory=2)], [Vm(0, 4)] * 2), "no move would help"),
+        (Scene([Host(), Host(cores=1)], [Vm(0, 4)] * 2), "no move would help"),
+        (Scene([Host(), Host()], [Vm(0, 4, allowed=(0,))] * 2), "no move would help"),
         (Scene([Host(), Host(state="closed")], [Vm(0, 4)] * 2), "fewer than two hosts"),
         (Scene([Host(), Host()], [Vm(0, 4)] * 2, settings={"level": 0}), "off"),
         (Scene([Host(), Host()], [Vm(0, 4)] * 2, settings={"level": 1}), "no rule is violated"),
         (Scene([Host(), Host()], [Vm(0, 4)] * 2, settings={"packs": True}), "no host is overload"),
-        (Scene([Host(), Host()], [Vm(0, 4)] * 2, settings={"interval_s": 3.0}), "no move helps"),
+        (
+            Scene([Host(), Host()], [Vm(0, 4)] * 2, settings={"interval_s": 3.0}),
+            "no move would help",
+        ),
     ],
 )
 def test_no_move_is_a_result_with_a_reason(scene: Scene, why: str) -> None:

@@ -80,6 +80,6 @@ def test_what_needs_no_operator_is_planned_first() -> None:
 
 def test_plans_of_a_cluster_are_joined_with_the_reason_of_the_one_that_acts() -> None:
     switch = Switch(0, on=False, reason=Reason.UNDERLOAD, loads=(0.1, 0.2))
-    plans = [Plan(why="nothing"), Plan(switches=(switch,), why="to switch off"), Plan(why="no")]
-    assert joined(plans) == Plan(switches=(switch,), why="to switch off")
+    plans = [Plan(why="nothing"), Plan(switches=(switch,), why="to power off"), Plan(why="no")]
+    assert joined(plans) == Plan(switches=(switch,), why="to power off")
     assert joined([Plan(why="nothing"), Plan(why="no")]) == Plan(why="no")

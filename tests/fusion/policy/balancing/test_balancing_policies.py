@@ -130,7 +130,7 @@ def test_random_choices_depend_on_the_seed() -> None:
 
 
 def test_an_unknown_policy_is_named() -> None:
-    assert "there is no policy 'mde'" in plan(crowded(overload="mde")).why
+    assert "unknown policy 'mde'" in plan(crowded(overload="mde")).why
 
 
 def custom(policy: object) -> dict[str, CustomPolicy]:
@@ -167,12 +167,12 @@ def test_a_custom_policy_replaces_the_search_of_a_balanced_cluster() -> None:
     ("setting", "policy", "why"),
     [
         ("overload", lambda hosts: 1 / 0, "failed: ZeroDivisionError('division by zero')"),
-        ("overload", lambda hosts: [0.5], r"returned an array of shape (1,); (3,) is needed"),
-        ("overload", lambda hosts: hosts.cpu_mhz * np.nan, "returned values that are no numbers"),
+        ("overload", lambda hosts: [0.5], "returned an array of shape (1,); expected (3,)"),
+        ("overload", lambda hosts: hosts.cpu_mhz * np.nan, "returned non-numeric values"),
         ("overload", lambda hosts: hosts.cpu_mhz.sort(), "failed: ValueError"),
         ("selection", lambda vms, hosts: "all", "failed: ValueError"),
         ("destination", lambda vms, hosts, rows: [0], "returned an array of shape (1,)"),
-        ("destination", lambda request, hosts: 7, "returned 7; a Decision is needed"),
+        ("destination", lambda request, hosts: 7, "returned 7; expected a Decision"),
         ("destination", lambda request, hosts: Decision("x"), "chose host x, which cannot take"),
     ],
 )

@@ -44,13 +44,13 @@ def test_a_cluster_without_open_hosts_is_not_unbalanced() -> None:
 
 def test_the_result_names_vms_that_cannot_migrate() -> None:
     state = Scene([Host(), Host()], [*FIXED, Vm(1, 0.1)]).state()
-    kept = ("has the GPU a40 of its host", "is pinned to h0", "has no volumes", "")
+    kept = ("uses its host's a40 GPU", "is pinned to h0", "has no volumes", "")
     state = replace(state, vms=replace(state.vms, kept=kept))
     names = state.vms.names
     why = plan(state).why
-    assert f"but VM {names[0]} has the GPU a40 of its host, VM {names[1]} is pinned to h0" in why
+    assert f"but VM {names[0]} uses its host's a40 GPU, VM {names[1]} is pinned to h0" in why
     assert "gain" not in why, "no move was considered"
-    some = replace(state, vms=replace(state.vms, kept=("has the GPU a40 of its host", "", "", "")))
-    assert "cannot migrate; other VMs would lose more" in plan(some).why
+    some = replace(state, vms=replace(state.vms, kept=("uses its host's a40 GPU", "", "", "")))
+    assert "can't migrate; other VMs would lose more" in plan(some).why
     none = replace(state, vms=replace(state.vms, kept=("",) * 4))
     assert "but VMs would lose more" in plan(none).why

@@ -36,7 +36,7 @@ def test_a_waiting_vm_gets_room_beside_those_that_it_has_to_join(
     found = plan(Scene([Host(), Host(), Host()], vms, [rule], waiting).state())
     assert {move.vm: move.destination for move in found.moves} == moved
     assert {move.reason for move in found.moves} <= {Reason.ROOM}
-    assert ("no move makes room" in found.why) == (not moved)
+    assert ("no move would make room" in found.why) == (not moved)
 
 
 def test_a_waiting_vm_gets_room_only_on_hosts_that_it_may_have() -> None:

@@ -30,7 +30,7 @@ IDLE = {"power": PowerSettings(Automation.AUTOMATIC), "spares": 1}
                 [Vm(0, 8, 16), Vm(0, 6, 8), Vm(1, 0.5, 24), Vm(1, 0.5, 8)],
             ),
             [
-                "in exchange for VM vm-2, which needs more",
+                "swapped with VM vm-2, which has higher demand",
                 "cna-1 is at 91 %, cna-2 at 3 %",
             ],
         ),
@@ -49,4 +49,7 @@ def test_a_host_for_lost_vms_is_not_explained_by_loads() -> None:
     waiting = {"waiting": (WaitingVm(20 * GIB),)}
     state = Scene(hosts, [Vm(0, 1.6, memory=14)], settings=waiting).state()
     (switch,) = plan(state).switches
-    assert why_switched(state, switch) == "host cna-2 on: VMs waiting for failover need its memory"
+    assert (
+        why_switched(state, switch)
+        == "power on host cna-2: VMs waiting for failover need its memory"
+    )

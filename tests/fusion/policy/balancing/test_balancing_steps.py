@@ -137,7 +137,7 @@ def test_no_host_is_relieved_for_an_agent_that_only_switches_while_balancing_is_
 @pytest.mark.parametrize(
     ("cores", "settings", "why"),
     [
-        (8, {}, "1 move for balance"),
+        (8, {}, "1 move to balance the load"),
         (15, {}, "1 move off overloaded hosts"),
         (
             8,
@@ -145,7 +145,7 @@ def test_no_host_is_relieved_for_an_agent_that_only_switches_while_balancing_is_
             "power management has nothing to do, and DRS is off; turn it on with "
             "'fusion drs set --automation automatic'",
         ),
-        (3.2, {}, "the load of every host is within 10 points of the mean"),
+        (3.2, {}, "every host's load is within 10 points of the mean"),
     ],
 )
 def test_a_plan_counts_its_moves_by_reason_or_says_why_it_has_none(

@@ -59,8 +59,8 @@ def test_hosts_that_a_must_rule_needs_are_switched_on(
     assert [each.host for each in found.switches if each.on] == expected
     if expected:
         assert {(each.reason, each.rule) for each in found.switches} == {(Reason.RULE, rule.name)}
-        assert "to switch on for violated rules" in found.why
-        assert "has to be switched on" in dict(found.blocking)[rule.name]
+        assert "to power on to fix rule violations" in found.why
+        assert "to be powered on" in dict(found.blocking)[rule.name]
 
 
 @pytest.mark.parametrize(
@@ -89,10 +89,10 @@ def test_hosts_that_were_switched_on_for_a_rule_stay_on(
 @pytest.mark.parametrize(
     ("host", "power", "why"),
     [
-        (ASLEEP, Automation.OFF, "db-0 needs host cna-3, which is on standby while power"),
-        (OFF, Automation.AUTOMATIC, "db-0 needs host cna-3, which an operator has switched off"),
-        (OFF, Automation.OFF, "db-0 needs host cna-3, which an operator has switched off"),
-        (BOOTING, Automation.AUTOMATIC, "db-0 waits for host cna-3, which boots"),
+        (ASLEEP, Automation.OFF, "db-0 needs host cna-3, which is on standby, but power"),
+        (OFF, Automation.AUTOMATIC, "db-0 needs host cna-3, which an operator has powered off"),
+        (OFF, Automation.OFF, "db-0 needs host cna-3, which an operator has powered off"),
+        (BOOTING, Automation.AUTOMATIC, "db-0 is waiting for host cna-3 to boot"),
     ],
 )
 def test_a_blocked_rule_names_the_host_that_is_off(host: Host, power: Automation, why: str) -> None:

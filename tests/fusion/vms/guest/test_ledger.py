@@ -42,7 +42,7 @@ def test_invalid_entries_are_refused() -> None:
     for wrong in (LedgerEntry("", 1, 10), LedgerEntry("c", 0, 10), LedgerEntry("c", 2**63, 10)):
         with pytest.raises(InvalidInput, match="number its entries from 1"):
             ledger.append(wrong)
-    with pytest.raises(FusionError, match="not an entry of a ledger"):
+    with pytest.raises(FusionError, match="not a valid ledger entry"):
         decoded(b"short", 5)
 
 
@@ -94,7 +94,7 @@ def test_a_migrated_ledger_is_unchanged() -> None:
     assert len(ledger.pending) == 2, "they share nothing"
     there.append(LedgerEntry("till", 8, 4096))
     assert there.next_blocks(1)[0].offset == ledger.next_offset
-    with pytest.raises(Refused, match="the volume of 1000000 bytes is full"):
+    with pytest.raises(Refused, match=r"the volume \(1000000 bytes\) is full"):
         there.append(LedgerEntry("till", 9, 1_000_000))
 
 

@@ -49,41 +49,42 @@ def test_common_forms_of_lines(text: str, percents: list[int]) -> None:
 @pytest.mark.parametrize(
     ("text", "sentence"),
     [
-        ("", "web-1 is empty; write one CPU percentage a line"),
-        ("\n \n", "web-1 is empty; write one CPU percentage a line"),
-        ("cpu\n", "web-1 has no percentages; write one CPU percentage a line"),
-        ("5\n-3\n", "web-1, line 2: a load of -3 % is negative; write 0 to 100"),
-        ("5\n101\n", "web-1, line 2: a load of 101 % is over 100; write 0 to 100"),
-        ("5\n100.5\n", "web-1, line 2: a load of 100.5 % is over 100; write 0 to 100"),
+        ("", "web-1 is empty; it needs one CPU percentage per line"),
+        ("\n \n", "web-1 is empty; it needs one CPU percentage per line"),
+        ("cpu\n", "web-1 has no percentages; it needs one CPU percentage per line"),
+        ("5\n-3\n", "web-1, line 2: a load of -3 % is negative; must be from 0 to 100"),
+        ("5\n101\n", "web-1, line 2: a load of 101 % is over 100; must be from 0 to 100"),
+        ("5\n100.5\n", "web-1, line 2: a load of 100.5 % is over 100; must be from 0 to 100"),
         (
             "5\n\n\n6\n",
-            "web-1, line 3 is blank, as the one before; if samples are missing there, fill them "
-            "in, else delete the lines",
+            "web-1, line 3 is blank, as is the previous line; fill in any missing samples, or "
+            "delete the lines",
         ),
         (
             "12,5 %\n",
-            "web-1, line 1: '12,5 %' has a decimal comma; write 12.5 (all at once: tr , . < FILE)",
+            "web-1, line 1: '12,5 %' has a decimal comma; use 12.5 (to convert the whole file: tr "
+            ", . < FILE)",
         ),
         (
             "0,12\n",
-            "web-1, line 1: '0,12' has a comma; if it is a decimal comma, write 0.12 (all at once: "
-            "tr , . < FILE), and if it separates columns, keep that of the percentages "
-            "(cut -d , -f 2 FILE)",
+            "web-1, line 1: '0,12' contains a comma; if it is a decimal comma, use 0.12 (to "
+            "convert the whole file: tr , . < FILE); if it separates columns, keep only the "
+            "percentage column (cut -d , -f 2 FILE)",
         ),
         (
             "time;cpu\n0;12\n",
-            "web-1, line 1: 'time;cpu' has several columns, and a trace has one; keep that of the "
-            "percentages, for example with: cut -d ';' -f 2 FILE",
+            "web-1, line 1: 'time;cpu' has several columns, but a trace has only one; keep the "
+            "percentage column, for example with: cut -d ';' -f 2 FILE",
         ),
         (
             "1\t2\n",
-            "web-1, line 1: '1\\t2' has several columns, and a trace has one; keep that of the "
-            "percentages, for example with: cut -f 2 FILE",
+            "web-1, line 1: '1\\t2' has several columns, but a trace has only one; keep the "
+            "percentage column, for example with: cut -f 2 FILE",
         ),
         ("1_0\n", "web-1, line 1: '1_0' is not a percentage from 0 to 100"),
         ("+1\n", "web-1, line 1: '+1' is not a percentage from 0 to 100"),
         ("٣\n", "web-1, line 1: '٣' is not a percentage from 0 to 100"),
-        ("1\n#N/A\n", "web-1, line 2: '#N/A' is the error of a spreadsheet; write a percentage"),
+        ("1\n#N/A\n", "web-1, line 2: '#N/A' is a spreadsheet error; replace it with a percentage"),
         ("NaN\n1\n", "web-1, line 1: 'NaN' is not a percentage from 0 to 100"),
         ("cpu\nmem\n", "web-1, line 2: 'mem' is not a percentage from 0 to 100"),
     ],

@@ -181,7 +181,7 @@ class TestSlots:
     ("workload", "sentence"),
     [
         (Step(()), "no levels"),
-        (Step(((10, 1), (5, 2))), "rising order"),
+        (Step(((10, 1), (5, 2))), "chronological order"),
         (Trace(b"", 300), "at least one sample"),
         (Trace(b"1", 0), "above 0 s"),
         (Sine(50, 50, 0), "above 0 s"),
